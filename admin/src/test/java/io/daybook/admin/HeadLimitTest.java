@@ -45,7 +45,7 @@ class HeadLimitTest {
         return new Socket(InetAddress.getLoopbackAddress(), server.activeLocalPort());
     }
 
-    /** Sends a letter of a header every 20 ms until the server hangs up. */
+    /** Sends one character of a header every 20 ms until the server closes the connection. */
     private static void dawdle(Socket socket) throws IOException {
         socket.setSoTimeout(20);
         socket.getOutputStream().write("GET / HTTP/1.1\r\nX-Long: ".getBytes(US_ASCII));
@@ -60,11 +60,12 @@ class HeadLimitTest {
         } catch (SocketTimeoutException open) {
             return true;
         } catch (SocketException reset) {
-            return false; // how TCP tells of a hang-up with a letter on its way
+            // If the server closes while a byte is in transit, TCP reports a reset.
+            return false;
         }
     }
 
-    /** Reads an answer without a body. */
+    /** Reads a response that has no body. */
     private static String answer(Socket socket) throws IOException {
         StringBuilder headers = new StringBuilder();
         while (headers.indexOf("\r\n\r\n") < 0) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Requests of web pages from elsewhere, of liars and of broken clients: none changes anything, or learns what it should not. */
+/** Tests cross-origin, forged and malformed requests. None of them may change state or leak information. */
 final class HostileRequestsTest {
     private static final String TOKEN = "0123456789abcdef";
     private static final AtomicInteger CHANGES = new AtomicInteger();
@@ -43,7 +43,9 @@ final class HostileRequestsTest {
         server.close();
     }
 
-    /** A request, and the statuses it may be answered with; 0 stands for none, when the server hangs up at once. */
+    /**
+     * A request and its acceptable statuses. Status 0 means that the server closes the connection without a response.
+     */
     record Case(String name, String request, Set<Integer> statuses) {
         @Override
         public String toString() {
@@ -55,7 +57,7 @@ final class HostileRequestsTest {
         return new Case(name, request, Set.of(statuses));
     }
 
-    /** A request of which only these lines are unusual. */
+    /** Returns an ordinary GET request with the given additional headers. */
     private static String get(String path, String... headers) {
         return request("GET " + path, "localhost", "", headers);
     }
@@ -80,7 +82,7 @@ final class HostileRequestsTest {
 
     static List<Case> cases() {
         List<Case> all = new ArrayList<>();
-        // a name that was pointed here
+        // DNS rebinding
         for (String host : List.of(
                 "evil.example",
                 "evil.example:80",
@@ -105,7 +107,7 @@ final class HostileRequestsTest {
                 "foreign absolute URI", request("GET http://evil.example/api/test/x", "evil.example", ""), 400, 421));
         all.add(of("HTTP/1.0 without host", "GET /api/test/x HTTP/1.0\r\n\r\n", 400, 421));
 
-        // pages from elsewhere
+        // Cross-origin requests
         for (String origin : List.of(
                 "http://evil.example",
                 "null",
@@ -134,7 +136,7 @@ final class HostileRequestsTest {
                 request("OPTIONS /api/test/x", "localhost", "", "Origin: http://localhost"),
                 405));
 
-        // files that are no pages
+        // Path traversal
         for (String path : List.of(
                 "/console/../../etc/passwd",
                 "/console/%2e%2e/%2e%2e/etc/passwd",
@@ -153,7 +155,7 @@ final class HostileRequestsTest {
             all.add(of("path " + path, get(path), 400, 404));
         }
 
-        // too much of everything
+        // Oversized requests
         all.add(of("a long path", get("/" + "a".repeat(9_000)), 400, 414));
         all.add(of("a large header", get("/api/test/x", "X-Large: " + "a".repeat(20_000)), 400, 431));
         all.add(of(
@@ -170,7 +172,7 @@ final class HostileRequestsTest {
                         "Transfer-Encoding: chunked"),
                 413));
 
-        // bodies whose end is disputed
+        // Ambiguous body lengths (request smuggling)
         all.add(of("length and chunks", put("0\r\n\r\n", "Content-Length: 5", "Transfer-Encoding: chunked"), 400, 401));
         all.add(of("two lengths", put("abc", "Content-Length: 3", "Content-Length: 1"), 400));
         all.add(of("negative length", put("", "Content-Length: -1"), 400));
@@ -181,7 +183,7 @@ final class HostileRequestsTest {
         all.add(of("huge chunk", put("7fffffffffffffff\r\nabc", KNOWN, "Transfer-Encoding: chunked"), 0, 400, 413));
         all.add(of("unknown coding", put("abc", "Transfer-Encoding: gzip"), 400, 401, 501));
 
-        // odd methods and lines
+        // Unusual methods and malformed lines
         for (String method : List.of("TRACE", "CONNECT", "OPTIONS", "PROPFIND", "get", "GETT", "PURGE")) {
             all.add(of("method " + method, request(method + " /api/test/x", "localhost", ""), 400, 405, 501));
         }
@@ -190,7 +192,7 @@ final class HostileRequestsTest {
         all.add(of("header without a name", get("/api/test/x", ": z"), 400));
         all.add(of("header with a zero", get("/api/test/x", "X-Y: \0"), 400));
 
-        // whoever has no token
+        // Missing or wrong tokens
         for (String method : List.of("PUT", "POST", "DELETE", "PATCH")) {
             all.add(of(
                     method + " without the token",

@@ -8,13 +8,15 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
-/** Sends bytes that no HTTP client would, and reads one answer. */
+/** A test client that sends raw bytes, which no HTTP library would, and reads one response. */
 final class RawHttp {
     private static final int SILENCE_MAX_MILLIS = 10_000;
 
-    /** What came back: status 0 if the server hung up without a word. */
+    /** A parsed response. The status is 0 if the server closed the connection without responding. */
     record Answer(int status, String headers, String body) {
-        /** The value of a header, given in lower case; empty if there is none. */
+        /**
+         * Returns the value of a header, whose name must be given in lower case, or an empty string if it is absent.
+         */
         String header(String name) {
             for (String line : headers.split("\r\n")) {
                 if (line.toLowerCase(Locale.ROOT).startsWith(name + ":")) {
@@ -44,13 +46,13 @@ final class RawHttp {
             } catch (SocketTimeoutException silent) {
                 throw silent;
             } catch (IOException reset) {
-                // the server may hang up before it has read everything; what it said before counts
+                // The server may close before it has read the whole request. Use the response received so far.
             }
             return parse(received.toString());
         }
     }
 
-    /** Whether nothing more can come. */
+    /** Returns whether the response is complete according to its Content-Length. */
     private static boolean whole(CharSequence received) {
         Answer answer = parse(received.toString());
         String length = answer.header("content-length");

@@ -5,7 +5,7 @@ import io.daybook.base.error.DaybookException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Why a bookie could not do something. */
+/** A failure of a bookie. The subclass identifies the cause, and {@link #advice} tells whether a retry can help. */
 public abstract sealed class BookieException extends DaybookException {
     private static final long serialVersionUID = 1;
 
@@ -13,7 +13,7 @@ public abstract sealed class BookieException extends DaybookException {
         super(advice, message, cause);
     }
 
-    /** A queue or cache is full; the same request may succeed later. */
+    /** A queue or cache is full. The same request may succeed later. */
     public static final class Overloaded extends BookieException {
         private static final long serialVersionUID = 1;
 
@@ -22,7 +22,7 @@ public abstract sealed class BookieException extends DaybookException {
         }
     }
 
-    /** A write or sync failed, or the bookie is stopping: nothing is acknowledged any more (R32). */
+    /** The bookie no longer acknowledges writes, because a write or sync has failed or because it is shutting down. */
     public static final class Stopped extends BookieException {
         private static final long serialVersionUID = 1;
 
@@ -35,7 +35,7 @@ public abstract sealed class BookieException extends DaybookException {
         }
     }
 
-    /** Stored bytes cannot be read or fail their checksum. */
+    /** Stored data cannot be read, or does not match its checksum. */
     public static final class Damaged extends BookieException {
         private static final long serialVersionUID = 1;
 
@@ -44,7 +44,7 @@ public abstract sealed class BookieException extends DaybookException {
         }
     }
 
-    /** The bookie must not start; the message says why and what to do. */
+    /** The bookie refuses to start. The message gives the reason and the remedy. */
     public static final class Refused extends BookieException {
         private static final long serialVersionUID = 1;
 
@@ -60,10 +60,13 @@ public abstract sealed class BookieException extends DaybookException {
         }
 
         /**
-         * Refused because of who the bookie is.
+         * Creates a refusal that is caused by a mismatch in the bookie's identity.
          *
-         * @param command words after {@code daybook bookie}, without the options of the start, that do what the message says last; empty if no command does
-         * @param claims what was compared
+         * @param message the reason, ending with the remedy
+         * @param cause the underlying failure, or null
+         * @param command the arguments of {@code daybook bookie} that apply the remedy, without the configuration
+         *     options; empty if there is no such command
+         * @param claims the identities that were compared
          */
         public Refused(String message, @Nullable Throwable cause, List<String> command, List<IdentityClaim> claims) {
             super(Advice.GIVE_UP, message, cause);
@@ -71,12 +74,18 @@ public abstract sealed class BookieException extends DaybookException {
             this.claims = List.copyOf(claims);
         }
 
-        /** What to run, after {@code daybook bookie} and with the options of the start; may be empty. */
+        /**
+         * Returns the arguments of {@code daybook bookie} that resolve the problem, or an empty list if there is no
+         * such command. Run it with the same configuration options as the failed start.
+         */
         public List<String> command() {
             return command;
         }
 
-        /** What configuration, directories and metadata say of who the bookie is, if that is the reason; else empty. */
+        /**
+         * Returns the bookie's identity according to its configuration, its directories and the metadata store, if a
+         * mismatch between them caused the refusal. Otherwise returns an empty list.
+         */
         public List<IdentityClaim> claims() {
             return claims;
         }

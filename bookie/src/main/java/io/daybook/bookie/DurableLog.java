@@ -6,50 +6,57 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes records durable in the order they are appended; what a bookie answers waits for it (R16, R24).
+ * A write-ahead log that makes records durable in the order of their appends. A bookie responds to a request only after
+ * the request's records are durable (R16, R24).
  *
- * <p><b>Threads.</b> {@link #append} and {@link #barrier} are called on {@code caller}, where the completion runs too, completions of one caller in order.
+ * <p>Thread safety: methods are called on the loop that is passed as {@code caller}. Completions run on that loop, in
+ * the order of its calls.
  */
 public interface DurableLog {
 
     /**
-     * Queues one record. Takes {@code payload} over. Refused at once with {@link BookieException.Overloaded} when the queue is full, and with {@link
-     * BookieException.Stopped} once a write or sync has failed (R32).
+     * Queues one record, and takes ownership of {@code payload}. The completion fails immediately with
+     * {@link BookieException.Overloaded} if the queue is full, and with {@link BookieException.Stopped} once any write
+     * or sync has failed (R32).
      */
     void append(Kind kind, long ledgerId, long entryId, @Nullable ByteBuf payload, Loop caller, Completion completion);
 
     /**
-     * Queues entries, one record each, in order; all are durable, or refused, together. Takes {@code entries} over.
+     * Queues a group of entries in order, as one record each, and takes ownership of {@code entries}. The entries
+     * succeed or fail together.
      *
-     * @param entries as {@link EntryGroup} has them, each of at least 24 bytes, of any ledgers
-     * @param count how many these are, at least one
+     * @param entries entries of any ledgers in the format of {@link EntryGroup}, each at least 24 bytes long
+     * @param count the number of entries, at least 1
      */
     void appendAll(ByteBuf entries, int count, Loop caller, Completion completion);
 
-    /** Whether entries of the ledgers that {@code owner} owns can be made durable. Once they cannot, they never can again (R32). */
+    /**
+     * Returns whether the log can still make entries durable for the ledgers on the loop {@code owner}. A write failure
+     * is permanent, so a result of false never changes (R32).
+     */
     default boolean takesEntries(Loop owner) {
         return true;
     }
 
-    /** Completes once everything this caller appended before is durable. */
+    /** Completes when all records that {@code caller} has appended so far are durable. */
     void barrier(Loop caller, Completion completion);
 
-    /** Told on the caller's loop once the record is durable, or with the reason why nobody knows. */
+    /** Called on the caller's loop: with null when the record is durable, or with a failure if it may not be. */
     interface Completion {
         void done(@Nullable BookieException failure);
     }
 
-    /** What a record means at replay; the numbers stand in the journal. */
+    /** The type of a record, which determines how it is replayed. The numbers are stored in the journal. */
     enum Kind {
-        /** An entry; the payload is the packaged entry. */
+        /** An entry. The payload is the entry with its header and digest. */
         ENTRY(1),
-        /** The ledger's access key; the payload is the key record. */
+        /** The ledger's master key. The payload is the key record. */
         KEY(2),
         /** The ledger is fenced. No payload. */
         FENCE(3),
-        /** The ledger is suspect. No payload. */
+        /** The ledger is suspect: this bookie may have lost some of its entries. No payload. */
         SUSPECT(4),
-        /** A LAC packet; the payload is the packet. */
+        /** An explicit LAC (last add confirmed). The payload is the packet that the writer sent. */
         LAC(5);
 
         private final int number;

@@ -8,52 +8,63 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where entries live, and what is known of each ledger: write cache, then entry log and index.
+ * Stores a bookie's entries and the state of each ledger, first in the write cache and then in entry logs and the
+ * index.
  *
- * <p>Nothing put here is durable by itself: the {@link DurableLog} carries it until a flush has written it, and after a crash the log
- * is replayed into the store. Putting an entry again replaces it.
+ * <p>A write to the store is not durable by itself. The {@link DurableLog} protects it until the next flush, and is
+ * replayed into the store after a crash. Writing an entry again replaces it.
  *
- * <p><b>Threads.</b> All calls about a ledger come from the loop that owns it; promises complete on that loop.
+ * <p>Thread safety: all calls for a ledger must come from the loop that owns the ledger. Promises complete on that
+ * loop.
  */
 public interface EntryStore {
 
-    /** What is kept of a ledger, or null if nothing. */
+    /** Loads the state of a ledger, or completes with null if the store does not know the ledger. */
     Promise<@Nullable StoredLedger> load(long ledgerId, Loop owner);
 
-    /** Keeps {@code state} (its lastEntry and maxLac are derived from entries and need not be right). Visible to {@link #load} at once. */
+    /**
+     * Stores the state of a ledger, which {@link #load} sees immediately. Its {@code lastEntry} and {@code maxLac} need
+     * not be accurate, because the store derives them from the entries.
+     */
     void putState(long ledgerId, StoredLedger state, Loop owner);
 
     /**
-     * Copies an entry into the write cache, where it can be read at once. Borrows {@code body}.
+     * Copies an entry into the write cache, where it is readable immediately. Borrows {@code body}.
      *
-     * @return false, with nothing done, when there is no room until a flush has ended
+     * @return false, without storing anything, if the cache is full until a flush completes
      */
     boolean put(long ledgerId, long entryId, ByteBuf body, Loop owner);
 
-    /** The entry if it is in memory, else null; the receiver releases it. */
+    /** Returns an entry if it is in memory, and otherwise null. The caller must release the buffer. */
     @Nullable
     ByteBuf cached(long ledgerId, long entryId, Loop owner);
 
-    /** Looks for an entry in memory and on disk. */
+    /** Reads an entry from memory or disk. */
     Promise<ReadOutcome> read(long ledgerId, long entryId, Loop owner);
 
     /**
-     * Consecutive entries from {@code firstEntry} while they are here, at most {@code countMax} and about {@code bytesMax} (the first always comes); empty if the
-     * first is missing. Fails with {@link BookieException.Damaged} when the first entry cannot be read. The receiver releases them.
+     * Reads consecutive entries from {@code firstEntry} up to the first gap. Returns at most {@code countMax} entries
+     * and about {@code bytesMax} bytes, but the first entry regardless of its size. The list is empty if the first
+     * entry is missing. Fails with {@link BookieException.Damaged} if the first entry cannot be read. The caller must
+     * release the buffers.
      */
     Promise<List<ByteBuf>> readBatch(long ledgerId, long firstEntry, int countMax, long bytesMax, Loop owner);
 
     /**
-     * As {@link #readBatch}, but of entries {@code firstEntry}, {@code firstEntry + stride}, … and as they are stored: without a copy where that can be.
-     * {@code bytesMax} counts what stands before the bodies, too. The receiver releases them.
+     * Reads the entries {@code firstEntry}, {@code firstEntry + stride} and so on, under the rules of
+     * {@link #readBatch}. Returns them in their stored format, without copying if possible. {@code bytesMax} includes
+     * the header of each stored record. The caller must release the result.
      */
     Promise<StoredRecords> readRecords(
             long ledgerId, long firstEntry, int stride, int countMax, long bytesMax, Loop owner);
 
-    /** Ids of all entries of a ledger in ascending order, or null if nothing is known of the ledger. */
+    /** Lists the ids of a ledger's entries in ascending order, or completes with null if the ledger is unknown. */
     Promise<long @Nullable []> entries(long ledgerId, Loop owner);
 
-    /** As above, but only those from {@code first} to {@code last}. */
+    /**
+     * Lists the ids of a ledger's entries from {@code first} to {@code last} inclusive, in ascending order, or
+     * completes with null if the ledger is unknown.
+     */
     default Promise<long @Nullable []> entries(long ledgerId, long first, long last, Loop owner) {
         return entries(ledgerId, owner)
                 .thenApply(all -> all == null
@@ -63,6 +74,6 @@ public interface EntryStore {
                                 .toArray());
     }
 
-    /** Forgets a ledger, in memory and, with the next flush, on disk. */
+    /** Removes a ledger from memory immediately, and from disk with the next flush. */
     void remove(long ledgerId, Loop owner);
 }

@@ -9,14 +9,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one place says of who a bookie is: its configuration, a directory, or the metadata store. For people, who compare them when they do not agree.
+ * The identity of a bookie according to one source: its configuration, one of its directories, or the metadata store.
+ * When the sources disagree, the CLI prints their claims side by side for the operator.
  *
- * @param where the place
- * @param bookie id, or why there is none
- * @param cluster instance id; empty if none is named
- * @param incarnation null if none is named
- * @param generation null if none is named
- * @param directories random ids of the directories, separated by commas; empty if none is named
+ * @param where the name of the source
+ * @param bookie the bookie id, or a word that explains its absence
+ * @param cluster the cluster's instance id; empty if the source has none
+ * @param incarnation the incarnation number; null if the source has none
+ * @param generation the generation of the identity; null if the source has none
+ * @param directories the random ids of the directories, separated by commas; empty if the source has none
  */
 public record IdentityClaim(
         String where,
@@ -27,23 +28,24 @@ public record IdentityClaim(
         String directories) {
     private static final String NONE = "none";
 
-    /** Of a configuration, which need not name the bookie. */
+    /** Returns the claim of a configuration, in which the id is optional. */
     public static IdentityClaim ofConfiguration(@Nullable BookieId id) {
         return of("configuration", id == null ? NONE : id.value(), null);
     }
 
     /**
-     * Of a directory.
+     * Returns the claim of a directory.
      *
-     * @param cookie content of its file VERSION, null if there is none
-     * @param identity content of its file IDENTITY, null if there is none
+     * @param cookie the content of its file VERSION, or null if that is missing
+     * @param identity the content of its file IDENTITY, or null if that is missing
      */
     public static IdentityClaim ofDirectory(Path directory, byte @Nullable [] cookie, byte @Nullable [] identity) {
         String where = directory.toString();
         try {
             if (identity != null) {
                 BookieIdentity own = BookieIdentity.decode(identity);
-                return own.formatted() ? of(where, own) : of(where, NONE, null); // only its name is reserved
+                // An identity that is not formatted yet only reserves the bookie's id.
+                return own.formatted() ? of(where, own) : of(where, NONE, null);
             }
             if (cookie != null) {
                 Cookie own = Cookie.decode(cookie);
@@ -56,9 +58,9 @@ public record IdentityClaim(
     }
 
     /**
-     * Of the metadata store.
+     * Returns the claim of the metadata store.
      *
-     * @param cluster instance id of the cluster, which counts where the store knows no such bookie
+     * @param cluster the cluster's instance id, which is used if the store has no identity for the bookie
      */
     public static IdentityClaim ofMetadata(
             @Nullable Cookie cookie, @Nullable BookieIdentity identity, @Nullable String cluster) {

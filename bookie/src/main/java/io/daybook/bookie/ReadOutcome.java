@@ -2,16 +2,21 @@ package io.daybook.bookie;
 
 import io.netty.buffer.ByteBuf;
 
-/** What looking for one entry found. */
+/** The result of reading one entry from an {@link EntryStore}. */
 public sealed interface ReadOutcome {
 
-    /** The stored bytes, verified against the store's own checksum; the receiver releases them. */
+    /** The entry was found and matches the store's checksum. The receiver must release {@code body}. */
     record Found(ByteBuf body) implements ReadOutcome {}
 
-    /** The store is certain to have no such entry (R27): every index and file consulted passed its checks. */
+    /**
+     * The store definitely does not have the entry: every index and file that was consulted passed its checks (R27).
+     */
     record Missing() implements ReadOutcome {}
 
-    /** The entry may be here but cannot be read; the answer is an I/O error, never an absence (R27, R29). */
+    /**
+     * The entry may exist, but cannot be read. The bookie must report an I/O error, and never that the entry is absent
+     * (R27, R29).
+     */
     record Damaged(String reason) implements ReadOutcome {}
 
     Missing MISSING = new Missing();

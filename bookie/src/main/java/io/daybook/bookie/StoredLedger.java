@@ -3,14 +3,15 @@ package io.daybook.bookie;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a bookie keeps of a ledger beside its entries. Byte arrays are not to be changed.
+ * The state that a bookie stores for a ledger besides its entries. The byte arrays must not be modified.
  *
- * @param masterKey key record made at first touch, see docs/formats/entry.md; null until then
- * @param fenced no normal add is accepted any more (R24, R26)
- * @param suspect entries or fences may have been lost here: absence proves nothing (R81)
- * @param explicitLac highest LAC packet received, null if none
- * @param lastEntry highest entry id stored, −1 if none
- * @param maxLac highest last confirmed id seen in stored entries or packets, −1 if none (R30)
+ * @param masterKey the key record (see docs/formats/entry.md), which is created on first use of the ledger; null before
+ *     that
+ * @param fenced whether the ledger is fenced, so that only recovery adds are accepted (R24, R26)
+ * @param suspect whether this bookie may have lost entries or the fence, so that a missing entry proves nothing (R81)
+ * @param explicitLac the explicit LAC packet with the highest LAC received; null if there was none
+ * @param lastEntry the highest stored entry id, or -1
+ * @param maxLac the highest LAC (last add confirmed) in any stored entry or explicit LAC packet, or -1 (R30)
  */
 public record StoredLedger(
         byte @Nullable [] masterKey,
@@ -20,28 +21,29 @@ public record StoredLedger(
         long lastEntry,
         long maxLac) {
 
-    private static final byte TOMBSTONE = 2; // key records begin with 1
+    // Differs from the first byte of a key record, which is 1.
+    private static final byte TOMBSTONE = 2;
 
-    /** What takes the place of the key of a deleted ledger: no key opens it any more (R65). */
+    /** Returns the marker that replaces the key of a deleted ledger. No client's key matches it (R65). */
     public static byte[] tombstone() {
         return new byte[] {TOMBSTONE};
     }
 
-    /** Whether {@code masterKey} says that the ledger was deleted. */
+    /** Returns whether {@code masterKey} is the marker of a deleted ledger. */
     public static boolean isTombstone(byte[] masterKey) {
         return masterKey.length == 1 && masterKey[0] == TOMBSTONE;
     }
 
-    /** Whether this is all that is left of a deleted ledger. */
+    /** Returns whether this state is the tombstone of a deleted ledger. */
     public boolean isDeleted() {
         return masterKey != null && isTombstone(masterKey);
     }
 
-    /** The same ledger after a loss (R81). */
+    /** Returns this state marked as suspect, after the bookie may have lost data (R81). */
     public StoredLedger asSuspect() {
         return new StoredLedger(masterKey, fenced, true, explicitLac, lastEntry, maxLac);
     }
 
-    /** A ledger of which nothing is known yet. */
+    /** The state of a ledger that the bookie has not seen yet. */
     public static final StoredLedger UNSEEN = new StoredLedger(null, false, false, null, -1, -1);
 }

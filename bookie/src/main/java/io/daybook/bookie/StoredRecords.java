@@ -8,21 +8,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Entries of one ledger, one after the other, in the form that {@link Records} walks over. Owns {@code bytes}, which may be in several pieces and may
- * share memory with a cache that changes none of it.
+ * A sequence of entries of one ledger in their stored format, which {@link Records} iterates over.
  *
- * @param count how many entries
+ * @param count the number of entries
+ * @param bytes the records; owned by this object. The buffer may be composite, and may share memory with a cache, which
+ *     never modifies that memory
  */
 public record StoredRecords(int count, ByteBuf bytes) {
 
-    /** No entry. */
+    /** An empty sequence. */
     public static final StoredRecords NONE = new StoredRecords(0, Unpooled.EMPTY_BUFFER);
 
     public StoredRecords {
-        Check.argument(count >= 0, "there are no %s entries", count);
+        Check.argument(count >= 0, "count must not be negative, but is %s", count);
     }
 
-    /** The bodies alone, each of which the caller releases. Gives up this object's bytes. */
+    /** Extracts the entry bodies and releases {@code bytes}. The caller must release each body. */
     public List<ByteBuf> bodies() {
         List<ByteBuf> bodies = new ArrayList<>(count);
         Records walk = new Records(bytes);

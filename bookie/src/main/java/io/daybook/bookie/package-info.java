@@ -1,8 +1,8 @@
 /**
- * The storage server: keeps entries of ledgers, and answers for them.
+ * The bookie, Daybook's storage server, which stores the entries of ledgers and serves them to clients.
  *
- * <p>The values and errors that all of the server shares live here; the parts of the server live in the packages below and
- * point at this one, never back. Nothing here knows what a stream is.
+ * <p>This package has the interfaces, values and exceptions that all components of the bookie share. The components are
+ * in subpackages, which depend on this package and never the reverse. A bookie knows only ledgers, not streams.
  */
 @NullMarked
 package io.daybook.bookie;

@@ -3,11 +3,11 @@ package io.daybook.bookie;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 
-/** The direct memory of this process that only the collector frees. */
+/** Measures the direct buffers of this JVM that only the garbage collector frees. */
 public final class DirectMemory {
     private DirectMemory() {}
 
-    /** Bytes, garbage included. */
+    /** Returns the bytes in use, including buffers that are unreachable but not collected yet. */
     public static long used() {
         return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
                 .filter(pool -> pool.getName().equals("direct"))

@@ -19,7 +19,8 @@ final class MetricsBinderTest {
         new MetricsBinder(metrics, "bookie", "b1").bindTo(registry);
 
         entries.add(5);
-        metrics.counter("daybook.test.entries", "journal", "0").add(2); // another loop's
+        // A second counter of the same series, as another loop would create.
+        metrics.counter("daybook.test.entries", "journal", "0").add(2);
         metrics.gauge("daybook.test.queue.bytes", () -> 70);
 
         assertThat(registry.get("daybook.test.entries")

@@ -45,7 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** One bookie with its admin server and a ledger of ten entries. */
+/** Tests the admin server of one bookie, which has a ledger with ten entries. */
 final class BookieAdminTest {
     private static final String PASSWORD = "canary-password";
     private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -130,7 +130,7 @@ final class BookieAdminTest {
         assertThat(number(body, "maxBytes")).isPositive();
     }
 
-    /** Whatever the description of the API names is there, and the status has all its fields. */
+    /** The status must have every field that openapi.json describes. */
     @Test
     void isAsDescribed() throws Exception {
         String described = get("/api/v2/openapi.json").body();
@@ -172,7 +172,8 @@ final class BookieAdminTest {
         try (EmbeddedBookies others = EmbeddedBookies.start(1);
                 BookieAdmin second = BookieAdmin.listen(BookieConfig.from(tree))) {
             second.serve(cluster.bookie(0));
-            second.serve(others.bookie(0)); // as when a bookie goes on without a disk
+            // This happens when a bookie restarts without a failed disk.
+            second.serve(others.bookie(0));
 
             String metrics = HTTP.send(
                             HttpRequest.newBuilder(URI.create("http://" + second.address() + "/metrics"))
@@ -218,7 +219,8 @@ final class BookieAdminTest {
         HttpResponse<String> answer = get(filled(path));
 
         assertThat(answer.statusCode()).isEqualTo(200);
-        assertThat(answer.body()).contains(filled(expected)).doesNotContain(PASSWORD, "Y2FuYXJ5"); // nor in base64
+        // The password must not appear in Base64 either.
+        assertThat(answer.body()).contains(filled(expected)).doesNotContain(PASSWORD, "Y2FuYXJ5");
     }
 
     /** Pins the JSON format: field names, their order, and the type of each value. */
@@ -315,7 +317,7 @@ final class BookieAdminTest {
         return Awaiting.value(state, () -> get("/api/v2/bookie").body(), body -> body.contains(state));
     }
 
-    /** S-11: whoever starts a bookie as it comes opens nothing to other machines, and nobody else reads the token. */
+    /** With the default settings, a bookie opens no port to other machines, and other users cannot read its token. */
     @Test
     void opensOnlyLoopbackAddresses() throws IOException {
         assumeTrue(Files.exists(Path.of("/proc/net/tcp")), "only Linux tells who listens");
@@ -328,7 +330,7 @@ final class BookieAdminTest {
                 .isEqualTo("rw-------");
     }
 
-    /** The addresses at which this process listens, as the kernel writes them. */
+    /** Returns the addresses that this process listens on, in the kernel's hexadecimal notation. */
     private static List<String> listening() throws IOException {
         TreeSet<String> ours = new TreeSet<>();
         try (Stream<Path> open = Files.list(Path.of("/proc/self/fd"))) {
@@ -353,7 +355,8 @@ final class BookieAdminTest {
         try {
             return Files.readSymbolicLink(link).toString();
         } catch (IOException closed) {
-            return ""; // the folder itself was one of them
+            // The descriptor has been closed in the meantime, like that of the directory listing itself.
+            return "";
         }
     }
 
@@ -384,9 +387,10 @@ final class BookieAdminTest {
 
     @Test
     void goesOnWhereABookieIsOlderThanThatRule(@TempDir Path old) throws Exception {
+        // A loopback address that the bookie does not recognize as one.
         ConfigTree tree = ConfigTree.builder("test")
                 .value("bookie.folder", old.toString(), 1)
-                .value("bookie.admin.bind", "127.1", 2) // its name does not tell that it is this machine's
+                .value("bookie.admin.bind", "127.1", 2)
                 .build();
         BookieConfig config = BookieConfig.from(tree);
         Path journal = config.layout().journal();

@@ -29,9 +29,10 @@ final class ClusterApiTest {
             description = AdminJson.parse(Objects.requireNonNull(file).readAllBytes(), Map.class);
         }
 
+        // BookieAdmin serves this path, not the cluster API.
         assertThat(((Map<?, ?>) description.get("paths")).keySet())
                 .map(Object::toString)
-                .filteredOn(path -> !path.equals("/api/v2/bookie")) // which each bookie answers about itself
+                .filteredOn(path -> !path.equals("/api/v2/bookie"))
                 .containsExactlyInAnyOrderElementsOf(
                         api.paths().stream().map(path -> "/api/v2/" + path).toList());
     }

@@ -66,7 +66,8 @@ final class ClusterViewTest {
         assertThat(Duration.ofNanos(world.now() - begun)).isLessThan(Duration.ofMillis(500));
         assertThat(state.current()).isTrue();
         assertThat(state.bookies()).extracting(each -> each.report() != null).containsExactly(true, false);
-        assertThat(ClusterHealth.of(state)).noneMatch(each -> each.kind().equals("silent")); // not yet
+        // The request to b2 has not timed out yet.
+        assertThat(ClusterHealth.of(state)).noneMatch(each -> each.kind().equals("silent"));
     }
 
     @Test
@@ -97,7 +98,8 @@ final class ClusterViewTest {
 
     @Test
     void aBookieThatOnlyItsOwnMachineCanAskIsNotTakenForAnother() {
-        HostPort home = new HostPort("127.0.0.1", 8080); // where this machine's own bookie answers, too
+        // Both bookies advertise this address, but only the local bookie b1 responds at it.
+        HostPort home = new HostPort("127.0.0.1", 8080);
         bookie("b1", true, home);
         bookie("b2", true, home);
         reports.put("127.0.0.1", CompletableFuture.completedFuture(Map.of("id", "b1", "journals", List.of())));
@@ -221,7 +223,7 @@ final class ClusterViewTest {
         return world.await(state);
     }
 
-    /** One that the cluster knows. */
+    /** Adds a bookie to the cluster, and registers it if {@code up} is set. */
     private void bookie(String name, boolean up) {
         bookie(name, up, new HostPort(name, 8080));
     }

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The rules in a file, as they are now: a change holds after two seconds, also for connections that are open. Rules that cannot be read leave those before in force. */
+/**
+ * Supplies the current access rules from a file, which it reloads every two seconds. Changes also apply to open
+ * connections. If the file becomes unreadable or invalid, the previous rules stay in effect.
+ */
 public final class AccessFile implements Supplier<AccessRules> {
     private static final Logger LOG = LoggerFactory.getLogger(AccessFile.class);
     private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
@@ -21,7 +24,8 @@ public final class AccessFile implements Supplier<AccessRules> {
     private final Path file;
     private final Loop loop;
     private volatile AccessRules rules;
-    private String text; // this and below: the loop only
+    // The text of the current rules. This field and the next are confined to the loop.
+    private String text;
     private @Nullable String complaint;
 
     private AccessFile(Path file, Loop loop, String text) {
@@ -32,9 +36,10 @@ public final class AccessFile implements Supplier<AccessRules> {
     }
 
     /**
-     * Reads the rules, and again as long as {@code loop} runs. Blocks. Fails with {@link BookieException.Refused}.
+     * Loads the rules, blocking the caller, and keeps reloading them for as long as {@code loop} runs.
      *
-     * @param loop may block
+     * @param loop a loop that may block
+     * @throws BookieException.Refused if the file is unreadable or invalid
      */
     public static AccessFile open(Path file, Loop loop) {
         try {
@@ -43,7 +48,7 @@ public final class AccessFile implements Supplier<AccessRules> {
             return opened;
         } catch (IOException unreadable) {
             throw new BookieException.Refused(
-                    "the access rules cannot be read: " + FileReason.of(unreadable), unreadable);
+                    "cannot read the access rules: " + FileReason.of(unreadable), unreadable);
         }
     }
 
@@ -66,7 +71,7 @@ public final class AccessFile implements Supplier<AccessRules> {
             if (!now.equals(text)) {
                 rules = AccessRules.parse(now, file.toString());
                 text = now;
-                LOG.info("the access rules of {} are in force now", file);
+                LOG.info("reloaded the access rules from {}", file);
             }
         } catch (IOException unreadable) {
             problem = FileReason.of(unreadable);
@@ -74,7 +79,7 @@ public final class AccessFile implements Supplier<AccessRules> {
             problem = wrong.getMessage();
         }
         if (problem != null && !Objects.equals(problem, complaint)) {
-            LOG.error("the access rules from before stay in force, since the new ones cannot be used: {}", problem);
+            LOG.error("cannot load the new access rules, so the previous ones stay in effect: {}", problem);
         }
         complaint = problem;
     }

@@ -10,14 +10,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives roles to identities; who is not named has none.
+ * Assigns {@link Role}s to client identities. An identity that matches no rule has no roles. Immutable.
  *
- * <p>Each line of the text holds an identity and its roles, divided by blanks; {@code #} begins a comment. An identity is {@code bookie/}, {@code client/}, {@code
- * proxy/} or {@code subject/} with a name, or what an {@link AuthProvider} says. A {@code *} at its end stands for any rest. Roles of all lines that fit add up. A line with
- * {@code in:NAMESPACE} counts for ledgers of that namespace alone.
+ * <p>Each line has an identity and its roles, separated by white space, and {@code #} starts a comment. An identity is
+ * {@code bookie/}, {@code client/}, {@code proxy/} or {@code subject/} followed by a name, or any string that an
+ * {@link AuthProvider} returns. A trailing {@code *} matches any suffix. An identity has the roles of all matching
+ * lines. A line with {@code in:NAMESPACE} applies only to the ledgers of that namespace.
  */
 public final class AccessRules {
-    /** Without a file: whoever has a certificate of the cluster's own authority may do what its kind needs. */
+    /**
+     * The rules that apply without a rules file. A certificate of the cluster's own CA gets the roles that its kind of
+     * peer needs.
+     */
     public static final AccessRules DEFAULT = parse("""
             bookie/*      read recover replicate
             proxy/*       write read recover
@@ -29,7 +33,7 @@ public final class AccessRules {
 
     private final List<Rule> rules;
 
-    /** @param namespace null: all ledgers */
+    /** One line. {@code namespace} is null if the rule applies to all ledgers. */
     private record Rule(
             String identity,
             boolean prefix,
@@ -46,9 +50,10 @@ public final class AccessRules {
     }
 
     /**
-     * Reads rules. Fails with {@link BookieException.Refused}, which names the line that is wrong.
+     * Parses rules.
      *
-     * @param source name of the text, for messages
+     * @param source the name of the text in error messages
+     * @throws BookieException.Refused if a line is invalid; the message has its number
      */
     public static AccessRules parse(String text, String source) {
         List<Rule> rules = new ArrayList<>();
@@ -70,17 +75,17 @@ public final class AccessRules {
                 }
                 Role role = role(word);
                 if (role == null) {
-                    throw wrong(source, number, "'%s' is no role".formatted(word));
+                    throw wrong(source, number, "'%s' is not a role".formatted(word));
                 }
                 roles.add(role);
             }
             if (roles.isEmpty()) {
-                throw wrong(source, number, "'%s' gets no role".formatted(words[0]));
+                throw wrong(source, number, "'%s' has no roles".formatted(words[0]));
             }
             boolean prefix = words[0].endsWith("*");
             String identity = prefix ? words[0].substring(0, words[0].length() - 1) : words[0];
             if (identity.indexOf('*') >= 0) {
-                throw wrong(source, number, "'%s' has a * that is not its end".formatted(words[0]));
+                throw wrong(source, number, "'%s' has a * that is not at its end".formatted(words[0]));
             }
             rules.add(new Rule(identity, prefix, Collections.unmodifiableSet(roles), namespace));
         }
@@ -98,21 +103,21 @@ public final class AccessRules {
 
     private static BookieException.Refused wrong(String source, int line, String what) {
         return new BookieException.Refused(
-                "%s, line %d: %s; a line holds an identity such as client/app, then roles: write, read, recover, replicate, admin; in:NAMESPACE limits them to its ledgers"
+                "%s, line %d: %s; a line has an identity such as client/app, then roles (write, read, recover, replicate, admin), and optionally in:NAMESPACE to limit them to one namespace"
                         .formatted(source, line, what));
     }
 
-    /** The roles of {@code identity} for all ledgers; none for one that no line fits. */
+    /** Returns the roles that {@code identity} has for all ledgers, which may be none. */
     public Set<Role> roles(String identity) {
         return roles(identity, null);
     }
 
-    /** Whether the roles of {@code identity} depend on the namespace. */
+    /** Returns whether any rule for {@code identity} is limited to a namespace. */
     public boolean differ(String identity) {
         return rules.stream().anyMatch(rule -> rule.namespace != null && rule.fits(identity));
     }
 
-    /** The roles of {@code identity} for ledgers of {@code namespace}. */
+    /** Returns the roles that {@code identity} has for the ledgers of {@code namespace}, including its global roles. */
     public Set<Role> roles(String identity, @Nullable String namespace) {
         Set<Role> roles = EnumSet.noneOf(Role.class);
         for (Rule rule : rules) {

@@ -7,51 +7,74 @@ import java.util.List;
 import java.util.ServiceLoader;
 
 /**
- * Has the clients of a bookie prove who they are by messages of its own, before anything else is served: the other side of a BookKeeper client's authentication plug-in.
- * Found by {@link ServiceLoader}, and used by the bookies whose {@code bookie.access.provider} names it.
+ * A plug-in that authenticates a bookie's clients with a custom exchange of messages. It is the server side of a
+ * BookKeeper client's authentication plug-in. The bookie serves no other request of a client until the exchange has
+ * succeeded.
  *
- * <p>A peer that has shown a certificate needs no further proof.
+ * <p>Implementations are discovered with {@link ServiceLoader}, and selected with the setting
+ * {@code bookie.access.provider}. A client that has presented a TLS certificate is already authenticated, and skips the
+ * exchange.
  */
 public interface AuthProvider {
 
-    /** What clients call the plug-in, such as {@code sasl}. */
+    /** Returns the plug-in name that clients send, such as {@code sasl}. */
     String name();
 
-    /** Begins with a client that has connected from {@code peer}. On the connection's loop: must not block. */
+    /**
+     * Starts to authenticate a client. Called on the connection's event loop, so it must not block.
+     *
+     * @param peer the client's address
+     * @return the state of this client's authentication
+     */
     Exchange begin(HostPort peer);
 
-    /** What goes on with one client; belongs to its connection's loop. */
+    /** The authentication of one connection. All its methods are called on the connection's event loop. */
     interface Exchange {
 
-        /** Takes the client's next message, of up to 16 KiB. Must not block. An exception closes the connection. */
+        /**
+         * Processes the client's next message. Must not block. If it throws, the connection is closed.
+         *
+         * @param message the message, of at most 16 KiB
+         * @return whether to continue the exchange, accept the client or reject it
+         */
         Step next(byte[] message);
 
-        /** The connection has ended, or the client is known. */
+        /** Releases resources. Called when the client has been authenticated or the connection has closed. */
         default void close() {}
     }
 
-    /** What becomes of a message. */
+    /** The result of processing one message. */
     sealed interface Step {
 
-        /** The client has to say more. */
+        /**
+         * Continues the exchange: the client must send another message.
+         *
+         * @param answer the challenge that is sent to the client
+         */
         record Ask(byte[] answer) implements Step {}
 
         /**
-         * The client is who it says.
+         * Ends the exchange successfully.
          *
-         * @param identity as access rules name it, such as {@code user/kim}
+         * @param answer the last message that is sent to the client
+         * @param identity the client's identity as the access rules name it, such as {@code user/kim}
          */
         record Accept(byte[] answer, String identity) implements Step {}
 
         /**
-         * It is not, and the connection is closed.
+         * Rejects the client and closes the connection.
          *
-         * @param reason for the audit log; the client is not told
+         * @param reason the reason, which is logged but not sent to the client
          */
         record Refuse(String reason) implements Step {}
     }
 
-    /** The provider that calls itself {@code name}; fails with {@link BookieException.Refused} if there is none on the class path. */
+    /**
+     * Finds a provider on the class path.
+     *
+     * @param name the provider's {@link #name}
+     * @throws BookieException.Refused if there is no such provider
+     */
     static AuthProvider named(String name) {
         List<String> others = new ArrayList<>();
         for (AuthProvider each : ServiceLoader.load(AuthProvider.class)) {
@@ -61,7 +84,7 @@ public interface AuthProvider {
             others.add(each.name());
         }
         throw new BookieException.Refused(
-                "bookie.access.provider is '%s', but the class path has only %s; put its jar there, or correct the name"
+                "bookie.access.provider is '%s', but the class path has only the providers %s; add the provider's jar, or correct the name"
                         .formatted(name, others));
     }
 }

@@ -2,20 +2,20 @@ package io.daybook.bookie.access;
 
 import java.util.Locale;
 
-/** What an identity may do on a bookie. */
+/** A permission that the access rules can grant to a client of a bookie. */
 public enum Role {
     /** Append to ledgers. */
     WRITE,
     /** Read entries. */
     READ,
-    /** End somebody else's right to append to a ledger, and write back what is found then. */
+    /** Fence a ledger, which stops its writer, and write entries back during ledger recovery. */
     RECOVER,
-    /** Write copies of what other bookies have lost. */
+    /** Write copies of entries that other bookies have lost. */
     REPLICATE,
-    /** All of it. */
+    /** All of the other roles. */
     ADMIN;
 
-    /** As rules write it. */
+    /** Returns the name of this role in a rules file. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT);

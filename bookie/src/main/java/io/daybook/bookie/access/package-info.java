@@ -1,9 +1,12 @@
 /**
- * Who may do what on a bookie: {@link io.daybook.bookie.access.AccessRules} give {@link io.daybook.bookie.access.Role}s to identities, {@link
- * io.daybook.bookie.access.AccessFile} keeps them up to date with their file, {@link io.daybook.bookie.access.AuthProvider} is for whoever wants clients to prove
- * themselves by something else than a certificate, and {@link io.daybook.base.audit.AuditLog} says who was refused.
+ * Authentication and authorization of a bookie's clients.
  *
- * <p>Nothing here knows a connection; {@code bookie.server} asks. Described in docs/security.md.
+ * <p>{@link io.daybook.bookie.access.AccessRules} assigns {@link io.daybook.bookie.access.Role}s to identities, and
+ * {@link io.daybook.bookie.access.AccessFile} reloads the rules from a file.
+ * {@link io.daybook.bookie.access.AuthProvider} is the plug-in interface for authentication without certificates.
+ * Denied requests go to the {@link io.daybook.base.audit.AuditLog}.
+ *
+ * <p>This package does not handle connections; {@code bookie.server} enforces the rules. See docs/security.md.
  */
 @NullMarked
 package io.daybook.bookie.access;

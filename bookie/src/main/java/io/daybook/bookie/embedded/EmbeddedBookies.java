@@ -38,10 +38,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A cluster in this process: a ZooKeeper server and bookies 0, 1, … on loopback ports, each of which can be stopped, crashed and started
- * again. What it stores outlives it unless it made its own folder.
+ * A cluster that runs inside this JVM: a ZooKeeper server, and bookies on loopback ports. The bookies are numbered from
+ * 0, and each can be stopped, crashed and restarted. Data is kept after {@link #close} unless the cluster uses a
+ * temporary directory.
  *
- * <p><b>Threads.</b> One at a time; methods block until what they do is done.
+ * <p>Thread safety: not thread-safe. Methods block until their operation has completed.
  */
 public final class EmbeddedBookies implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedBookies.class);
@@ -51,7 +52,8 @@ public final class EmbeddedBookies implements AutoCloseable {
     private final Options options;
     private final Path folder;
     private final EmbeddedZooKeeper zooKeeper;
-    private final long files; // that each bookie may have open
+    // The number of files that each bookie may have open.
+    private final long files;
     private final List<Member> members = new ArrayList<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
@@ -70,14 +72,17 @@ public final class EmbeddedBookies implements AutoCloseable {
     }
 
     /**
-     * What to start.
+     * The options of an embedded cluster. Start from {@link #of}.
      *
-     * @param bookies how many
-     * @param folder where everything is kept; null: a temporary one, deleted at the end
-     * @param zooKeeperPort 0 for any free one, the same again on the same folder if it is still free
-     * @param bookiePort port of bookie 0, one more for each further one; 0: any free ones, the same again on the same folder
-     * @param tune changes each bookie's configuration last
-     * @param standing what to put in the place of that which bookie {@code k} stands on
+     * @param bookies the number of bookies, from 0 to 100
+     * @param folder the directory for all data; null for a temporary directory that is deleted on close
+     * @param zooKeeperPort the port of ZooKeeper; 0 reuses the port of the last run in this directory if it is free,
+     *     and otherwise selects a free port
+     * @param bookiePort the port of bookie 0, which is incremented for each further bookie; 0 reuses the ports of the
+     *     last run in this directory, or selects free ports for new bookies
+     * @param tune applied to each bookie's configuration after all defaults
+     * @param standing for each bookie number, a function that replaces the bookie's disk, network or metadata store,
+     *     for example to inject faults
      */
     public record Options(
             int bookies,
@@ -88,7 +93,7 @@ public final class EmbeddedBookies implements AutoCloseable {
             IntFunction<UnaryOperator<BookieSeams>> standing) {
         public Options {
             Check.argument(
-                    bookies >= 0 && bookies <= 100, "between 0 and 100 bookies fit into a process, not %s", bookies);
+                    bookies >= 0 && bookies <= 100, "the number of bookies must be between 0 and 100, but is %s", bookies);
         }
 
         /**
@@ -106,32 +111,37 @@ public final class EmbeddedBookies implements AutoCloseable {
             this(bookies, folder, zooKeeperPort, bookiePort, tune, k -> UnaryOperator.identity());
         }
 
-        /** {@code n} bookies on free ports in a temporary folder. */
+        /** Returns options for {@code n} bookies on free ports, in a temporary directory. */
         public static Options of(int n) {
             return new Options(n, null, 0, 0, UnaryOperator.identity(), k -> UnaryOperator.identity());
         }
 
+        /** Returns options that store the data in the given directory, and keep it after the cluster is closed. */
         public Options in(Path kept) {
             return new Options(bookies, kept, zooKeeperPort, bookiePort, tune, standing);
         }
 
+        /** Returns options with the given ports for ZooKeeper and for bookie 0. A port of 0 selects a free port. */
         public Options ports(int zooKeeper, int firstBookie) {
             return new Options(bookies, folder, zooKeeper, firstBookie, tune, standing);
         }
 
-        /** With one more change to each configuration, after those before. */
+        /** Returns options that also apply {@code change} to each bookie's configuration, after all earlier changes. */
         public Options tuned(UnaryOperator<BookieConfig> change) {
             return new Options(
                     bookies, folder, zooKeeperPort, bookiePort, config -> change.apply(tune.apply(config)), standing);
         }
 
-        /** With bookie {@code k} on what {@code other.apply(k)} makes of its disk, network and metadata store. */
+        /**
+         * Returns options that replace the disk, network or metadata store of bookie {@code k} by applying
+         * {@code replacements.apply(k)} to the real ones.
+         */
         public Options standing(IntFunction<UnaryOperator<BookieSeams>> other) {
             return new Options(bookies, folder, zooKeeperPort, bookiePort, tune, other);
         }
     }
 
-    /** One bookie, running or not. */
+    /** One bookie of the cluster. Its process is null while it is down. */
     private static final class Member {
         private final int number;
         private HostPort address;
@@ -148,19 +158,28 @@ public final class EmbeddedBookies implements AutoCloseable {
         }
     }
 
-    /** Starts {@code n} bookies in a temporary folder. */
+    /**
+     * Starts {@code n} bookies in a temporary directory.
+     *
+     * @throws BookieException.Refused if a server cannot start
+     */
     public static EmbeddedBookies start(int n) {
         return start(Options.of(n));
     }
 
-    /** Starts a cluster; a new one is initialised. Fails with {@link BookieException.Refused}, leaving nothing running. */
+    /**
+     * Starts a cluster, and initializes its metadata if the directory is new.
+     *
+     * @throws BookieException.Refused if a server cannot start; nothing is left running then
+     */
     public static EmbeddedBookies start(Options options) {
         Path folder = options.folder() == null ? temporary() : options.folder();
         for (int k = 0; k < options.bookies() && options.bookiePort() != 0; k++) {
-            // before the first is started: one that has started once is bound to its port
+            // Check all ports before any bookie starts, because a bookie that has started once must keep its port.
             EmbeddedZooKeeper.checkFree("bookie " + k, options.bookiePort() + k);
         }
-        long files = JvmHost.filesLeft() / (options.bookies() + 1); // ZooKeeper has its share, too
+        // ZooKeeper gets the same share of file descriptors as each bookie.
+        long files = JvmHost.filesLeft() / (options.bookies() + 1);
         EmbeddedZooKeeper zooKeeper =
                 EmbeddedZooKeeper.start(folder.resolve("zookeeper"), zooKeeperPort(options, folder), files);
         EmbeddedBookies cluster = new EmbeddedBookies(options, folder, zooKeeper, files);
@@ -195,40 +214,40 @@ public final class EmbeddedBookies implements AutoCloseable {
         }
     }
 
-    /** The metadata of this cluster. */
+    /** Returns the metadata URI with which clients connect to this cluster. */
     public MetadataUri uri() {
         return zooKeeper.uri();
     }
 
     /**
-     * Completes when the cluster has ended: normally after {@link #close}, with {@link BookieException.Stopped} when ZooKeeper or the last of the bookies
-     * ended by itself.
+     * Returns a future that completes when the cluster has stopped. It completes normally after {@link #close}, and
+     * fails with {@link BookieException.Stopped} if ZooKeeper or the last running bookie fails.
      */
     public CompletableFuture<Void> ended() {
         return ended;
     }
 
-    /** How many bookies there are, running or not. */
+    /** Returns the number of bookies, including those that are down. */
     public int size() {
         return members.size();
     }
 
-    /** Where bookie {@code k} listens, or did. */
+    /** Returns the address of bookie {@code k}, whether or not it is running. */
     public HostPort address(int k) {
         return members.get(k).address;
     }
 
-    /** All addresses, in order. */
+    /** Returns the addresses of all bookies, ordered by bookie number. */
     public List<HostPort> addresses() {
         return members.stream().map(member -> member.address).toList();
     }
 
-    /** The name of bookie {@code k} in metadata. */
+    /** Returns the id of bookie {@code k}. */
     public BookieId id(int k) {
         return members.get(k).id;
     }
 
-    /** The number of the bookie with this name; −1 if there is none. */
+    /** Returns the number of the bookie with the given id, or -1 if there is none. */
     public int numberOf(BookieId id) {
         for (Member member : members) {
             if (member.id.equals(id)) {
@@ -238,7 +257,11 @@ public final class EmbeddedBookies implements AutoCloseable {
         return -1;
     }
 
-    /** The running bookie {@code k}; IllegalStateException if it is down. */
+    /**
+     * Returns the running bookie {@code k}.
+     *
+     * @throws IllegalStateException if the bookie is down
+     */
     public BookieProcess bookie(int k) {
         BookieProcess process = members.get(k).process;
         if (process == null) {
@@ -247,33 +270,52 @@ public final class EmbeddedBookies implements AutoCloseable {
         return process;
     }
 
-    /** Stops bookie {@code k} in order. */
+    /**
+     * Shuts bookie {@code k} down gracefully.
+     *
+     * @throws IllegalStateException if the bookie is already down
+     */
     public void stop(int k) {
         BookieProcess process = bookie(k);
         members.get(k).process = null;
         await(process.stop(), "stopping bookie " + k);
     }
 
-    /** Stops bookie {@code k} as if its process had died: connections are reset, nothing is flushed. */
+    /**
+     * Stops bookie {@code k} as if its process had been killed: connections are reset, and nothing is flushed.
+     *
+     * @throws IllegalStateException if the bookie is already down
+     */
     public void crash(int k) {
         BookieProcess process = bookie(k);
         members.get(k).process = null;
         await(process.crash(), "crashing bookie " + k);
     }
 
-    /** Starts bookie {@code k} again, where it was. */
+    /**
+     * Restarts bookie {@code k} with the same port and directories.
+     *
+     * @throws IllegalArgumentException if the bookie is running
+     * @throws BookieException.Refused if the bookie cannot start
+     */
     public void restart(int k) {
         Member member = members.get(k);
         Check.argument(member.process == null, "bookie %s is running; stop or crash it first", k);
         member.process = await(begin(k, member.address.port()), "starting bookie " + k);
     }
 
-    /** Ends all sessions with the metadata store, as if each client had been silent for too long: clients and bookies alike begin new ones. */
+    /** Expires all ZooKeeper sessions, as if they had timed out. Clients and bookies then open new sessions. */
     public void expireSessions() {
         zooKeeper.expireSessions();
     }
 
-    /** One more bookie, on a free port; returns its number. */
+    /**
+     * Starts an additional bookie. It uses the next port if the options have a fixed bookie port, and otherwise a free
+     * one.
+     *
+     * @return the number of the new bookie
+     * @throws BookieException.Refused if the bookie cannot start
+     */
     public int add() {
         int k = members.size();
         int port = options.bookiePort() == 0 ? 0 : options.bookiePort() + k;
@@ -283,7 +325,7 @@ public final class EmbeddedBookies implements AutoCloseable {
         return k;
     }
 
-    /** Stops everything in order; the temporary folder is deleted. */
+    /** Shuts all bookies and ZooKeeper down gracefully, and deletes the data if it is in a temporary directory. */
     @Override
     public void close() {
         List<CompletableFuture<Void>> stopping = new ArrayList<>();
@@ -303,7 +345,7 @@ public final class EmbeddedBookies implements AutoCloseable {
         }
     }
 
-    // ---- parts
+    // ---- internals
 
     private CompletableFuture<BookieProcess> begin(int k, int port) {
         BookieConfig config = options.tune()
@@ -313,21 +355,21 @@ public final class EmbeddedBookies implements AutoCloseable {
         return BookieProcess.start(config, host, "b" + k, options.standing().apply(k));
     }
 
-    /** A bookie that would have ended its process: here it ends alone. */
+    /** Handles a fatal error that would terminate a standalone bookie's process, by stopping only that bookie. */
     private void failed(int k, int status) {
-        LOG.error("bookie {} ended with status {}", k, status);
+        LOG.error("bookie {} exited with status {}", k, status);
         Member member = members.get(k);
         BookieProcess process = member.process;
         member.process = null;
         if (process != null) {
             process.crash().exceptionally(failure -> {
-                LOG.warn("bookie {} did not end in order", k, failure);
+                LOG.warn("bookie {} did not shut down cleanly", k, failure);
                 return null;
             });
         }
         if (members.stream().allMatch(each -> each.process == null)) {
             ended.completeExceptionally(new BookieException.Stopped(
-                    "the last bookie of the cluster in %s has ended with status %d; the log says why"
+                    "the last bookie of the cluster in %s has exited with status %d; see the log"
                             .formatted(folder, status)));
         }
     }
@@ -394,7 +436,7 @@ public final class EmbeddedBookies implements AutoCloseable {
                 Files.deleteIfExists(path);
             }
         } catch (IOException e) {
-            LOG.warn("the temporary folder {} could not be deleted", tree, e);
+            LOG.warn("cannot delete the temporary directory {}", tree, e);
         }
     }
 }

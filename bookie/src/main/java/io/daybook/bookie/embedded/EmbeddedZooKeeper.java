@@ -31,25 +31,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A ZooKeeper server in this process, reachable from this machine only: for tests, tutorials, {@code dev} and {@code zookeeper}.
+ * A ZooKeeper server that runs inside this JVM and listens on loopback. It is used by tests, tutorials,
+ * {@code daybook dev} and {@code daybook zookeeper}.
  *
- * <p>What it knows outlives it: a server started again on the same directory goes on where the last one ended, even after a crash.
+ * <p>Its data is durable: a server that is restarted on the same directory continues with the same state, even after a
+ * crash.
  *
- * <p>A server that loses one of its threads, as it does when its disk is full, ends altogether: who depends on it asks {@link #ended}.
+ * <p>If one of the server's threads fails, for example because the disk is full, the whole server stops. {@link #ended}
+ * reports this.
  *
- * <p><b>Threads.</b> {@link #start} and {@link #close} block until the server runs, or has let go of its port. The server brings its own threads.
+ * <p>Thread safety: the server has its own threads. {@link #start} blocks until the server is running, and
+ * {@link #close} until it has released its port.
  */
 public final class EmbeddedZooKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedZooKeeper.class);
     private static final String LOOPBACK = "127.0.0.1";
     private static final String DEFAULT_ROOT = "/ledgers";
-    private static final int TICK_MILLIS = 500; // sessions end at multiples of it
+    // Sessions expire at multiples of the tick time.
+    private static final int TICK_MILLIS = 500;
     private static final int SESSION_MILLIS_MIN = 1000;
     private static final int SESSION_MILLIS_MAX = 60_000;
-    private static final int LOG_STEP_BYTES = 1 << 20; // by which its log grows; the default is 64 MiB
+    // The preallocation step of the transaction log. ZooKeeper's default is 64 MiB.
+    private static final int LOG_STEP_BYTES = 1 << 20;
     private static final int CONTAINER_CHECK_MILLIS = 60_000;
     private static final int CONTAINERS_PER_MINUTE = 10_000;
-    private static final int FILES_OWN = 30; // logs, snapshots, selectors
+    // File descriptors that the server needs for its logs, snapshots and selectors.
+    private static final int FILES_OWN = 30;
     private static final int CONNECTIONS_MIN = 10;
     private static final int CONNECTIONS_MAX = 100_000;
 
@@ -77,20 +84,22 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
     }
 
     /**
-     * Starts a server. Fails with {@link BookieException.Refused}, leaving no server behind.
+     * Starts a server.
      *
-     * @param directory where it keeps its data; made if missing
-     * @param port to listen on, 0 for any free one
+     * @param directory the data directory, which is created if necessary
+     * @param port the port to listen on, or 0 for a free port
+     * @throws BookieException.Refused if the server cannot start; nothing is left running then
      */
     public static EmbeddedZooKeeper start(Path directory, int port) {
         return start(directory, port, JvmHost.filesLeft());
     }
 
-    /** As above, for one that may have only {@code files} files open, connections included. */
+    /** Starts a server that may use at most {@code files} file descriptors, including its connections. */
     static EmbeddedZooKeeper start(Path directory, int port, long files) {
         checkFree("ZooKeeper", port);
         DirectoryLock lock = DirectoryLock.acquire(directory, "ZooKeeper server");
-        ServiceUtils.setSystemExitProcedure(ServiceUtils.LOG_ONLY); // the process is not the server's to end
+        // An embedded server must not terminate the JVM.
+        ServiceUtils.setSystemExitProcedure(ServiceUtils.LOG_ONLY);
         FileTxnLog.setPreallocSize(LOG_STEP_BYTES);
         EmbeddedZooKeeper made = null;
         try {
@@ -105,7 +114,8 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
                 end.close();
             });
             return made;
-        } catch (Exception failure) { // what ZooKeeper declares
+        } catch (Exception failure) {
+            // ZooKeeper declares several checked exceptions.
             if (made == null) {
                 lock.close();
             } else {
@@ -116,30 +126,30 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
         }
     }
 
-    /** Where it listens. */
+    /** Returns the address that the server listens on. */
     public HostPort address() {
         return address;
     }
 
-    /** The metadata URI of a cluster on this server, with the default layout and root. */
+    /** Returns the metadata URI of a cluster on this server, with the default layout and root path. */
     public MetadataUri uri() {
         return new MetadataUri(List.of(address), LedgerTree.HIERARCHICAL, DEFAULT_ROOT);
     }
 
-    /** Ends all sessions, as if each client had been silent for too long. */
+    /** Expires all sessions, as if they had timed out. */
     void expireSessions() {
         server.getZKDatabase().getSessions().forEach(server::closeSession);
     }
 
     /**
-     * Completes when the server has ended and let go of its port and files: normally after {@link #close}, with {@link BookieException.Stopped} when it
-     * ended by itself.
+     * Returns a future that completes when the server has stopped and released its port and files. It completes
+     * normally after {@link #close}, and fails with {@link BookieException.Stopped} if the server has failed.
      */
     public CompletableFuture<Void> ended() {
         return ended;
     }
 
-    /** Stops the server; clients see their connections close. */
+    /** Stops the server and closes the connections of its clients. */
     @Override
     public void close() {
         closing = true;
@@ -147,7 +157,9 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
         ended.handle((over, failure) -> over).join();
     }
 
-    /** The server's threads end together, whichever of them was the first. */
+    /**
+     * Waits until the connection threads end, because of a close or a failure, and then stops the rest of the server.
+     */
     private void untilEnded() {
         try {
             connections.join();
@@ -159,7 +171,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
                 ended.complete(null);
             } else {
                 ended.completeExceptionally(new BookieException.Stopped(
-                        "the ZooKeeper server at %s has ended by itself; its log says why, and the disk of %s has room for %s: see to that and start it again"
+                        "the ZooKeeper server at %s has stopped unexpectedly; see its log, check the disk of %s (free space: %s), and restart it"
                                 .formatted(address, directory, room())));
             }
         }
@@ -173,7 +185,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
         try {
             files.close();
         } catch (IOException e) {
-            LOG.warn("the files of the ZooKeeper server on {} were not closed: {}", directory, FileReason.of(e));
+            LOG.warn("cannot close the files of the ZooKeeper server in {}: {}", directory, FileReason.of(e));
         }
         lock.close();
     }
@@ -183,11 +195,11 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
             return DataSize.bytes(Files.getFileStore(directory).getUsableSpace())
                     .toString();
         } catch (IOException e) {
-            return "nobody knows how much (" + FileReason.of(e) + ")";
+            return "unknown (" + FileReason.of(e) + ")";
         }
     }
 
-    /** Finds out before anything is made: ZooKeeper's own start would only time out. */
+    /** Fails early if a port is in use. ZooKeeper's own startup would only time out. */
     static void checkFree(String who, int port) {
         if (!free(port)) {
             throw new BookieException.Refused(
@@ -196,7 +208,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
         }
     }
 
-    /** Whether {@code port} could be listened on just now. */
+    /** Returns whether {@code port} is free at the moment. */
     static boolean free(int port) {
         try (ServerSocket probe = new ServerSocket()) {
             probe.setReuseAddress(true);
@@ -207,12 +219,15 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
         }
     }
 
-    /** How many clients may be connected: each takes a file, and without one for its log and snapshots the server ends. */
+    /**
+     * Returns the connection limit. Each connection uses a file descriptor, and the server would fail if none were left
+     * for its log and snapshots.
+     */
     private static int connections(long files) {
         return (int) Math.min(CONNECTIONS_MAX, Math.max(CONNECTIONS_MIN, files - FILES_OWN));
     }
 
-    /** ZooKeeper's server, which tells when it cannot go on. */
+    /** A ZooKeeper server that reports fatal errors to a callback. */
     private static final class Server extends ZooKeeperServer {
         private final Runnable broken;
         private @Nullable ContainerManager containers;
@@ -222,7 +237,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
             this.broken = broken;
         }
 
-        /** Removes the container nodes that clients have left empty. */
+        /** Starts the background task that deletes empty container nodes. */
         void startContainers() {
             containers = new ContainerManager(
                     getZKDatabase(), firstProcessor, CONTAINER_CHECK_MILLIS, CONTAINERS_PER_MINUTE);
@@ -235,7 +250,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
             }
         }
 
-        /** Called with ERROR by whichever of its threads ends because of a failure. */
+        /** ZooKeeper calls this with {@code ERROR} on any of its threads that fails. */
         @Override
         protected void setState(State state) {
             super.setState(state);
@@ -244,7 +259,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
             }
         }
 
-        /** ZooKeeper would end the process when a snapshot fails. */
+        /** Stops only the server if a snapshot fails. ZooKeeper would terminate the JVM. */
         @Override
         public File takeSnapshot(boolean synced, boolean severe) throws IOException {
             try {

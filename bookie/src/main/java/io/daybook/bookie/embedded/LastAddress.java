@@ -10,7 +10,10 @@ import java.util.Arrays;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Where a server of a local cluster listened last: a file beside its data, so that its clients find it again after the next start. */
+/**
+ * Remembers the address of an embedded server in a file next to its data, so that the server can use the same port
+ * after a restart and its clients find it again.
+ */
 public final class LastAddress {
     private static final Logger LOG = LoggerFactory.getLogger(LastAddress.class);
 
@@ -20,7 +23,7 @@ public final class LastAddress {
         this.file = file;
     }
 
-    /** The port, 0 if none is known. */
+    /** Returns the recorded port, or 0 if there is none. */
     int port() {
         try {
             return Files.exists(file)
@@ -29,18 +32,18 @@ public final class LastAddress {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (IllegalArgumentException torn) {
-            LOG.warn("{} holds no address; a free port is chosen", file);
+            LOG.warn("{} does not contain a valid address; choosing a free port", file);
             return 0;
         }
     }
 
-    /** The port if it can be had again, else 0 for any free one. */
+    /** Returns the recorded port if it is still free, and otherwise 0, which selects any free port. */
     public int freePort() {
         int last = port();
         return last != 0 && EmbeddedZooKeeper.free(last) ? last : 0;
     }
 
-    /** Notes {@code address}; what stands there already needs no room on a full disk. */
+    /** Records {@code address}. An unchanged file is not rewritten, so that a restart works on a full disk. */
     public void note(HostPort address) {
         byte[] line = (address + "\n").getBytes(StandardCharsets.UTF_8);
         try {
@@ -48,7 +51,7 @@ public final class LastAddress {
                 Files.write(file, line);
             }
         } catch (IOException e) {
-            LOG.warn("{} cannot be noted in {}; the next start may choose another port", address, file, e);
+            LOG.warn("cannot record the address {} in {}; the next start may choose another port", address, file, e);
         }
     }
 }

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes snapshots and logs that the next start of a ZooKeeper server will not read, at once and then every hour. ZooKeeper's own cleaner names each file on standard output, where
- * programs look for results.
+ * Deletes the snapshots and transaction logs that a ZooKeeper server no longer needs, at startup and then every hour.
+ * ZooKeeper's own purge task is not used, because it prints each file to standard output, where scripts expect a
+ * command's results.
  */
 final class OldSnapshots implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OldSnapshots.class);
@@ -27,12 +28,14 @@ final class OldSnapshots implements AutoCloseable {
     private final FileTxnSnapLog files;
     private final ThreadLoop thread = ThreadLoop.start("db-zookeeper-files", SystemClock.INSTANCE);
 
-    /** @param files with snapshots and logs in one folder */
+    /**
+     * @param files the server's storage, which must have snapshots and logs in the same directory
+     */
     OldSnapshots(FileTxnSnapLog files) {
         this.files = files;
     }
 
-    /** Begins; the server must run. */
+    /** Starts purging. The server must be running. */
     void start() {
         thread.execute(this::round);
     }
@@ -41,7 +44,7 @@ final class OldSnapshots implements AutoCloseable {
         try {
             deleteNow();
         } catch (IOException e) {
-            LOG.warn("old files of ZooKeeper in {} stay for another hour: {}", files.getSnapDir(), FileReason.of(e));
+            LOG.warn("cannot delete old ZooKeeper files in {}, will retry in an hour: {}", files.getSnapDir(), FileReason.of(e));
         }
         thread.schedule(EVERY.toNanos(), this::round);
     }
@@ -55,7 +58,8 @@ final class OldSnapshots implements AutoCloseable {
                 .mapToLong(snapshot -> Util.getZxidFromName(snapshot.getName(), "snapshot"))
                 .min()
                 .orElseThrow();
-        Set<File> needed = Set.of(files.getSnapshotLogs(oldest)); // the first of them began before that snapshot
+        // This includes the log that was started before the oldest retained snapshot.
+        Set<File> needed = Set.of(files.getSnapshotLogs(oldest));
         for (File file : Objects.requireNonNullElse(files.getSnapDir().listFiles(), new File[0])) {
             String name = file.getName();
             boolean old = Util.isSnapshotFileName(name)

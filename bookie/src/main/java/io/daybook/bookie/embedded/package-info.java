@@ -1,8 +1,9 @@
 /**
- * A whole cluster inside one process, for tests, {@code dev} and {@code demo}: {@link io.daybook.bookie.embedded.EmbeddedZooKeeper} and
- * {@link io.daybook.bookie.embedded.EmbeddedBookies} beside it.
+ * Runs a whole cluster inside one JVM, for tests, {@code daybook dev} and {@code daybook demo}.
+ * {@link io.daybook.bookie.embedded.EmbeddedBookies} starts the bookies and an
+ * {@link io.daybook.bookie.embedded.EmbeddedZooKeeper}.
  *
- * <p>It may block, and nothing but tests and the program imports it.
+ * <p>The methods of this package block. Only tests and tools use it; the bookie itself does not depend on it.
  */
 @NullMarked
 package io.daybook.bookie.embedded;

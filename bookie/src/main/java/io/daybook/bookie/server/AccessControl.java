@@ -10,11 +10,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the connections of a bookie share that speaks TLS or wants to know its clients. Safe from any loop.
+ * The security state that all connections of a bookie share, if it uses TLS or authenticates its clients. Thread-safe.
  *
- * @param rules null: everybody may do everything
- * @param namespaces of ledgers, for roles that hold in one
- * @param provider null: only certificates prove who a client is
+ * @param rules the current access rules; null if clients need not authenticate and may do everything
+ * @param namespaces looks up the namespace of a ledger, for rules that are limited to one
+ * @param provider the authentication plug-in; null if clients can authenticate only with certificates
+ * @param unproven limits the connections that have not authenticated yet
+ * @param audit the log of denied requests
  */
 record AccessControl(
         @Nullable Supplier<AccessRules> rules,
@@ -24,10 +26,11 @@ record AccessControl(
         AuditLog audit) {
 
     /**
-     * Null for a bookie in clear that is open to everybody, whose requests then cost nothing more. Blocks for reading the rules. Fails with {@link
-     * io.daybook.bookie.BookieException.Refused} if they, or the provider, cannot be used.
+     * Creates the state for a configuration, and blocks while it reads the rules.
      *
-     * @param files reads the rules again and again; may block
+     * @param reloadLoop the loop that reloads the rules file, and so may block
+     * @return null for a plaintext bookie without authentication, whose requests then skip all checks
+     * @throws io.daybook.bookie.BookieException.Refused if the rules or the provider cannot be loaded
      */
     static @Nullable AccessControl of(SecurityConfig config, Loop files) {
         if (!config.provesClients()) {

@@ -8,21 +8,23 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Where the bookie's admin server listens: section {@code bookie.admin} of the configuration file. Whoever starts the process starts that server; the bookie only publishes where it is.
+ * The settings of a bookie's admin server: section {@code bookie.admin} of the configuration file. The code that starts
+ * the bookie also starts the admin server. The bookie itself only publishes the address in its registration.
  *
- * @param on whether there is to be one
- * @param bind where to listen; port 0 takes any free one, and publishes nothing
- * @param names further host names under which browsers and monitoring may call it
+ * @param on whether the admin server is enabled
+ * @param bind the address to listen on; port 0 selects a free port, and is not published until {@link #listening} sets
+ *     the actual port
+ * @param names additional host names that the server accepts in the {@code Host} header
  */
 public record AdminConfig(boolean on, HostPort bind, List<String> names) {
     private static final Set<String> OFF = Set.of("off", "no", "none", "false");
     private static final String LOOPBACK = "127.0.0.1";
 
-    /** On any free loopback port. */
+    /** Enables the admin server on a free loopback port. */
     public static final AdminConfig DEFAULT = new AdminConfig(true, new HostPort(LOOPBACK, 0), List.of());
 
     public AdminConfig {
-        Check.argument(!names.contains(""), "a name of the admin server is empty");
+        Check.argument(!names.contains(""), "a host name of the admin server is empty");
         names = List.copyOf(names);
     }
 
@@ -42,11 +44,11 @@ public record AdminConfig(boolean on, HostPort bind, List<String> names) {
         if (port.matches("[0-9]{1,5}") && Integer.parseInt(port) <= 65_535) {
             return Integer.parseInt(port);
         }
-        section.problem("port", "is '%s', but must be a port, 0 for any free one, or off".formatted(port));
+        section.problem("port", "is '%s', but must be a port number, 0 for a free port, or off".formatted(port));
         return 0;
     }
 
-    /** This configuration with the port that the server got. */
+    /** Returns a copy with the port that the server is actually bound to. */
     public AdminConfig listening(int port) {
         return new AdminConfig(on, new HostPort(bind.host(), port), names);
     }

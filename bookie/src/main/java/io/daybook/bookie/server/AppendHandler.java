@@ -8,31 +8,36 @@ import io.daybook.ledger.protocol.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 
-/** Adds and explicit last confirmed ids: what they are about stands in their bodies, not in the fields beside them. */
+/**
+ * Handles add requests and writes of the explicit LAC (last add confirmed). The ledger id is taken from the request's
+ * body. The id in the request's own fields is only echoed in the response.
+ */
 final class AppendHandler {
-    private static final int LAC_PACKET_MIN = 16; // ledger id, last confirmed id
-    private static final int LAC_PACKET_MAX = 64; // the longest digest has 20 bytes
+    // The ledger id and the LAC.
+    private static final int LAC_PACKET_MIN = 16;
+    // An upper bound: a packet also has a digest, which is at most 20 bytes long.
+    private static final int LAC_PACKET_MAX = 64;
     private static final int LAC_AT = 8;
 
     private AppendHandler() {}
 
-    /** The ledger whose loop must have the request; −1 if its body is too short to say. */
+    /** Returns the ledger id in the entry, or -1 if the entry is too short to have one. */
     static long ledgerOf(Request.Add add) {
         return add.body().readableBytes() < EntryHeader.IDS_SIZE ? -1 : EntryHeader.ledgerId(add.body());
     }
 
-    /** As {@link #ledgerOf(Request.Add)}. */
+    /** Returns the ledger id in the LAC packet, or -1 if the packet has an invalid size. */
     static long ledgerOf(Request.WriteLac write) {
         int size = write.body().readableBytes();
         return size < LAC_PACKET_MIN || size > LAC_PACKET_MAX ? -1 : EntryHeader.ledgerId(write.body());
     }
 
-    /** Gives an add with a body of sufficient length to its ledger. */
+    /** Passes an add to its ledger. The caller has checked that the entry has a ledger id. */
     static void add(RequestContext context, Request.Add add) {
         context.ledgers().add(EntryHeader.ledgerId(add.body()), new SingleAdd(context, add));
     }
 
-    /** Gives a packet of sufficient length to its ledger. */
+    /** Passes an explicit LAC to its ledger. The caller has checked the size of the packet. */
     static void writeLac(RequestContext context, Request.WriteLac write) {
         ByteBuf body = write.body();
         long ledgerId = EntryHeader.ledgerId(body);
@@ -52,7 +57,7 @@ final class AppendHandler {
                         status -> context.answer(new Response.WriteLac(write.tag(), status, write.ledgerId())));
     }
 
-    /** A group of one; echoes the fields of its request. */
+    /** Adapts a single add request to an {@link AddGroup} with one entry. */
     private static final class SingleAdd extends AddGroup {
         private final RequestContext context;
         private final Request.Add request;

@@ -20,24 +20,28 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All settings of one bookie: sections {@code bookie} and {@code metadata}, and the key {@code memory}.
+ * All settings of a bookie: the sections {@code bookie} and {@code metadata} and the key {@code memory} of the
+ * configuration file. Create one with {@link #builder}.
  *
- * @param bind where to listen; port 0 takes any free one
- * @param advertised host under which clients reach the bookie
- * @param id name in metadata; null: the one that its directories have, or a new one
- * @param frameSizeMax largest frame taken or sent, with its length
- * @param firstTouchCheck whether a ledger is looked up in metadata before the bookie keeps anything of it (R65a)
- * @param readOnly whether the bookie takes no new entries from the start
- * @param lossAccepted whether to start, as a new incarnation, when directories are empty or older than they were (R79)
- * @param loops threads that own connections and ledgers
- * @param memory bound of caches and queues together, outside the Java heap
- * @param metadata where the cluster's metadata is
- * @param sessionTimeout how long the bookie may be out of touch with it before it counts as down
- * @param labels where the bookie stands, for placement; published in its registration
- * @param gc how the room of deleted ledgers is freed
- * @param repair how the bookie helps to replace lost copies
- * @param admin where its admin server listens
- * @param security who may talk to the bookie, and how
+ * @param bind the address to listen on; port 0 selects a free port
+ * @param advertised the host at which clients reach the bookie
+ * @param id the bookie's id; null to use the id stored in its directories, or to generate one
+ * @param frameSizeMax the maximum size of a request or response frame, including its length prefix
+ * @param firstTouchCheck whether the bookie looks a ledger up in the metadata store before it stores anything for it
+ * @param readOnly whether the bookie starts in read-only mode
+ * @param lossAccepted whether the bookie may start, as a new incarnation, although directories are empty or were
+ *     restored from an older copy
+ * @param loops the number of event loop threads that serve connections and ledgers
+ * @param memory the off-heap memory for all caches and queues
+ * @param metadata the location of the cluster's metadata
+ * @param sessionTimeout how long the bookie may be out of contact with the metadata store before it counts as down
+ * @param journal the settings of the journals
+ * @param storage the settings of entry logs, index and caches
+ * @param labels the bookie's location, such as zone and rack, which it publishes for placement
+ * @param gc the settings of garbage collection
+ * @param repair the settings of re-replication
+ * @param admin the settings of the admin server
+ * @param security the settings of TLS, authentication and authorization
  */
 public record BookieConfig(
         HostPort bind,
@@ -243,7 +247,13 @@ public record BookieConfig(
                 GcConfig.DEFAULT);
     }
 
-    /** A bookie that keeps everything below {@code folder}, listens on a loopback port, and has defaults for the rest. */
+    /**
+     * Returns the default configuration of a bookie that listens on loopback.
+     *
+     * @param folder the parent of the journal and data directories
+     * @param metadata the location of the cluster's metadata
+     * @param port the port to listen on, or 0 for a free port
+     */
     public static BookieConfig in(Path folder, MetadataUri metadata, int port) {
         return new BookieConfig(
                 new HostPort("127.0.0.1", port),
@@ -270,7 +280,11 @@ public record BookieConfig(
         return StorageConfig.builder(directories, memory).build();
     }
 
-    /** Reads a whole configuration; problems are recorded in the sections. {@code root} is the top of the file. */
+    /**
+     * Reads the bookie's settings. Invalid values do not throw, but are recorded as problems of the configuration.
+     *
+     * @param root the top-level section of the configuration
+     */
     public static BookieConfig from(ConfigSection root) {
         ConfigSection bookie = root.section("bookie");
         DataSize memory = root.size("memory", defaultMemory(), MEMORY_MIN, DataSize.gibibytes(1024));
@@ -307,7 +321,10 @@ public record BookieConfig(
                 SecurityConfig.from(bookie));
     }
 
-    /** Each journal serves the ledgers of some loops: fewer loops would leave a journal without any. */
+    /**
+     * Reads the number of loops. Each loop writes to one journal, so fewer loops than journals would leave a journal
+     * unused.
+     */
     private static int loops(ConfigSection bookie, int journals) {
         int loops = bookie.integer("loops", Math.max(defaultLoops(), journals), 1, LOOPS_MAX);
         if (loops < journals) {
@@ -347,13 +364,13 @@ public record BookieConfig(
         }
     }
 
-    /** Less in a small container, where Java allows less outside its heap. */
+    /** Lowers the default in a small container, where the JVM allows less direct memory. */
     private static DataSize defaultMemory() {
         long allowed = PlatformDependent.maxDirectMemory() >> 20 << 20;
         return DataSize.bytes(Math.max(MEMORY_MIN.bytes(), Math.min(MEMORY.bytes(), allowed)));
     }
 
-    /** One loop per two processors: the journal, the flusher and the kernel want some too. */
+    /** Uses one loop per two processors, which leaves CPU time for the journal, the flusher and the kernel. */
     private static int defaultLoops() {
         return Math.max(1, Math.min(16, Runtime.getRuntime().availableProcessors() / 2));
     }
@@ -362,14 +379,20 @@ public record BookieConfig(
         return DataSize.bytes(Math.max(of.bytes() / 100 * percent, 1 << 20));
     }
 
-    /** Largest frame that the bookie takes: one whose entry would not fit into a record of the journal could only be refused, again and again. */
+    /**
+     * Returns the effective maximum frame size. It is {@link #frameSizeMax}, limited to the size of a journal record,
+     * because a larger entry could never be stored.
+     */
     public DataSize frameSizeTaken() {
         return frameSizeMax.compareTo(JournalConfig.RECORD_SIZE_MAX) <= 0
                 ? frameSizeMax
                 : JournalConfig.RECORD_SIZE_MAX;
     }
 
-    /** What requests and answers may hold: no more than the journal may queue, if that is enough for two frames. */
+    /**
+     * Returns the limits for requests and responses in flight. They get a share of {@link #memory}, but no more than
+     * the journal's queue size, and always enough for two frames.
+     */
     public ServerLimits limits() {
         DataSize share = percent(memory, REQUESTS_PERCENT);
         DataSize queue = journal.queueSizeMax();
@@ -377,8 +400,10 @@ public record BookieConfig(
     }
 
     /**
-     * The journal with a queue for all that {@link #limits} let in, so that it never refuses an entry because its disk is slow: a stock writer would replace the
-     * bookie. Each loop may take one request more than it has room for, and the records of small entries take up to twice as much as the entries.
+     * Returns the journal configuration with a queue that is large enough for all requests that {@link #limits} admits.
+     * The journal then never rejects an entry because its disk is slow, which would make a BookKeeper writer replace
+     * the bookie. Each loop can exceed its limit by one request, and the journal record of a small entry can be twice
+     * as large as the entry.
      */
     JournalConfig journalForAll() {
         long most =
@@ -387,12 +412,15 @@ public record BookieConfig(
                 DataSize.bytes(Math.max(most, journal.queueSizeMax().bytes())));
     }
 
-    /** Where everything is. */
+    /** Returns the bookie's directories and the paths of the files in them. */
     public Layout layout() {
         return Layout.of(journal.directories(), storage.directories());
     }
 
-    /** Where others find the admin server, or null if there is none, or none that knows its port yet. */
+    /**
+     * Returns the address at which other machines reach the admin server, or null if the server is disabled or its port
+     * is not known yet.
+     */
     public @Nullable HostPort adminAddress() {
         if (!admin.on() || admin.bind().port() == 0) {
             return null;
@@ -402,7 +430,7 @@ public record BookieConfig(
                 ANY_HOST.contains(host) ? advertised : host, admin.bind().port());
     }
 
-    /** This configuration with other switches. */
+    /** Returns a copy with the given values of {@link #firstTouchCheck} and {@link #readOnly}. */
     public BookieConfig with(boolean checkFirstTouch, boolean startReadOnly) {
         return toBuilder()
                 .firstTouchCheck(checkFirstTouch)
@@ -410,7 +438,7 @@ public record BookieConfig(
                 .build();
     }
 
-    /** This configuration with another host to listen on and to be reached under. */
+    /** Returns a copy that both binds to and advertises the given host. */
     public BookieConfig withHost(String host) {
         return toBuilder()
                 .bind(new HostPort(host, bind.port()))
@@ -418,17 +446,20 @@ public record BookieConfig(
                 .build();
     }
 
-    /** This configuration with a name of its own, which does not depend on the address. */
+    /** Returns a copy with the given bookie id. */
     public BookieConfig withId(BookieId name) {
         return toBuilder().id(name).build();
     }
 
-    /** This configuration with another session time-out. */
+    /** Returns a copy with the given session timeout. */
     public BookieConfig withSessionTimeout(Duration timeout) {
         return toBuilder().sessionTimeout(timeout).build();
     }
 
-    /** This configuration with another bound for caches and queues; sections keep their sizes. */
+    /**
+     * Returns a copy with the given memory. The write, read and index caches are resized to their default shares of it,
+     * and the read-ahead is lowered if it no longer fits into the read cache.
+     */
     public BookieConfig withMemory(DataSize other) {
         StorageConfig divided = defaultStorage(storage.directories(), other);
         StorageConfig resized = storage.toBuilder()
@@ -443,7 +474,13 @@ public record BookieConfig(
         return toBuilder().memory(other).storage(resized).build();
     }
 
-    /** This configuration for a bookie that was at {@code address} and goes on there with these storage directories alone: what others had is lost. */
+    /**
+     * Returns the configuration for restarting a bookie after a storage disk has failed. It accepts the loss of the
+     * data in all other storage directories.
+     *
+     * @param address the bookie's current address, whose port is kept
+     * @param directories the storage directories that still work
+     */
     public BookieConfig goingOn(HostPort address, List<Path> directories) {
         return toBuilder()
                 .bind(new HostPort(bind.host(), address.port()))
@@ -452,27 +489,27 @@ public record BookieConfig(
                 .build();
     }
 
-    /** This configuration with another part in repairs. */
+    /** Returns a copy with the given repair settings. */
     public BookieConfig withRepair(RepairConfig other) {
         return toBuilder().repair(other).build();
     }
 
-    /** This configuration with another admin server. */
+    /** Returns a copy with the given admin server settings. */
     public BookieConfig withAdmin(AdminConfig other) {
         return toBuilder().admin(other).build();
     }
 
-    /** This configuration with other rules for who may talk to the bookie. */
+    /** Returns a copy with the given security settings. */
     public BookieConfig withSecurity(SecurityConfig other) {
         return toBuilder().security(other).build();
     }
 
-    /** This configuration with other times for garbage. */
+    /** Returns a copy with the given garbage collection settings. */
     public BookieConfig withGc(GcConfig other) {
         return toBuilder().gc(other).build();
     }
 
-    /** This configuration with another journal. */
+    /** Returns a copy with the given journal settings. */
     public BookieConfig withJournal(JournalConfig other) {
         return toBuilder().journal(other).build();
     }

@@ -39,19 +39,22 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bookie with everything it stands on for real: threads, sockets, disks, ZooKeeper. Several may live in one process.
+ * Runs a {@link BookieServer} with real threads, sockets, disks and a ZooKeeper session, together with auto-recovery.
+ * One JVM can run several of them.
  *
- * <p><b>Threads.</b> Safe from any; futures complete on a thread of the bookie's, or of its end.
+ * <p>Thread safety: all methods may be called from any thread. Futures complete on one of the bookie's threads, or on
+ * the thread that shuts it down.
  *
  * @hidden
  */
 @Internal
 public final class BookieProcess {
-    /** Exit status after a loop ended because of a bug. */
+    /** The exit status after a bug has terminated one of the bookie's loops. */
     public static final int EXIT_BROKEN = 21;
 
     private static final Clock CLOCK = SystemClock.INSTANCE;
-    static final int READERS = 2; // concurrent disk reads; more help only a disk with a deep queue
+    // The number of concurrent disk reads. More would help only a disk with a deep queue.
+    static final int READERS = 2;
 
     private final NettyLoops serving;
     private final ThreadLoop control;
@@ -64,15 +67,17 @@ public final class BookieProcess {
     private final NettyTransport transport;
     private final UnaryOperator<BookieSeams> replacing;
 
-    private @Nullable MetaStore metaStore; // control loop
-    private @Nullable AutoRecovery recovery; // control loop
-    private @Nullable ClusterClock clusterClock; // control loop
-    private volatile @Nullable BookieServer server; // set once started
+    // This field and the next two are confined to the control loop.
+    private @Nullable MetaStore metaStore;
+    private @Nullable AutoRecovery recovery;
+    private @Nullable ClusterClock clusterClock;
+    // Null until the bookie has started.
+    private volatile @Nullable BookieServer server;
     private volatile boolean stopping;
 
     private BookieProcess(BookieConfig config, Host host, String name, UnaryOperator<BookieSeams> replacing) {
         this.replacing = replacing;
-        // a loop that has ended leaves its ledgers without an owner: the bookie ends rather than stay registered (R96)
+        // If a loop dies, its ledgers have no owner. The bookie must then exit instead of staying registered (R96).
         FailureHandler failures = (loop, failure) -> {
             FailureHandler.logging().onFailure(loop, failure);
             host.exit(EXIT_BROKEN, "loop %s ended: %s".formatted(loop, failure));
@@ -98,23 +103,28 @@ public final class BookieProcess {
     }
 
     /**
-     * Starts a bookie. The future fails with {@link BookieException.Refused}, leaving nothing running.
+     * Starts a bookie. If it cannot start, the future fails with {@link BookieException.Refused}, and nothing is left
+     * running.
      *
-     * @param name of its threads, such as {@code db} or {@code b1}
-     * @param host told to exit when the disks fail (R32), or when a loop ends because of a bug
+     * @param host is asked to exit when the disks fail (R32), or when a bug terminates a loop
+     * @param name the prefix of the thread names, such as {@code db} or {@code b1}
      */
     public static CompletableFuture<BookieProcess> start(BookieConfig config, Host host, String name) {
         return start(config, host, name, UnaryOperator.identity());
     }
 
-    /** As the other, with {@code replacing} given what the bookie stands on: it may put something else in its place, such as a disk that fails. */
+    /**
+     * Starts a bookie like {@link #start(BookieConfig, Host, String)}, but lets the caller replace its dependencies.
+     *
+     * @param replacing receives the real dependencies and returns those to use, for example with a disk that fails
+     */
     public static CompletableFuture<BookieProcess> start(
             BookieConfig config, Host host, String name, UnaryOperator<BookieSeams> replacing) {
         CompletableFuture<BookieProcess> started = new CompletableFuture<>();
         long most = PlatformDependent.maxDirectMemory();
         if (config.memory().bytes() > most) {
             started.completeExceptionally(new BookieException.Refused(
-                    "memory is %s but this JVM may use only %s outside its heap; lower memory or raise -XX:MaxDirectMemorySize"
+                    "memory is %s, but this JVM allows only %s of direct memory; lower memory or raise -XX:MaxDirectMemorySize"
                             .formatted(config.memory(), DataSize.bytes(most))));
             return started;
         }
@@ -130,7 +140,10 @@ public final class BookieProcess {
         return started;
     }
 
-    /** With the id that the bookie's certificate says, if it says one: clients turn away a bookie under another. */
+    /**
+     * Sets the bookie's id from its certificate, if that names one. Clients reject a bookie whose id differs from its
+     * certificate.
+     */
     private static BookieConfig named(BookieConfig config) {
         if (!config.security().tls().on()) {
             return config;
@@ -144,7 +157,7 @@ public final class BookieProcess {
         if (!certified.kind().equals(PeerName.BOOKIE)
                 || id != null && !id.value().equals(certified.name())) {
             throw new BookieException.Refused(
-                    "the certificate in %s is that of %s, not of %s; name the right file, or have one made with 'daybook tls init'"
+                    "the certificate in %s belongs to %s, not to %s; configure the right file, or create one with 'daybook tls init'"
                             .formatted(
                                     config.security().tls().files().certificate(),
                                     certified,
@@ -186,7 +199,7 @@ public final class BookieProcess {
                 .thenCompose(served -> rule.mark().thenApply(marked -> served));
     }
 
-    /** Replaces copies that other bookies have lost, beside the requests of one loop. */
+    /** Starts auto-recovery, which re-replicates lost copies. It shares the last serving loop with client requests. */
     private AutoRecovery repairs(BookieConfig config, BookieServer served, MetaStore opened) {
         List<Loop> loops = serving.loops().all();
         return AutoRecovery.start(
@@ -203,7 +216,7 @@ public final class BookieProcess {
     private static BookieException.Refused unreachable(BookieConfig config, @Nullable Throwable failure) {
         return new BookieException.Refused(
                 "the metadata store at %s cannot be reached: %s; start it, or correct the metadata URI"
-                        .formatted(config.metadata(), failure == null ? "no answer" : failure.getMessage()),
+                        .formatted(config.metadata(), failure == null ? "no response" : failure.getMessage()),
                 failure);
     }
 
@@ -230,47 +243,52 @@ public final class BookieProcess {
                 metrics);
     }
 
-    /** The cluster's metadata, open until the bookie has stopped. */
+    /** Returns the cluster's metadata store, which stays open until the bookie has stopped. */
     public SameClusterStore metadata() {
         return running().metadata();
     }
 
-    /** All that the bookie measures. */
+    /** Returns the bookie's metrics. */
     public Metrics metrics() {
         return metrics;
     }
 
-    /** Where clients reach it. */
+    /** Returns the address at which clients reach the bookie. */
     public HostPort address() {
         return running().address();
     }
 
-    /** Its name in metadata. */
+    /** Returns the bookie's id. */
     public BookieId id() {
         return running().id();
     }
 
-    /** Why it takes no new entries; empty while it takes them. */
+    /** Returns the reasons why the bookie is read-only, or an empty list if it is writable. */
     public List<String> whyReadOnly() {
         return running().whyReadOnly();
     }
 
-    /** Whether it has started and does not stop. */
+    /** Returns whether the bookie has started and is not shutting down. */
     public boolean serves() {
         return server != null && !stopping;
     }
 
-    /** Takes no new entries, or takes them again. */
+    /**
+     * Switches read-only mode on or off. The bookie stays read-only if there is another reason, such as a full disk.
+     */
     public CompletableFuture<Void> readOnly(boolean on) {
         return running().readOnly(on);
     }
 
-    /** Stops in order; completes when threads and files are free. */
+    /** Shuts the bookie down gracefully. Completes when its threads have ended and its files are closed. */
     public CompletableFuture<Void> stop() {
         return ending(true);
     }
 
-    /** Stops as if it had died: connections are reset, nothing is flushed. Completes when threads and files are free. */
+    /**
+     * Stops the bookie as if it had been killed: connections are reset, and nothing is flushed. Completes when its
+     * threads have ended and its files are closed.
+     */
     public CompletableFuture<Void> crash() {
         return ending(false);
     }
@@ -301,7 +319,9 @@ public final class BookieProcess {
         return ended;
     }
 
-    /** Closes everything from a thread that is none of those to be closed. */
+    /**
+     * Closes all resources and then runs {@code then}. Uses a new thread, because a loop cannot wait for its own end.
+     */
     private void end(Runnable then) {
         ThreadLoop last = ThreadLoop.start(control.name() + "-end", CLOCK);
         last.execute(() -> {

@@ -14,13 +14,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * What a bookie stands on; real in production, simulated in simulations. All of it stays its maker's, who closes it after the bookie; lock
- * and index are the bookie's own.
+ * The external dependencies of a bookie, which are real in production and simulated in the simulator. Their creator
+ * owns them, and closes them after the bookie. Only the lock and the index are created and closed by the bookie.
  *
- * @param lock keeps others out of the directories
- * @param index opens the index over the entry logs in a folder; called on the flush loop. It is derived from the logs, so that it may begin empty
- * @param allocator of frames and what reads return
- * @param metrics gets the bookie's meters
+ * @param lock locks the bookie's directories against other processes
+ * @param index opens the entry index in a directory; called on the flush loop. The index may start empty, because it is
+ *     rebuilt from the entry logs
+ * @param allocator allocates frames and the buffers that reads return
+ * @param metrics the registry for the bookie's metrics
  */
 public record BookieSeams(
         BookieLoops loops,
@@ -34,7 +35,7 @@ public record BookieSeams(
         ByteBufAllocator allocator,
         Metrics metrics) {
 
-    /** With meters that nobody reads. */
+    /** Creates dependencies with a new metrics registry. */
     public BookieSeams(
             BookieLoops loops,
             Transport transport,
@@ -48,7 +49,7 @@ public record BookieSeams(
         this(loops, transport, disk, metaStore, entropy, host, lock, index, allocator, new Metrics());
     }
 
-    /** With an index that needs no folder. */
+    /** Creates dependencies with an index that needs no directory, such as one in memory. */
     public BookieSeams(
             BookieLoops loops,
             Transport transport,
@@ -62,16 +63,21 @@ public record BookieSeams(
         this(loops, transport, disk, metaStore, entropy, host, lock, folder -> index.get(), allocator);
     }
 
-    /** The same with another network and other disks. */
+    /** Returns a copy with another transport and disk, and a new metrics registry. */
     public BookieSeams with(Transport otherTransport, Disk otherDisk) {
         return new BookieSeams(loops, otherTransport, otherDisk, metaStore, entropy, host, lock, index, allocator);
     }
 
-    /** Takes the lock of a bookie's directories. */
+    /** Locks a bookie's directories. */
     @FunctionalInterface
     public interface LockMaker {
 
-        /** Fails with {@link io.daybook.bookie.BookieException.Refused} when somebody else has it, or the directories cannot be used. */
+        /**
+         * Acquires the lock.
+         *
+         * @throws io.daybook.bookie.BookieException.Refused if another process holds it, or the directories are
+         *     unusable
+         */
         Lock take(Layout layout);
     }
 

@@ -47,31 +47,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One bookie, put together, started in order and stopped in reverse.
+ * Assembles the components of one bookie, starts them in order, and stops them in reverse order.
  *
- * <p>To start: the port is taken, the cluster's layout read, the directories' identity checked (R78), the entry store opened, the journal
- * replayed into it and flushed (R33), ledgers that lost entries are marked ({@link DataLossHandling}); only then do requests get in and the bookie registers (R39). Whatever is refused
- * undoes what was done before.
+ * <p>Startup has these steps. If one fails, the earlier ones are undone.
  *
- * <p><b>Threads.</b> {@link #start}, {@link #stop}, {@link #crash} and {@link #readOnly} are safe from any; steps run on the control loop.
+ * <ol>
+ *   <li>Bind the port, and read the cluster's layout.
+ *   <li>Verify that the directories belong to this bookie (R78).
+ *   <li>Open the entry store, replay the journal into it, and flush (R33).
+ *   <li>Mark the ledgers that may have lost entries as suspect ({@link DataLossHandling}).
+ *   <li>Accept requests, and register in the metadata store (R39).
+ * </ol>
  *
- * <p><b>Failure.</b> When the journal or the store cannot write, nothing is acknowledged any more, the bookie is taken off the list, and
- * {@link io.daybook.base.seam.Host#exit} is called with {@link #EXIT_STORAGE_FAILED} (R32). It is called with {@link #EXIT_REPLACED} when another process has
- * taken the bookie's place on the list.
+ * <p>If the journal or the store can no longer write, the bookie stops acknowledging, unregisters, and calls
+ * {@link io.daybook.base.seam.Host#exit} with {@link #EXIT_STORAGE_FAILED} (R32). If another process registers under
+ * this bookie's id, it exits with {@link #EXIT_REPLACED}.
+ *
+ * <p>Thread safety: {@link #start}, {@link #stop}, {@link #crash} and {@link #readOnly} may be called from any thread.
+ * All steps run on the control loop.
  */
 public final class BookieServer {
-    /** Exit status after a failed write or sync: the disk needs looking after. */
+    /** The exit status after a failed write or sync. An operator must check the disk. */
     public static final int EXIT_STORAGE_FAILED = 20;
-    /** Exit status after another process took this bookie's name: of two that answer for the same entries, each lacks what the other took. */
+    /**
+     * The exit status after another process has registered under this bookie's id. If both kept running, each would
+     * lack the entries that the other accepted.
+     */
     public static final int EXIT_REPLACED = 22;
 
     private static final Logger LOG = LoggerFactory.getLogger(BookieServer.class);
 
-    /** What a stop waits for a metadata store that may not answer. */
+    /** How long a shutdown waits for a metadata store that may be unavailable. */
     private static final Duration FAREWELL = Duration.ofMillis(500);
-    /** What it waits for the last renewal where the store does answer: disks may be slow. */
+    /**
+     * How long a shutdown waits for each of its last writes, such as the heartbeat and the identity renewal, if the
+     * metadata store is available. It is longer because disks can be slow.
+     */
     private static final Duration LAST_RENEWAL = Duration.ofSeconds(5);
-    /** R24 holds here, also for negatives; a loss raises the incarnation (R79); deletions are remembered (R65). */
+    /**
+     * The features that the registration advertises to clients. The first three are guarantees: a fence is durable
+     * before any response to it, even a negative one (R24); data loss raises the incarnation (R79); and deleted ledgers
+     * leave tombstones (R65).
+     */
     private static final String FEATURES =
             "durable-fence,incarnation,tombstone,group-add,striped-batch-read,entry-list-range,suspect-report,scrub";
 
@@ -85,13 +102,15 @@ public final class BookieServer {
     private final WriteGate gate = new WriteGate();
     private final ReadOnlyReasons reasons = new ReadOnlyReasons(gate);
 
-    private Transport.@Nullable Listener listener; // control loop only, as is all below
+    // This field and the following non-volatile ones are confined to the control loop.
+    private Transport.@Nullable Listener listener;
     private @Nullable SameClusterStore metadata;
     private @Nullable DiskWatch diskWatch;
     private @Nullable Upkeep upkeep;
     private @Nullable RestoreWatch restoreWatch;
     private @Nullable IdentityRenewal renewal;
-    private boolean tookLeave; // the metadata store answered at the end
+    // Whether the metadata store responded in time when the bookie unregistered.
+    private boolean tookLeave;
     private boolean exiting;
     private BookieSeams.@Nullable Lock lock;
     private @Nullable EntryIndex index;
@@ -114,12 +133,19 @@ public final class BookieServer {
         this.directories = new DurableFiles(seams.disk(), control);
     }
 
-    /** Starts a bookie. Completes on the control loop when it is registered; fails with {@link BookieException.Refused}. */
+    /**
+     * Starts a bookie without access control. Completes on the control loop once the bookie is registered, or fails
+     * with {@link BookieException.Refused}.
+     */
     public static Promise<BookieServer> start(BookieConfig config, BookieSeams seams) {
         return start(config, seams, null);
     }
 
-    /** @param access null: everybody may do everything, in clear */
+    /**
+     * Starts a bookie.
+     *
+     * @param access the security state; null for plaintext without authentication
+     */
     static Promise<BookieServer> start(BookieConfig config, BookieSeams seams, @Nullable AccessControl access) {
         BookieServer server = new BookieServer(config, seams, access);
         Promise<BookieServer> started = server.control.promise();
@@ -138,27 +164,30 @@ public final class BookieServer {
         return started;
     }
 
-    /** Where it listens, as told to clients. */
+    /** Returns the address that the bookie advertises to clients. */
     public HostPort address() {
         return Objects.requireNonNull(address);
     }
 
-    /** Its name in metadata. */
+    /** Returns the bookie's id. */
     public BookieId id() {
         return Objects.requireNonNull(id);
     }
 
-    /** Takes no new entries, or takes them again unless there is another reason; completes on the control loop when the registration says so. */
+    /**
+     * Switches read-only mode on or off. The bookie stays read-only if there is another reason. Completes on the
+     * control loop when the registration has been updated.
+     */
     public Promise<Void> readOnly(boolean on) {
         return readOnly(Reason.ASKED, on);
     }
 
-    /** The cluster's metadata; once it has started, from any thread. */
+    /** Returns the cluster's metadata store. May be called from any thread once the bookie has started. */
     SameClusterStore metadata() {
         return Objects.requireNonNull(metadata, "the bookie has not started");
     }
 
-    /** Why it takes no new entries; empty while it takes them. Safe from any thread. */
+    /** Returns the reasons why the bookie is read-only, or an empty list if it is writable. Thread-safe. */
     public List<String> whyReadOnly() {
         return reasons.sentences();
     }
@@ -172,21 +201,27 @@ public final class BookieServer {
         return done;
     }
 
-    /** Ends in order: off the list, connections closed, everything flushed. Completes on the control loop; ending twice is harmless. */
+    /**
+     * Shuts the bookie down gracefully: unregisters, closes all connections, and flushes. Completes on the control
+     * loop. Idempotent.
+     */
     public Promise<Void> stop() {
         Promise<Void> ended = control.promise();
         control.run(() -> Futures.whenDone(end(true), control, (done, failure) -> ended.complete(null)));
         return ended;
     }
 
-    /** Ends as if the process had died: connections are reset, nothing is flushed, nothing said. Completes when files and loops are free. */
+    /**
+     * Stops the bookie as if its process had been killed: resets the connections, and neither flushes nor unregisters.
+     * Completes when the bookie no longer uses its files and loops.
+     */
     public Promise<Void> crash() {
         Promise<Void> ended = control.promise();
         control.run(() -> Futures.whenDone(end(false), control, (done, failure) -> ended.complete(null)));
         return ended;
     }
 
-    // ---- start; on the control loop
+    // ---- startup, on the control loop
 
     private Promise<Void> steps() {
         return listen().thenCompose(
@@ -318,7 +353,8 @@ public final class BookieServer {
         tasks.obey(restores);
         upkeep = tasks;
         countFailedDirectories();
-        // before it registers, it has to know whether it takes new entries: clients choose it for new ledgers at once
+        // Determine the read-only state before registering, because clients may choose the bookie for new ledgers
+        // immediately.
         return restores.start(requests)
                 .thenCompose(verified -> tasks.followOrders())
                 .thenCompose(told -> config.readOnly() ? control.<Void>completed(null) : watchSpace())
@@ -353,7 +389,7 @@ public final class BookieServer {
                 });
     }
 
-    /** Goes read-only while the disks are nearly full; a bookie that is read-only for another reason stays so. */
+    /** Starts to monitor free space. The bookie is read-only while its disks are nearly full. */
     private Promise<Void> watchSpace() {
         DiskWatch.Listener ofSpace = new DiskWatch.Listener() {
             @Override
@@ -405,10 +441,11 @@ public final class BookieServer {
             upkeep.roomIsShort(nearlyFull);
         }
         Objects.requireNonNull(journals).roomIsShort(nearlyFull);
-        Objects.requireNonNull(store).tryDisks(); // a dead one has no room either
+        // A disk that has failed also reports no free space, so probe the disks.
+        Objects.requireNonNull(store).tryDisks();
         Futures.whenDone(readOnly(Reason.SPACE, nearlyFull), control, (moved, failure) -> {
             if (failure != null) {
-                LOG.warn("bookie {}: its registration could not be changed: {}", id(), failure.getMessage());
+                LOG.warn("bookie {}: cannot update its registration: {}", id(), failure.getMessage());
             }
         });
     }
@@ -444,16 +481,16 @@ public final class BookieServer {
         }
         if (failure instanceof IOException io) {
             return new BookieException.Refused(
-                    "the bookie's directories %s cannot be used: %s; check that they can be made and belong to this user"
+                    "the bookie's directories %s cannot be used: %s; check that they can be created and belong to this user"
                             .formatted(config.layout().all(), FileReason.of(io)),
                     failure);
         }
         return new BookieException.Refused("the bookie cannot start: " + failure, failure);
     }
 
-    // ---- end; on the control loop
+    // ---- shutdown, on the control loop
 
-    /** Leaves the list of bookies and exits (R32). */
+    /** Unregisters the bookie and exits after a fatal storage failure (R32). */
     private void storageFailed(BookieException.Stopped failure) {
         LOG.error("{}", failure.getMessage());
         control.execute(
@@ -467,7 +504,10 @@ public final class BookieServer {
         }
     }
 
-    /** Off the list of bookies; a metadata store that does not answer holds that up only so long: the session ends with the process. */
+    /**
+     * Removes the bookie's registration, but waits only briefly for the metadata store. Otherwise the registration
+     * disappears when the session expires.
+     */
     private Promise<Void> leaveList() {
         Promise<Void> left = control.promise();
         if (registration == null) {
@@ -476,7 +516,7 @@ public final class BookieServer {
         }
         Loop.Timer patience = control.schedule(FAREWELL.toNanos(), () -> {
             if (left.complete(null)) {
-                LOG.warn("bookie {} stays on the list until its session ends: no metadata store answers", id);
+                LOG.warn("bookie {} stays registered until its session expires, because the metadata store does not respond", id);
             }
         });
         Futures.whenDone(registration.stop(), control, (off, failure) -> {
@@ -546,7 +586,10 @@ public final class BookieServer {
                 : Async.withTimeout(control, LAST_RENEWAL, "writing the last heartbeat", restoreWatch.finish());
     }
 
-    /** Waits for a renewal that is under way, and for one more if the metadata store answers; not for ever, since that may change. */
+    /**
+     * Waits for an identity renewal in flight, and runs a last one if {@code renewOnceMore} is set. The wait is
+     * limited, because the metadata store can become unavailable at any time.
+     */
     private Promise<Void> endRenewal(boolean oneMore) {
         if (renewal == null) {
             return control.completed(null);
@@ -570,7 +613,8 @@ public final class BookieServer {
             control.execute(() -> {
                 BookieSeams.Lock held = lock;
                 if (held != null && renewal != null) {
-                    // one that outlasts the stop may still write there, until the control loop ends at the latest
+                    // A renewal that outlasts the shutdown may still write to the directories, so keep the lock until
+                    // it completes or the control loop ends.
                     Futures.whenDone(renewal.close(), control, (ended, loopEnded) -> held.close());
                 } else if (held != null) {
                     held.close();
@@ -581,11 +625,11 @@ public final class BookieServer {
         return closed;
     }
 
-    /** One more step, whether or not the one before failed: what failed is logged, and the rest must still be closed. */
+    /** Chains a shutdown step that runs even if the previous step has failed. The failure is logged. */
     private Promise<Void> then(Promise<Void> before, Supplier<Promise<Void>> step) {
         return before.handle((done, failure) -> {
                     if (failure != null) {
-                        LOG.warn("a part of bookie {} did not stop in order", id, failure);
+                        LOG.warn("a component of bookie {} did not shut down cleanly", id, failure);
                     }
                     return step.get();
                 })

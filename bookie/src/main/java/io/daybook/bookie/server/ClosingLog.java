@@ -7,13 +7,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Says in the log which connections this bookie closed, and why: a few a minute, since a client that is refused comes again. Safe from any loop. */
+/**
+ * Logs the connections that this bookie closes, with the reason. The log is rate-limited to a few lines per minute,
+ * because a rejected client usually reconnects. Thread-safe.
+ */
 final class ClosingLog {
     private static final Logger LOG = LoggerFactory.getLogger(ClosingLog.class);
     private static final long PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
-    private static final int LINES_MAX = 10; // in a period
+    // The maximum number of lines per period.
+    private static final int LINES_MAX = 10;
 
-    private long sinceNanos; // guarded by this, as is all below
+    // The start of the current period. All mutable fields are guarded by this.
+    private long sinceNanos;
     private int lines;
     private int unsaid;
 
@@ -24,7 +29,7 @@ final class ClosingLog {
         }
     }
 
-    /** What is to be said of it; null if enough was said. */
+    /** Returns the line to log, or null if the rate limit suppresses it. */
     synchronized @Nullable String line(HostPort peer, DaybookException why, long nowNanos) {
         if (lines > 0 && nowNanos - sinceNanos >= PERIOD_NANOS) {
             lines = 0;

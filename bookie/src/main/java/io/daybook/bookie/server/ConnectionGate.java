@@ -11,19 +11,24 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bookie's listening address before and after it serves: the port is taken first of all, so that a second bookie on it is refused
- * before it touches a directory, and until the bookie is ready connections are closed at once. Safe from any loop.
+ * Accepts the connections to the bookie's port, and closes them immediately unless the bookie is serving.
+ *
+ * <p>The port is bound as the first step of startup, so that a second bookie on the same port fails before it touches
+ * any directory. This class covers the time from then until the bookie is ready, and the time after its shutdown.
+ *
+ * <p>Thread safety: may be called from any loop.
  */
 final class ConnectionGate implements Transport.Acceptor {
     private final Set<Conn> open = ConcurrentHashMap.newKeySet();
-    private volatile @Nullable RequestDispatcher inside; // null: closed
+    // Null while the gate is closed.
+    private volatile @Nullable RequestDispatcher inside;
 
-    /** Lets connections in from now on. */
+    /** Passes new connections to {@code dispatcher} from now on. */
     void open(RequestDispatcher dispatcher) {
         inside = dispatcher;
     }
 
-    /** Closes every connection, and each that comes. */
+    /** Closes all open connections, and rejects new ones. */
     void close() {
         inside = null;
         open.forEach(Conn::close);
@@ -48,7 +53,7 @@ final class ConnectionGate implements Transport.Acceptor {
         }
     }
 
-    /** Forgets the connection at its end. */
+    /** Wraps a handler in order to remove the connection from the set when it closes. */
     private final class Tracked implements ConnHandler {
         private final ConnHandler handler;
 
@@ -78,7 +83,7 @@ final class ConnectionGate implements Transport.Acceptor {
         }
     }
 
-    /** Of a connection that was not let in. */
+    /** The handler of a rejected connection, which discards all frames. */
     private static final class Turned implements ConnHandler {
         @Override
         public void onFrame(Conn conn, ByteBuf frame) {

@@ -6,32 +6,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Bounds the connections of a bookie: each takes one of the files that the process may have open, and without one a flush fails.
+ * Limits the number of connections to a bookie. Each one uses a file descriptor, and a flush fails if none is left.
  *
- * <p>With all places taken, a newcomer gets that of the connection on its loop that has been idle longest. Clients keep connections for as long as they live,
- * and open one again when they need it; so this costs the owner of an idle one next to nothing, where to refuse newcomers would lock out who has something to
- * do, for as long as the others stay. Only if none is idle is the newcomer turned away. Safe from any loop.
+ * <p>At the limit, a new connection evicts the longest-idle connection on its loop, and is rejected only if there is no
+ * idle one. Clients keep their connections open indefinitely and reconnect on demand, so an eviction costs an idle
+ * client almost nothing. Rejecting new connections instead would let idle clients lock out active ones.
+ *
+ * <p>Thread safety: may be called from any loop.
  */
 final class ConnectionLimit {
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimit.class);
 
     private final int max;
     private final AtomicInteger open = new AtomicInteger();
-    private final AtomicBoolean full = new AtomicBoolean(); // until a quarter of the places is free
+    // Set at the limit, and cleared when a quarter of the connections are free again. Used only for logging.
+    private final AtomicBoolean full = new AtomicBoolean();
 
     ConnectionLimit(int max) {
         this.max = max;
     }
 
-    /** Counts a newcomer on {@code home}, whose loop calls; false if it must be closed. {@link #leave} follows in either case. */
+    /**
+     * Counts a new connection. Must be called on its loop, and be followed by {@link #leave} whatever the result.
+     *
+     * @return false if the connection must be closed
+     */
     boolean enter(ServerLoop home) {
         if (open.incrementAndGet() <= max) {
             return true;
         }
         if (full.compareAndSet(false, true)) {
             LOG.warn(
-                    "all {} connections that this bookie may have are open: a new one takes the place of an idle one, or is turned away; the files that"
-                            + " the process may open (ulimit -n) set the limit",
+                    "the limit of {} connections is reached: a new connection evicts an idle one, or is rejected;"
+                            + " the limit follows from the number of files that the process may open (ulimit -n)",
                     max);
         }
         Session idle = home.takeLongestIdle();
@@ -43,7 +50,7 @@ final class ConnectionLimit {
 
     void leave() {
         if (open.decrementAndGet() < max - max / 4 && full.compareAndSet(true, false)) {
-            LOG.warn("there is room for new connections again, {} may be open", max);
+            LOG.warn("the number of connections is below the limit of {} again", max);
         }
     }
 }

@@ -5,16 +5,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 
-/** Tasks of one loop for another: those of one pass go over together. Belongs to the sending loop. */
+/**
+ * Sends tasks from one loop to another in batches: all tasks that are added during one pass of the sending loop are
+ * handed over together. Confined to the sending loop.
+ */
 final class CrossLoopQueue {
 
-    /** Something for the other loop to do. */
+    /** A task for the receiving loop. */
     interface Task {
 
-        /** Called on the other loop. */
+        /** Runs on the receiving loop. */
         void run();
 
-        /** The other loop has ended: releases what the task holds. Called on the sending loop. */
+        /** Releases the task's resources because the receiving loop has ended. Runs on the sending loop. */
         void discard();
     }
 

@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Handles a ledger with damaged entries on this bookie's disk (R84). The ledger becomes suspect, so that the bookie no
- * longer reports entries as absent, and its repair is requested. Readable entries are still served. Belongs to the
+ * longer reports entries as absent, and its repair is requested. Readable entries are still served. Confined to the
  * control loop.
  */
 final class DamageHandling {
@@ -42,7 +42,7 @@ final class DamageHandling {
         review.onSuspect(ledgerId);
     }
 
-    /** Also leaves repair hints, which tell the ledger's users which copies are affected. */
+    /** Makes a ledger suspect, and also stores repair hints that tell the ledger's users which copies are affected. */
     void found(long ledgerId) {
         suspect(ledgerId);
         LedgerId id = new LedgerId(ledgerId);
@@ -53,7 +53,7 @@ final class DamageHandling {
                 .onComplete(
                         done -> {},
                         failure ->
-                                LOG.warn("ledger={} its repair hints cannot be stored: {}", id, failure.getMessage()));
+                                LOG.warn("ledger={} cannot store its repair hints: {}", id, failure.getMessage()));
     }
 
     private List<RepairHint> hints(LedgerMetadata record) {

@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a bookie's directories where they are missing, and finds out which can be used: of several for journals, or for storage, one whose disk is dead may be left out. Whether
- * what it held may be lost is decided by those who look at the bookie's identity. Belongs to its loop.
+ * Creates a bookie's missing directories at startup, and determines which directories are usable. If the bookie has
+ * several journal or storage directories, one on a failed disk can be left out. The identity check then decides whether
+ * the bookie may start without that data. Confined to its loop.
  */
 final class DirectoryCheck {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryCheck.class);
@@ -32,7 +33,8 @@ final class DirectoryCheck {
     private final DurableFiles directories;
     private final Loop loop;
     private final Map<Path, IOException> unusable = new LinkedHashMap<>();
-    private boolean inUse; // one of the others has been a bookie's already
+    // Whether a usable directory already has a bookie's identity file.
+    private boolean inUse;
 
     DirectoryCheck(Layout configured, Disk disk, DurableFiles directories, Loop loop) {
         this.configured = configured;
@@ -41,7 +43,7 @@ final class DirectoryCheck {
         this.loop = loop;
     }
 
-    /** Completes with the directories that can be used. */
+    /** Completes with the usable directories, or fails with {@link BookieException.Refused}. */
     Promise<Layout> run() {
         Promise<Void> checked = loop.completed(null);
         for (Path directory : configured.all()) {
@@ -51,7 +53,7 @@ final class DirectoryCheck {
             List<Path> journals = usable(configured.allJournals());
             List<Path> data = usable(configured.allData());
             if (journals.isEmpty() || data.isEmpty() || !unusable.isEmpty() && !inUse) {
-                throw refused("see to its disk and its rights, or name another directory", null);
+                throw refused("check its disk and its permissions, or configure another directory", null);
             }
             return Layout.of(journals, data);
         });
@@ -63,19 +65,22 @@ final class DirectoryCheck {
                 .toList();
     }
 
-    /** What to tell when the others were not taken for the bookie: {@code refusal}, unless the reason is that one is left out. */
+    /**
+     * Improves the message of a failed identity check: if a directory was left out, that is reported as the reason.
+     * Otherwise returns {@code refusal} unchanged.
+     */
     BookieException.Refused explained(BookieException.Refused refusal) {
         return unusable.isEmpty()
                 ? refusal
                 : refused(
-                        "repair or mount its disk, or, if what it held is lost, have the bookie rejoin without it",
+                        "repair or mount its disk; if its data is lost, have the bookie rejoin without it",
                         refusal);
     }
 
-    /** The bookie starts without those that cannot be used. */
+    /** Logs the unusable directories, once it is certain that the bookie starts without them. */
     void accepted() {
         unusable.forEach((directory, why) -> LOG.error(
-                "directory {} cannot be used and is left out: {}. Replace its disk, or take it out of the configuration",
+                "directory {} cannot be used and is left out: {}. Replace its disk, or remove it from the configuration",
                 directory,
                 FileReason.of(why)));
     }
@@ -104,7 +109,10 @@ final class DirectoryCheck {
         });
     }
 
-    /** Reads the folders in it, and opens a file for writing: a disk with errors may have become read-only. */
+    /**
+     * Lists the subdirectories, and opens a file for writing, because a disk with errors may have been remounted
+     * read-only.
+     */
     private CompletionStage<Void> use(Path directory) {
         Path identity = Layout.identity(directory);
         return disk.list(directory, loop)

@@ -10,17 +10,23 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read that fences its ledger first (R24): it looks when the fence is set, and answers when the fence is durable, whatever was found. Owns the answer meanwhile.
+ * A read request that first fences its ledger (R24).
  *
- * @param <T> what is looked for
+ * <p>The read starts as soon as the fence is set in memory, in parallel with the fence's journal write. The response is
+ * held back until the fence is durable, even if the read has failed or found nothing. This object owns the response in
+ * the meantime.
+ *
+ * @param <T> the result type of the read
  */
 final class FencingRead<T> implements FenceCallback, ReadCallback<T> {
     private final RequestContext context;
     private final BiConsumer<HostedLedger, ReadCallback<T>> look;
     private final Function<T, Response> response;
 
-    private @Nullable Response answer; // null until the look has ended
-    private @Nullable Status fence; // null until the fence is durable, or failed
+    // Null until the read has completed.
+    private @Nullable Response answer;
+    // Null until the journal write of the fence has completed or failed.
+    private @Nullable Status fence;
 
     FencingRead(
             RequestContext context, BiConsumer<HostedLedger, ReadCallback<T>> look, Function<T, Response> response) {

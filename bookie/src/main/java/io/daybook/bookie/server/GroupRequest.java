@@ -13,18 +13,27 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that adds entries of many ledgers: gives the entries of each ledger to the ledger's loop, and answers when their outcomes are known. What is
- * known at the end of a pass is answered then, so that an entry that has to wait holds back none of the others. Belongs to the connection's loop.
+ * Processes a group add, which is one request with entries of many ledgers. It passes each ledger's entries to the loop
+ * that owns the ledger, and collects the outcomes.
+ *
+ * <p>A request can get several partial responses. The outcomes that are known at the end of a loop pass are sent then,
+ * so that an entry that has to wait does not delay the others.
+ *
+ * <p>Confined to the connection's loop.
  */
 final class GroupRequest {
     private final Session session;
     private final Request.GroupAdd request;
     private final RequestDispatcher dispatcher;
     private final long begunNanos;
-    private int charge; // for the entries that are not answered
-    private int unanswered; // entries
-    private int open; // entries without an outcome
-    private @Nullable Status @Nullable [] known; // outcomes that are not answered; null if there are none
+    // The bytes that are still charged to the session, for the entries that have not been responded to.
+    private int charge;
+    // The number of entries that have not been responded to.
+    private int unanswered;
+    // The number of entries whose outcome is not known yet.
+    private int open;
+    // The outcomes that are known but not sent yet, by entry index; null if there are none.
+    private @Nullable Status @Nullable [] known;
     private boolean answerScheduled;
 
     GroupRequest(Session session, Request.GroupAdd request, int charge, RequestDispatcher dispatcher) {
@@ -37,7 +46,9 @@ final class GroupRequest {
         this.unanswered = open;
     }
 
-    /** Takes the request's entries over. Entries of one ledger that follow each other go together. */
+    /**
+     * Starts the adds, and takes ownership of the request's buffer. Adjacent entries of one ledger are added together.
+     */
     void begin() {
         ByteBuf entries = request.entries();
         if (!EntryGroup.wellFormed(entries, request.count(), EntryHeader.IDS_SIZE)) {
@@ -53,7 +64,12 @@ final class GroupRequest {
         entries.release();
     }
 
-    /** Adds {@code count} entries from {@code first} on, which are the borrowed {@code entries}, to their ledger. */
+    /**
+     * Adds a run of entries to their ledger.
+     *
+     * @param first the index of the run's first entry in the request
+     * @param entries the run's entries; borrowed
+     */
     private void add(long ledgerId, int first, int count, ByteBuf entries, FrameAppend shared) {
         if (ledgerId < 0) {
             ended(first, count, Status.BAD_REQUEST);
@@ -85,7 +101,7 @@ final class GroupRequest {
         });
     }
 
-    /** The outcome of {@code number} entries is known. */
+    /** Records the outcome of {@code number} entries, starting at the index {@code first}. */
     private void ended(int first, int number, Status status) {
         open -= number;
         if (number == request.count()) {
@@ -112,10 +128,12 @@ final class GroupRequest {
     private void answerKnown() {
         @Nullable Status[] each = known;
         if (each == null) {
-            return; // answered when the last one became known
+            // Everything was already sent when the last outcome arrived.
+            return;
         }
         known = null;
-        int given = (int) ((long) charge * (unanswered - open) / unanswered); // all of it when none is open
+        // Release a proportional share of the charge. The last response releases all that remains.
+        int given = (int) ((long) charge * (unanswered - open) / unanswered);
         charge -= given;
         unanswered = open;
         complete(answer(AddOutcomes.of(each)), given);
@@ -131,13 +149,18 @@ final class GroupRequest {
         return new Response.GroupAdd(request.tag(), Status.OK, outcomes);
     }
 
-    /** A walk over a well-formed group that narrows its buffer to one run after the other: entries of one ledger that follow each other. */
+    /**
+     * Iterates over the runs of a well-formed group. A run is a sequence of adjacent entries of one ledger. Each step
+     * narrows the buffer's reader and writer index to the current run.
+     */
     private static final class Runs {
         private final ByteBuf entries;
         private final int end;
-        private int to; // in the buffer
+        // The end of the current run in the buffer.
+        private int to;
         private long ledgerId;
-        private int first; // entry of the request
+        // The index of the run's first entry in the request.
+        private int first;
         private int count;
 
         Runs(ByteBuf entries) {
@@ -162,10 +185,11 @@ final class GroupRequest {
         }
     }
 
-    /** The entries of one ledger; belongs to the ledger's loop. */
+    /** One run of entries. Confined to the loop of its ledger. */
     private final class Part extends AddGroup {
         private final ServerLoop owner;
-        private final int first; // entry of the request
+        // The index of the run's first entry in the request.
+        private final int first;
 
         Part(ServerLoop owner, int first, int count, ByteBuf entries, @Nullable FrameAppend shared) {
             super(entries, count, shared, request.masterKey(), request.tag().highPriority());
@@ -181,7 +205,8 @@ final class GroupRequest {
         @Override
         protected void onMetadataLookup() {
             if (count() < request.count()) {
-                copyEntries(dispatcher.allocator()); // else they would keep those of all ledgers in memory
+                // Copy the waiting entries. A slice would keep the whole request in memory.
+                copyEntries(dispatcher.allocator());
             }
         }
 
@@ -198,7 +223,8 @@ final class GroupRequest {
                 }
 
                 @Override
-                public void discard() {} // the connection ended with its loop
+                // Nothing to release: the connection has closed with its loop.
+                public void discard() {}
             });
         }
     }

@@ -27,14 +27,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The journals of a bookie, one per directory. Each has the ledgers of some of the serving loops, and its own mark (R37): a flush takes note of all of them.
+ * The journals of a bookie, one per journal directory. Each journal serves the ledgers of some of the serving loops,
+ * and has its own checkpoint mark. A flush advances the marks of all journals (R37).
  *
- * <p>Which ledgers these are may change with each start: before the bookie registers, all journals are replayed, flushed and released.
+ * <p>The assignment of ledgers to journals can change with each start. That is safe, because all journals are replayed,
+ * flushed and released before the bookie registers.
  *
- * <p><b>Failure.</b> When one of several fails, its ledgers take no more entries, and what it had is flushed at once. Their keys and fences are made durable by a
- * flush then, so that others can take the ledgers over. The last one to fail ends the bookie (R32).
+ * <p>If one of several journals fails, its ledgers accept no more entries, and the store is flushed immediately to save
+ * what that journal has acknowledged. From then on, a flush makes the keys and fences of those ledgers durable, so that
+ * clients can still recover them. When the last journal fails, the bookie exits (R32).
  *
- * <p><b>Threads.</b> As {@link DurableLog} says; {@link #open} and {@link #close} are safe from any loop.
+ * <p>Thread safety: as specified by {@link DurableLog}. {@link #open} and {@link #close} may be called from any loop.
  */
 final class Journals implements DurableLog {
     private static final Logger LOG = LoggerFactory.getLogger(Journals.class);
@@ -43,11 +46,16 @@ final class Journals implements DurableLog {
     private final BookieSeams seams;
     private final TieredEntryStore store;
     private final Consumer<BookieException.Stopped> onFailure;
-    private final Loop first; // of the first journal: opens and closes them all
-    private final List<Journal> all = new CopyOnWriteArrayList<>(); // complete before anybody appends
-    private volatile List<Loop> owners = List.of(); // once all are open
+    // The loop of the first journal, which opens and closes all journals.
+    private final Loop first;
+    // Filled during startup, before the first append.
+    private final List<Journal> all = new CopyOnWriteArrayList<>();
+    // The serving loops; empty until all journals are open.
+    private volatile List<Loop> owners = List.of();
 
-    /** @param onFailure told when nothing can be acknowledged any more */
+    /**
+     * @param onFailure called when no journal can acknowledge writes any more
+     */
     Journals(
             JournalConfig config,
             BookieSeams seams,
@@ -60,9 +68,12 @@ final class Journals implements DurableLog {
         this.first = seams.loops().journal();
     }
 
-    // ---- start
+    // ---- startup
 
-    /** Replays all journals, opens them anew, and sees to it that what was replayed is in synced files. Completes on {@code caller}. */
+    /**
+     * Replays all journals into the store, reopens them for writing, and flushes the replayed records. Completes on
+     * {@code caller}.
+     */
     Promise<Void> open(Loop caller) {
         Promise<Void> done = caller.promise();
         first.execute(() -> {
@@ -92,7 +103,10 @@ final class Journals implements DurableLog {
                 });
     }
 
-    /** What a journal lost must be remembered elsewhere before it begins anew, or a crash makes it forgotten (R79). */
+    /**
+     * Marks the store as suspect if a journal has lost records. This must be durable before the journal is reopened, or
+     * a crash would erase the evidence of the loss (R79).
+     */
     private CompletionStage<Void> noteLoss(List<Replayed> replayed) {
         boolean loss = false;
         for (Replayed each : replayed) {
@@ -140,7 +154,10 @@ final class Journals implements DurableLog {
         };
     }
 
-    /** The mark of a journal that has failed stays where it is: the next start replays more than it needs to. */
+    /**
+     * Advances a journal's mark. The mark of a failed journal stays, so the next start only replays more than
+     * necessary.
+     */
     private CompletableFuture<Void> release(Journal journal, JournalPosition written, Loop caller) {
         if (all.size() > 1 && !journal.takesEntries(caller)) {
             return caller.completed(null);
@@ -149,11 +166,12 @@ final class Journals implements DurableLog {
             if (all.size() == 1) {
                 throw new CompletionException(Futures.cause(failure));
             }
-            return null; // the journal stops for that reason, and tells it
+            // The same failure stops the journal, which reports it.
+            return null;
         });
     }
 
-    // ---- end
+    // ---- failure and shutdown
 
     private void stopped(Path directory, BookieException.Stopped failure) {
         boolean others = !owners.isEmpty() && all.stream().anyMatch(each -> each.takesEntries(first));
@@ -162,13 +180,14 @@ final class Journals implements DurableLog {
             return;
         }
         LOG.error(
-                "journal directory {} has failed: {}. Its ledgers take no more entries here; the bookie goes on with its other journals. Replace the disk, then restart the bookie with bookie.accept-data-loss",
+                "journal directory {} has failed: {}. Its ledgers accept no more entries on this bookie, which continues with its other journals. Replace the disk, then restart the bookie with bookie.accept-data-loss",
                 directory,
                 String.valueOf(failure.getCause()));
-        store.flush(first); // what was acknowledged is in memory still; the store tells if that fails
+        // The acknowledged entries are still in the write cache. The store itself reports a failed flush.
+        store.flush(first);
     }
 
-    /** Makes durable what was queued, and closes. Completes on {@code caller}, whatever comes of it. */
+    /** Makes the queued records durable and closes all journals. Completes on {@code caller}. */
     Promise<Void> close(Loop caller) {
         Promise<Void> closed = caller.promise();
         first.execute(() -> closed.follow(CompletableFuture.allOf(
@@ -176,12 +195,12 @@ final class Journals implements DurableLog {
         return closed;
     }
 
-    /** A disk is nearly full, or no more. */
+    /** Tells the journals whether a disk is nearly full. */
     void roomIsShort(boolean on) {
         all.forEach(journal -> journal.setLowOnSpace(on));
     }
 
-    /** Directories of the journals that work. */
+    /** Returns the directories of the journals that have not failed. */
     List<Path> directories() {
         List<Path> working = new ArrayList<>();
         for (int i = 0; i < all.size(); i++) {
@@ -192,9 +211,9 @@ final class Journals implements DurableLog {
         return working;
     }
 
-    // ---- what ledgers ask
+    // ---- DurableLog
 
-    /** The log for ledgers: with one journal it is that one. */
+    /** Returns the log that ledgers write to. A single journal is returned directly, which avoids the dispatch. */
     DurableLog log() {
         return all.size() == 1 ? all.get(0) : this;
     }
@@ -225,7 +244,8 @@ final class Journals implements DurableLog {
         if (payload != null) {
             payload.release();
         }
-        // whoever appends these has put them into the store before
+        // The journal has failed. The caller has already put this key, fence or suspect flag into the store, so a flush
+        // makes it durable.
         Futures.whenDone(
                 store.flush(caller),
                 caller,

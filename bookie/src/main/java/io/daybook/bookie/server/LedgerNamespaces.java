@@ -7,32 +7,33 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import java.nio.charset.StandardCharsets;
-import java.util.LinkedHashMap;
+import com.github.benmanes.caffeine.cache.Cache; import io.daybook.base.cache.Caches;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Tells in which namespace a ledger is, for roles that hold in one alone: its metadata says so, and never changes that. Safe from any thread. */
+/**
+ * Looks up the namespace of a ledger, for access rules that are limited to one namespace. The namespace is part of the
+ * ledger's custom metadata and never changes, so it is cached without expiry. Thread-safe.
+ */
 final class LedgerNamespaces {
     private static final int KEPT_MAX = 100_000;
 
-    private final Map<Long, String> kept = new LinkedHashMap<>(16, 0.75f, true) { // guarded by this
-                @Override
-                protected boolean removeEldestEntry(Map.Entry<Long, String> eldest) {
-                    return size() > KEPT_MAX;
-                }
-            };
+    private final Cache<Long, String> kept = Caches.builder().maximumSize(KEPT_MAX).build();
     private volatile @Nullable Source source;
 
-    /** Knows the namespaces of ledgers. */
+    /** Reads the namespace of a ledger. */
     @FunctionalInterface
     interface Source {
-        /** Completes on {@code loop} with the namespace, or an empty word if {@code ledger} is in none or does not exist. */
+        /**
+         * Completes on {@code loop} with the namespace, or with an empty string if the ledger has none or does not
+         * exist.
+         */
         Promise<String> namespace(long ledger, Loop loop);
     }
 
-    /** What the metadata of ledgers says. */
+    /** Returns a source that reads ledger metadata. */
     static Source in(LedgerMetadataStore ledgers) {
         return (ledger, loop) -> ledgers.readLinearizable(new LedgerId(ledger), loop)
                 .thenApply(found -> {
@@ -41,21 +42,26 @@ final class LedgerNamespaces {
                 });
     }
 
-    /** Where to look, before the first question. */
+    /** Sets the source. Must be called before the first {@link #find}. */
     void ask(Source metadata) {
         source = metadata;
     }
 
-    /** The namespace of {@code ledger}, or null if it must be looked up. That it is in none is not remembered: it may yet be made. */
-    synchronized @Nullable String of(long ledger) {
-        return kept.get(ledger);
+    /**
+     * Returns the cached namespace of a ledger, or null if it must be looked up. An empty result is never cached,
+     * because the ledger may be created later.
+     */
+    @Nullable String of(long ledger) { return kept.getIfPresent(ledger);
     }
 
-    /** Looks {@code ledgers} up, one or more; gives {@code then} their namespaces, empty where there is none, or null if one cannot be read. On {@code loop}. */
+    /**
+     * Looks up one or more ledgers, and calls {@code callback} on {@code loop}. The callback receives their namespaces,
+     * with an empty string for a ledger without one, or null if any lookup has failed.
+     */
     void find(long[] ledgers, Loop loop, Consumer<@Nullable Map<Long, String>> then) {
         Source from = source;
         if (from == null) {
-            throw new IllegalStateException("the bookie serves nobody yet");
+            throw new IllegalStateException("the bookie has not started yet");
         }
         Map<Long, String> found = new TreeMap<>();
         int[] answers = {0};
@@ -72,7 +78,7 @@ final class LedgerNamespaces {
         }
     }
 
-    private synchronized void keep(long ledger, String name) {
+    private void keep(long ledger, String name) {
         if (!name.isEmpty()) {
             kept.put(ledger, name);
         }

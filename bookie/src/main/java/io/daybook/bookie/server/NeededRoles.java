@@ -5,7 +5,7 @@ import io.daybook.ledger.protocol.Request;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** Which roles allow what: one of those that a request needs is enough. */
+/** Maps each request to the roles that allow it. A client needs only one of these roles. */
 final class NeededRoles {
     private static final Set<Role> WRITING = EnumSet.of(Role.WRITE, Role.ADMIN);
     private static final Set<Role> READING = EnumSet.of(Role.READ, Role.ADMIN);
@@ -16,7 +16,10 @@ final class NeededRoles {
 
     private NeededRoles() {}
 
-    /** A writer alone cannot fence a ledger, nor write into one that is fenced: who steals its certificate cannot stop others. */
+    /**
+     * Returns the roles that allow a request. The role {@code WRITE} allows neither fencing nor recovery adds, so a
+     * stolen certificate with only that role cannot stop other writers.
+     */
     static Set<Role> of(Request request) {
         return switch (request.operation()) {
             case ADD -> request instanceof Request.Add add && add.recovery() ? RESTORING : WRITING;
@@ -29,7 +32,7 @@ final class NeededRoles {
         };
     }
 
-    /** As bits, by ordinal: this is looked at for each request. */
+    /** Converts roles to a bit mask by ordinal, which makes the check of each request cheap. */
     static int bits(Set<Role> roles) {
         int bits = 0;
         for (Role role : roles) {

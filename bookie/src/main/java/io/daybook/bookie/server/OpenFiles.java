@@ -3,27 +3,30 @@ package io.daybook.bookie.server;
 import io.daybook.base.seam.Host;
 
 /**
- * How a bookie shares out the files that it may have open. First comes what its journal, its flushes, its index and its loops cannot do without; of the rest, half
- * is for files that are kept open because opening them again takes time, up to as many as are of use, and what then is left is for connections, those of a burst
- * included ({@link io.daybook.ledger.transport.NettyTransport#burstMax}).
+ * Divides the file descriptors that a bookie may use.
  *
- * @param index most files that the index keeps open
- * @param entryLogs most entry-log files that each read loop keeps open
- * @param connections most clients that are connected
+ * <p>A fixed number is reserved for the journal, flushes, the index and the event loops. Half of the rest, up to a
+ * limit, keeps index files and entry logs open so that reads need not reopen them. The remainder is for connections,
+ * including a margin for bursts of new ones ({@link io.daybook.ledger.transport.NettyTransport#burstMax}).
+ *
+ * @param index the maximum number of files that the index keeps open
+ * @param entryLogs the maximum number of entry logs that each read loop keeps open
+ * @param connections the maximum number of client connections
  */
 public record OpenFiles(int index, int entryLogs, int connections) {
-    // Locks, journal files, those being written, the index's own, the session with the metadata store
+    // For locks, journal files, files being written, the index's own files, and the metadata store's session.
     private static final int ALWAYS = 28;
-    private static final int LOOP = 3; // what one event loop needs
+    private static final int LOOP = 3;
     private static final int KEPT_MAX = 512;
     private static final int CONNECTIONS_MIN = 4;
     private static final int CONNECTIONS_MAX = 10_000;
 
-    /** The shares of a bookie with so many event loops on {@code host}. */
+    /** Computes the shares of a bookie with the given number of event loops. */
     public static OpenFiles of(Host host, int loops) {
         long rest = Math.max(0, host.filesMax() - ALWAYS - (long) LOOP * loops);
         int kept = (int) Math.min(KEPT_MAX, rest / 2);
-        long connections = (rest - kept - 1) / 9 * 8; // a burst is an eighth more, and one
+        // Leave room for a burst, which adds an eighth of the limit plus one.
+        long connections = (rest - kept - 1) / 9 * 8;
         return new OpenFiles(kept / 2, Math.max(1, kept / 2 / BookieProcess.READERS), (int)
                 Math.max(CONNECTIONS_MIN, Math.min(CONNECTIONS_MAX, connections)));
     }

@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Hears what operators want of this bookie, at start and whenever it changes. Belongs to its loop. */
+/**
+ * Watches the commands that operators have stored for this bookie in the metadata store, such as read-only mode.
+ * Reports them at startup and after each change. Confined to its loop.
+ */
 final class OrderFollower {
     private static final Logger LOG = LoggerFactory.getLogger(OrderFollower.class);
 
@@ -22,10 +25,13 @@ final class OrderFollower {
     private final Loop loop;
     private final Promise<Void> begun;
 
-    private @Nullable OperatorCommands orders; // null until they were read
+    // Null until the first read.
+    private @Nullable OperatorCommands orders;
     private MetaStore.@Nullable Watch watch;
 
-    /** @param changed told of the orders before and the ones now, if they differ */
+    /**
+     * @param onChange receives the previous and the new commands whenever they differ
+     */
     OrderFollower(
             OperatorCommandStore store,
             BookieId self,
@@ -38,7 +44,7 @@ final class OrderFollower {
         this.begun = loop.promise();
     }
 
-    /** Completes when the orders as they are now were told, or cannot be read. */
+    /** Starts watching. Completes when the current commands have been reported, or reading them has failed. */
     Promise<Void> start() {
         watch = store.watch(self, this::read, loop);
         read();
@@ -57,18 +63,19 @@ final class OrderFollower {
             if (watch != null && now != null) {
                 heard(now);
             } else if (watch != null) {
-                LOG.warn("orders to bookie {} cannot be read; it goes on as before: {}", self, String.valueOf(failure));
+                LOG.warn("bookie {} cannot read its operator commands, and keeps the previous ones: {}", self, String.valueOf(failure));
             }
             begun.complete(null);
         });
     }
 
     private void heard(OperatorCommands now) {
-        // What was to be done once was done before the restart, or is done by its first round.
+        // Do not repeat a one-time request for garbage collection after a restart. Either it was served before, or the
+        // first regular round serves it.
         OperatorCommands before = orders == null ? new OperatorCommands(false, true, now.collections()) : orders;
         orders = now;
         if (!now.equals(before)) {
-            LOG.info("bookie {} was told: {}", self, now);
+            LOG.info("bookie {} received new operator commands: {}", self, now);
             changed.accept(before, now);
         }
     }

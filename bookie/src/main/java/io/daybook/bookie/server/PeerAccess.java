@@ -22,10 +22,11 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who the peer of one connection is, and what it may do. Belongs to the connection's loop.
+ * Authenticates the client of one connection, and authorizes its requests. Confined to the connection's loop.
  *
- * <p>Where clients must prove who they are, a connection begins <em>unproven</em>, unless it came with a certificate: it has ten seconds, its frames are small, and all
- * but the exchange of proofs and the change to TLS is refused. It becomes <em>proven</em> once, and stays so; its roles follow the rules as they change.
+ * <p>If the bookie requires authentication, a connection without a client certificate starts unauthenticated. It then
+ * has ten seconds to authenticate, may send only small frames, and all its requests other than authentication and
+ * StartTLS are rejected. Once established, the identity never changes, but its roles follow changes of the rules.
  */
 final class PeerAccess {
     private static final Duration PROOF_WAIT_MAX = Duration.ofSeconds(10);
@@ -36,16 +37,24 @@ final class PeerAccess {
     private final Session session;
     private final Conn conn;
 
-    private @Nullable String identity; // null: unproven
-    private boolean counted; // among the unproven
+    // Null until the client has authenticated.
+    private @Nullable String identity;
+    // Whether this connection counts towards the limit of unauthenticated connections.
+    private boolean counted;
     private Loop.@Nullable Timer patience;
     private AuthProvider.@Nullable Exchange exchange;
-    private @Nullable AccessRules seen; // that roles are from
-    private int roles; // for all ledgers
-    private boolean differ; // there are more for those of some namespaces
-    private boolean looking; // for namespaces
-    private boolean unreadable; // one of them, for the next request
-    private Map<Long, String> found = Map.of(); // for the next request
+    // The rules from which the next two fields were computed.
+    private @Nullable AccessRules seen;
+    // The roles that apply to all ledgers, as a bit mask.
+    private int roles;
+    // Whether the client has additional roles in some namespaces.
+    private boolean differ;
+    // Whether a namespace lookup is in flight.
+    private boolean looking;
+    // Whether the last lookup has failed. The request that waits for it then gets an I/O error.
+    private boolean unreadable;
+    // The results of the last lookup, for the request that waits for it.
+    private Map<Long, String> found = Map.of();
 
     PeerAccess(AccessControl control, Session session, Conn conn) {
         this.control = control;
@@ -54,14 +63,14 @@ final class PeerAccess {
         this.conn = conn;
     }
 
-    /** The connection is there. */
+    /** Called when the connection has been accepted. Starts the authentication timeout if necessary. */
     void begin() {
         identity = conn.identity();
         if (rules == null || identity != null) {
             return;
         }
         if (!control.unproven().enter(conn.peer().host())) {
-            session.close("too many clients have not yet proved who they are, in all or from this address");
+            session.close("too many unauthenticated connections, in total or from this address");
             return;
         }
         counted = true;
@@ -69,10 +78,10 @@ final class PeerAccess {
         patience = conn.loop()
                 .schedule(
                         PROOF_WAIT_MAX.toNanos(),
-                        () -> session.close("it did not prove who it is within " + Durations.format(PROOF_WAIT_MAX)));
+                        () -> session.close("the client did not authenticate within " + Durations.format(PROOF_WAIT_MAX)));
     }
 
-    /** The connection is encrypted now. */
+    /** Called when the TLS handshake has completed. A client certificate authenticates the connection. */
     void secured() {
         String shown = conn.identity();
         if (identity == null && shown != null) {
@@ -86,7 +95,11 @@ final class PeerAccess {
         endProof();
     }
 
-    /** Whether {@code request} is answered here: refused, or part of the proof. Then it is taken over. */
+    /**
+     * Handles a request here if it is part of authentication or StartTLS, or if it must be denied.
+     *
+     * @return true if the request was handled and released; false if the session should process it
+     */
     boolean takes(Request request) {
         if (request instanceof Request.StartTls start) {
             session.startTls(start);
@@ -114,7 +127,7 @@ final class PeerAccess {
         return true;
     }
 
-    /** The rules that are in force now. */
+    /** Returns the current rules, and recomputes the client's roles if the rules have changed. */
     private AccessRules follow(Supplier<AccessRules> current, String who) {
         AccessRules now = current.get();
         if (now != seen) {
@@ -131,7 +144,9 @@ final class PeerAccess {
             return true;
         }
         if (request instanceof Request.BookieInfo || request instanceof Request.GroupAdd) {
-            return differ; // about no ledger, and for everybody who may do anything; or judged by mayAppend
+            // Any role allows a bookie info request, which concerns no ledger. A group add is checked per ledger by
+            // mayAppend.
+            return differ;
         }
         return differ && may(needed, RequestDispatcher.ledgerOf(request), who, now);
     }
@@ -140,7 +155,7 @@ final class PeerAccess {
         return !Collections.disjoint(needed, now.roles(who, namespace(ledger)));
     }
 
-    /** Whether entries may be added to {@code ledger}, for a group that was let through. */
+    /** Returns whether the client may add entries to one of the ledgers in a group add, and logs a denial. */
     boolean mayAppend(Request.GroupAdd request, long ledger) {
         String who = identity;
         AccessRules now = seen;
@@ -157,7 +172,11 @@ final class PeerAccess {
         return known == null ? found.get(ledger) : known;
     }
 
-    /** Whether it must first be found out in which namespace the request would be; then the session goes on, and asks again. */
+    /**
+     * Starts to look up the namespaces of the request's ledgers, if authorization needs them and they are not cached.
+     *
+     * @return true if the request must wait; the session is resumed after the lookup, and then calls this method again
+     */
     boolean looksUp(Request request) {
         String who = identity;
         Supplier<AccessRules> current = rules;
@@ -184,7 +203,7 @@ final class PeerAccess {
         return looking;
     }
 
-    /** The request for which something was looked up has begun, or has been answered. */
+    /** Discards the results of the last lookup, after the request that needed them has been started or denied. */
     void forget() {
         found = Map.of();
     }
@@ -201,7 +220,9 @@ final class PeerAccess {
                 all.add(whole ? EntryHeader.ledgerId(group.entries()) : -1);
             }
         } catch (MalformedFrameException malformed) {
-            return LongStream.of(-1); // in no namespace; who may append anywhere is told so
+            // A malformed group is in no namespace. Only a client that may append everywhere is told that it is
+            // malformed.
+            return LongStream.of(-1);
         } finally {
             entries.rewind();
         }
@@ -221,7 +242,7 @@ final class PeerAccess {
                         conn.loop().clock().nanos());
     }
 
-    // ---- the proof
+    // ---- authentication
 
     private void prove(Request request) {
         if (request instanceof Request.Auth message) {
@@ -237,7 +258,8 @@ final class PeerAccess {
             session.reply(StatusResponses.refusal(request, Status.UNAUTHORIZED));
         } else {
             request.release();
-            session.close("it has not proved who it is"); // v2 has no other answer here
+            // Protocol v2 has no error response for this request.
+            session.close("the client has not authenticated");
         }
     }
 
@@ -246,7 +268,7 @@ final class PeerAccess {
         if (provider == null || !provider.name().equals(message.pluginName())) {
             refuse(
                     message,
-                    "it wants to prove itself by '%s', which is not known here".formatted(message.pluginName()));
+                    "the client requested the unknown authentication plug-in '%s'".formatted(message.pluginName()));
             return;
         }
         AuthProvider.Exchange with = exchange;
@@ -264,11 +286,13 @@ final class PeerAccess {
             if (message.tag().v3()) {
                 session.reply(new Response.Plain(message.tag(), Operation.AUTH, Status.UNAUTHORIZED));
             }
-            session.close("its proof was refused: " + refused.reason());
+            session.close("authentication failed: " + refused.reason());
         }
     }
 
-    /** Over v3 another plug-in may be tried. */
+    /**
+     * Rejects an unknown plug-in. With protocol v3 the connection stays open, so that the client can try another one.
+     */
     private void refuse(Request.Auth message, String why) {
         if (message.tag().v3()) {
             session.reply(new Response.Plain(message.tag(), Operation.AUTH, Status.UNAUTHORIZED));
@@ -292,7 +316,7 @@ final class PeerAccess {
         }
     }
 
-    /** The connection has ended. */
+    /** Called when the connection has closed. */
     void ended() {
         endProof();
     }

@@ -15,8 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A bookie does not serve other machines that need not prove who they are, unless {@code bookie.unsafe-plaintext} allows it. One whose data is older than this rule
- * goes on all the same, with a warning: a file beside its journal's identity tells the others. Belongs to its loop.
+ * Prevents a bookie from serving other machines without authentication, unless {@code bookie.unsafe-plaintext} is set.
+ *
+ * <p>A bookie that was formatted by a version without this check still starts, with a warning. Newer bookies are
+ * recognized by a marker file next to the journal's identity. Confined to its loop.
  */
 final class PlaintextRule {
     private static final Logger LOG = LoggerFactory.getLogger(PlaintextRule.class);
@@ -24,8 +26,10 @@ final class PlaintextRule {
     private final BookieConfig config;
     private final Disk disk;
     private final Loop loop;
-    private boolean used; // the directories are a bookie's
-    private boolean marked; // one that was made under this rule
+    // Whether the directories already belong to a bookie.
+    private boolean used;
+    // Whether the marker file exists.
+    private boolean marked;
 
     PlaintextRule(BookieConfig config, Disk disk, Loop loop) {
         this.config = config;
@@ -33,12 +37,13 @@ final class PlaintextRule {
         this.loop = loop;
     }
 
-    /** Before the bookie touches its directories; fails with {@link BookieException.Refused}. */
+    /** Runs the check, before the bookie writes to its directories. Fails with {@link BookieException.Refused}. */
     Promise<Void> check() {
         Promise<Void> looked = loop.completed(null);
         for (Path journal : config.layout().allJournals()) {
+            // An unusable directory is reported by a later step of the startup.
             looked = looked.thenCompose(before -> disk.list(current(journal), loop))
-                    .exceptionally(unusable -> List.of()) // the start itself tells what is wrong with it
+                    .exceptionally(unusable -> List.of())
                     .thenAccept(names -> {
                         used |= names.contains(name(Layout.cookie(journal)));
                         marked |= names.contains(name(Layout.noPlaintext(journal)));
@@ -53,11 +58,11 @@ final class PlaintextRule {
                 || config.security().unsafePlaintext()) {
             return;
         }
-        String fault = "bookie.bind is %s, where whoever reaches port %d can read and append"
+        String fault = "bookie.bind is %s, so anyone who can reach port %d can read and append"
                 .formatted(config.bind().host(), config.bind().port());
         if (used && !marked) {
             LOG.warn(
-                    "{}; set bookie.tls.mode to required (docs/security.md), or bookie.unsafe-plaintext to true if the network keeps others away",
+                    "{}; set bookie.tls.mode to required (docs/security.md), or bookie.unsafe-plaintext to true if the network is private",
                     fault);
             return;
         }
@@ -66,7 +71,7 @@ final class PlaintextRule {
                         .formatted(fault));
     }
 
-    /** After a start that went well: notes that a new bookie was made under this rule. */
+    /** Writes the marker file after the first successful start of a new bookie. */
     CompletionStage<Void> mark() {
         if (used) {
             return loop.completed(null);
@@ -76,7 +81,7 @@ final class PlaintextRule {
                 .replace(file, Layout.unfinished(file), Unpooled.EMPTY_BUFFER)
                 .exceptionally(failure -> {
                     LOG.warn(
-                            "{} was not written, so this bookie will pass for one made before it mattered",
+                            "cannot write {}, so an insecure bookie.bind will only cause a warning on this bookie",
                             file,
                             failure);
                     return null;

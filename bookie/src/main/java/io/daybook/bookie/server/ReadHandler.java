@@ -15,9 +15,13 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Everything that looks for entries: single reads, batches, long polls, last confirmed ids, lists. */
+/**
+ * Handles all read requests: single entries, batches, long polls, the LAC (last add confirmed), and lists of entry ids.
+ * Its methods run on the loop that owns the ledger.
+ */
 final class ReadHandler {
-    private static final int OVERHEAD = 128; // bytes of an answer around its records or its list
+    // An upper bound for the bytes of a response besides its records or its list.
+    private static final int OVERHEAD = 128;
 
     private final long answerBytesMax;
 
@@ -39,7 +43,8 @@ final class ReadHandler {
                                     ledgerId,
                                     read.entryId(),
                                     body,
-                                    Response.Read.ABSENT, // as stock: no last confirmed id beside a fencing read
+                                    // Like BookKeeper, send no LAC with a fencing read.
+                                    Response.Read.ABSENT,
                                     Response.Read.ABSENT))
                     .begin(ledgerId, read.masterKey());
         } else if (!read.longPoll()) {
@@ -57,7 +62,7 @@ final class ReadHandler {
         }
     }
 
-    /** Answers with the entry that was asked for. */
+    /** Responds to a read of one entry. */
     private record Plain(RequestContext context, Request.Read read) implements ReadCallback<ByteBuf> {
         @Override
         public void found(HostedLedger ledger, ByteBuf body) {
@@ -77,7 +82,7 @@ final class ReadHandler {
         }
     }
 
-    /** Looks again when the wait is over. */
+    /** Continues a long poll when the LAC has advanced or the poll has timed out. */
     private record Poll(RequestContext context, Request.Read read) implements PollCallback {
         @Override
         public boolean wanted() {
@@ -101,14 +106,17 @@ final class ReadHandler {
             context.refuse(status);
         }
 
-        /** How far the ledger is, without an entry: not an error. */
+        /** Responds successfully with the current LAC, but without an entry. */
         private void nothing(HostedLedger ledger) {
             context.answer(new Response.Read(
                     read.tag(), Status.OK, read.ledgerId(), -1, null, ledger.maxLac(), Response.Read.ABSENT));
         }
     }
 
-    /** Brings the next entry along, if it is here: in a striped ledger it may be elsewhere. */
+    /**
+     * Responds to a long poll with the next entry, if this bookie has it. In a striped ledger, only other bookies may
+     * have it.
+     */
     private record Piggyback(RequestContext context, Request.Read read, long updateMillis)
             implements ReadCallback<ByteBuf> {
         @Override
@@ -133,7 +141,7 @@ final class ReadHandler {
         }
     }
 
-    // ---- many entries
+    // ---- several entries
 
     void batch(RequestContext context, Request.BatchRead batch) {
         Function<List<ByteBuf>, Response> response = entries -> new Response.BatchRead(
@@ -149,7 +157,10 @@ final class ReadHandler {
         }
     }
 
-    /** Looks for the entries of a batch; −1 as first entry means the last entry, and then all from 0 on. */
+    /**
+     * Reads the entries of a batch. If the first entry id is -1, the batch has the ledger's last entry, followed by the
+     * entries from 0 on.
+     */
     private void look(HostedLedger ledger, Request.BatchRead batch, ReadCallback<List<ByteBuf>> answer) {
         int count = batch.countMax() <= 0 ? Integer.MAX_VALUE : batch.countMax();
         BatchSize size = new BatchSize(Math.min(answerBytesMax, batch.bytesMax()));
@@ -194,7 +205,7 @@ final class ReadHandler {
                                         records.bytes())));
     }
 
-    /** Answers with what {@code response} makes of what was found, or with nothing but a status. */
+    /** Returns a callback that responds with the mapped result, or with only a status after a failure. */
     private static <T> ReadCallback<T> answering(
             RequestContext context, BiFunction<HostedLedger, T, Response> response) {
         return new ReadCallback<>() {
@@ -210,7 +221,7 @@ final class ReadHandler {
         };
     }
 
-    /** Drops what does not fit into the answer; the first entry always does. */
+    /** Trims a batch to the size limit of the response. The first entry is always included. */
     private record Trimmed(BatchSize size, List<ByteBuf> before, ReadCallback<List<ByteBuf>> answer)
             implements ReadCallback<List<ByteBuf>> {
         @Override
@@ -238,7 +249,7 @@ final class ReadHandler {
         }
     }
 
-    /** The bytes of a batch answer as stock bookies count them: 36 for the answer, 4 more per entry. */
+    /** Computes the size of a batch response as BookKeeper does: 36 bytes, plus each entry with 4 bytes of overhead. */
     private static final class BatchSize {
         private static final int ANSWER_BYTES = 36;
         private static final int ENTRY_BYTES = 4;
@@ -250,19 +261,19 @@ final class ReadHandler {
             this.max = max;
         }
 
-        /** Counts {@code entry} in; false if the answer is larger than it may be with it. */
+        /** Adds {@code entry} to the size, and returns whether the response is still within its limit. */
         boolean fits(ByteBuf entry) {
             bytes += ENTRY_BYTES + entry.readableBytes();
             return bytes <= max;
         }
 
-        /** Bytes still free, 0 if none. */
+        /** Returns the number of bytes that remain, or 0 if the limit is exceeded. */
         long left() {
             return Math.max(0, max - bytes);
         }
     }
 
-    // ---- last confirmed
+    // ---- last add confirmed
 
     void readLac(RequestContext context, Request.ReadLac read) {
         context.ledgers().ledger(read.ledgerId()).read(-1, false, new ReadCallback<>() {
@@ -288,17 +299,16 @@ final class ReadHandler {
         return packet == null ? null : Unpooled.wrappedBuffer(packet);
     }
 
-    // ---- lists
+    // ---- lists of entry ids
 
     void list(RequestContext context, Request.ListEntries list) {
         HostedLedger asked = context.ledgers().ledger(list.ledgerId());
         asked.list(list.firstEntry(), list.lastEntry(), new ReadCallback<>() {
             @Override
             public void found(HostedLedger ledger, long[] ids) {
-                byte[] runs = encoded(ids, !list.whole()); // auditors of BookKeeper understand single runs best
-                byte[] answer = fits(runs) ? runs : encoded(ids, true);
-                if (fits(answer)) {
-                    context.answer(new Response.ListEntries(list.tag(), Status.OK, list.ledgerId(), answer));
+                // For a whole ledger, prefer ungrouped runs of ids, which BookKeeper's auditor handles best.
+                byte[] runs = encoded(ids, !list.whole());
+                byte[] payload = fits(runs) ? runs : encoded(ids, true); if (fits(payload)) { context.answer(new Response.ListEntries(list.tag(), Status.OK, list.ledgerId(), payload));
                 } else {
                     failed(ledger, Status.UNKNOWN_STATE);
                 }

@@ -4,24 +4,26 @@ import io.daybook.bookie.ledger.WriteGate;
 import java.util.EnumSet;
 import java.util.List;
 
-/** Why a bookie takes no new entries. Belongs to the control loop, but for {@link #sentences}. */
+/** Tracks the reasons why a bookie is read-only. Confined to the control loop, except for {@link #messages}. */
 final class ReadOnlyReasons {
     private final WriteGate gate;
     private final EnumSet<Reason> reasons = EnumSet.noneOf(Reason.class);
     private volatile List<String> sentences = List.of();
 
-    /** @param gate closed while there is a reason */
+    /**
+     * @param gate set to read-only while there is at least one reason
+     */
     ReadOnlyReasons(WriteGate gate) {
         this.gate = gate;
     }
 
     enum Reason {
-        /** Whoever started it in this process. */
-        ASKED("it was started so: see bookie.read-only"),
-        /** An operator, through metadata. */
-        ORDERED("an operator ordered it: end it with 'daybook bookie readonly --off'"),
+        /** Requested locally, by the configuration or through the Java API. */
+        ASKED("it was started in read-only mode: see bookie.read-only"),
+        /** Requested by an operator through the metadata store. */
+        ORDERED("an operator has set it to read-only: undo that with 'daybook bookie readonly --off'"),
         /** A disk is nearly full. */
-        SPACE("a disk is nearly full: see the space of its directories");
+        SPACE("a disk is nearly full: check the free space of its directories");
 
         private final String sentence;
 
@@ -44,7 +46,7 @@ final class ReadOnlyReasons {
         return !reasons.isEmpty();
     }
 
-    /** For people; empty if there is none. Safe from any thread. */
+    /** Returns a message for each current reason, or an empty list if the bookie is writable. Thread-safe. */
     List<String> sentences() {
         return sentences;
     }

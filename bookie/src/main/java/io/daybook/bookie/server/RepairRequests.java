@@ -15,7 +15,7 @@ import io.daybook.ledger.metadata.repair.RepairSettings;
 import io.daybook.ledger.metadata.repair.SuspectReport;
 import java.util.List;
 
-/** Marks this bookie's suspect ledgers for repair, and publishes their number. Belongs to the control loop. */
+/** Marks this bookie's suspect ledgers for repair, and publishes their number. Confined to the control loop. */
 final class RepairRequests implements SuspectReview.Cluster {
     private final BookieId self;
     private final long incarnation;
@@ -25,7 +25,7 @@ final class RepairRequests implements SuspectReview.Cluster {
     private final Gauge suspectLedgers;
     private final Loop control;
 
-    /** Whether the tree of marks was prepared since the last report. */
+    /** Whether the parent nodes of the repair marks have been created since the last report. */
     private boolean prepared;
 
     RepairRequests(BookieId self, long incarnation, SameClusterStore metadata, Metrics metrics, Loop control) {
@@ -38,7 +38,7 @@ final class RepairRequests implements SuspectReview.Cluster {
         this.control = control;
     }
 
-    /** While repair is switched off nothing is marked; a later round asks again. */
+    /** Marks nothing while repair is disabled. A later round of the review requests the repair again. */
     @Override
     public Promise<Void> requestRepair(LedgerId ledger) {
         return repairSwitch.isEnabled(control).thenCompose(on -> on ? mark(ledger) : control.<Void>completed(null));

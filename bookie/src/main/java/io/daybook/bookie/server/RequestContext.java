@@ -6,28 +6,29 @@ import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
 
 /**
- * A request on the loop where its ledger lives, with the way back. Whoever has it answers exactly once.
+ * A request that has been routed to its ledger's loop, together with the session to respond to. The handler must
+ * respond exactly once.
  *
- * @param session where it came from
- * @param request what is asked; what it holds passes to whoever handles it
- * @param charge bytes it is counted as until it is answered
- * @param owner the ledger's loop
- * @param begunNanos when it began
+ * @param session the connection that sent the request
+ * @param request the request; the handler owns its buffers
+ * @param charge the bytes that count against the session's budget until the response
+ * @param owner the loop that owns the ledger
+ * @param startNanos when processing began
  */
 record RequestContext(Session session, Request request, int charge, ServerLoop owner, long begunNanos) {
 
-    /** The ledgers of the owner's loop. */
+    /** Returns the ledgers of the owning loop. */
     LedgerRegistry ledgers() {
         return owner.ledgers();
     }
 
-    /** Takes {@code response} over. On the ledger's loop. */
+    /** Sends the response, and takes ownership of it. Must be called on the ledger's loop. */
     void answer(Response response) {
         owner.metrics().answered(request, response, owner.now() - begunNanos);
         session.answer(owner, request, response, charge);
     }
 
-    /** Answers with nothing but a status, and releases what the request holds. */
+    /** Responds with only a status, and releases the request's buffers. */
     void refuse(Status status) {
         answer(StatusResponses.refusal(request, status));
     }

@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the scrubs that operators request in this bookie's {@link ScrubState}: verifies all stored entries at full speed,
- * has damaged ledgers repaired, and publishes the progress. A request stays in metadata until its scrub has ended, so it
- * survives a restart. Belongs to the control loop.
+ * Runs the scrubs that operators request in this bookie's {@link ScrubState}. A scrub verifies all stored entries at
+ * full speed, has damaged ledgers repaired, and publishes its progress. The request stays in the metadata store until
+ * the scrub has ended, so it survives a restart. Confined to the control loop.
  */
 final class RequestedScrub {
     private static final Logger LOG = LoggerFactory.getLogger(RequestedScrub.class);
@@ -114,7 +114,7 @@ final class RequestedScrub {
                     .thenCompose(flushed -> listLedgers(-1))
                     .thenCompose(listed -> Async.forEachWhile(
                             control, () -> all.stream().iterator(), 1, () -> !task.isClosed(), this::verify))
-                    // Entries that are missing altogether belong to suspect ledgers.
+                    // A scrub cannot find entries that are missing altogether, so also review the suspect ledgers.
                     .thenCompose(verified -> suspects.reviewNow())
                     .thenApply(incomplete -> {
                         incomplete.forEach(ledger -> damaged.add(ledger.value()));

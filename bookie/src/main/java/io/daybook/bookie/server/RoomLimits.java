@@ -8,12 +8,14 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * How much room a bookie leaves on its disks: enough for what it still takes while it is read-only and, where entry logs are, for flushing what it took before.
+ * Computes the free space below which a bookie becomes read-only, and above which it becomes writable again. The
+ * reserve covers the writes that a read-only bookie still accepts, and on disks with entry logs also a flush of the
+ * write cache.
  *
- * <p>Small disks are asked for less. An empty journal keeps two files, and each may have taken a quarter of the room: a bookie that wanted more than is left then
- * would stay read-only.
+ * <p>Small disks get lower limits. An empty journal keeps two files, each of which may use a quarter of the disk, so a
+ * bookie that required more than the other half would stay read-only forever.
  *
- * @param entryDirectories asked for those that flushes write to
+ * @param entryDirectories returns the directories that flushes currently write to
  */
 record RoomLimits(DataSize writeCache, Supplier<List<Path>> entryDirectories) implements DiskWatch.LimitsProvider {
     static final Duration EVERY = Duration.ofSeconds(1);
@@ -28,7 +30,7 @@ record RoomLimits(DataSize writeCache, Supplier<List<Path>> entryDirectories) im
         return new DiskWatch.Limits(DataSize.bytes(least), DataSize.bytes(enough), EVERY);
     }
 
-    /** At least that much, as messages name it. */
+    /** Rounds up to whole mebibytes, so that the limits are readable in messages. */
     private static long wholeMebibytes(long bytes) {
         return (bytes + MEBIBYTE - 1) / MEBIBYTE * MEBIBYTE;
     }

@@ -8,19 +8,21 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may talk to a bookie, and how: the keys {@code tls.*}, {@code access.*} and {@code unsafe-plaintext} of section {@code bookie}. Described in docs/security.md.
+ * The security settings of a bookie: the keys {@code tls.*}, {@code access.*} and {@code unsafe-plaintext} of the
+ * section {@code bookie}. See docs/security.md.
  *
- * @param tls encryption, also of what the bookie asks others
- * @param accessRules file of {@link io.daybook.bookie.access.AccessRules}; null: their default, where clients must prove who they are
- * @param accessProvider name of an {@link io.daybook.bookie.access.AuthProvider}; null: only certificates prove anything
- * @param unsafePlaintext whether other machines may be served without any proof
+ * @param tls the encryption of incoming connections, and of the bookie's own connections to other bookies
+ * @param accessRules the file with the access rules; if null, the default rules apply when clients must authenticate
+ * @param accessProvider the name of an {@link io.daybook.bookie.access.AuthProvider}; if null, clients can authenticate
+ *     only with certificates
+ * @param unsafePlaintext whether the bookie may serve other machines without authentication
  */
 public record SecurityConfig(
         TlsSettings tls,
         @Nullable Path accessRules,
         @Nullable String accessProvider,
         boolean unsafePlaintext) {
-    /** Everything in clear, for everybody who reaches the bookie. */
+    /** Plaintext without authentication: every client that reaches the bookie may do everything. */
     public static final SecurityConfig OPEN = new SecurityConfig(TlsSettings.OFF, null, null, false);
 
     static SecurityConfig from(ConfigSection bookie) {
@@ -29,7 +31,7 @@ public record SecurityConfig(
         String rules = access.text("rules", "");
         String provider = access.text("provider", "");
         if (!rules.isEmpty() && provider.isEmpty() && !tls.on()) {
-            access.problem("rules", "is set, but nobody can prove who they are; set bookie.tls.mode, too");
+            access.problem("rules", "is set, but clients have no way to authenticate; also set bookie.tls.mode");
         }
         return new SecurityConfig(
                 tls, path(access, rules), provider.isEmpty() ? null : provider, bookie.bool("unsafe-plaintext", false));
@@ -39,12 +41,12 @@ public record SecurityConfig(
         try {
             return rules.isEmpty() ? null : Path.of(rules);
         } catch (InvalidPathException noPath) {
-            access.problem("rules", "'%s' is no name of a file".formatted(rules));
+            access.problem("rules", "'%s' is not a file name".formatted(rules));
             return null;
         }
     }
 
-    /** Whether clients must prove who they are before anything is done for them. */
+    /** Returns whether clients must authenticate before the bookie serves their requests. */
     public boolean provesClients() {
         return tls.mode() == TlsMode.REQUIRED || accessRules != null || accessProvider != null;
     }

@@ -5,14 +5,16 @@ import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
 
 /**
- * How much a bookie has under way at most.
+ * The limits on the work that a bookie has in flight.
  *
- * @param connectionBytes requests and answers of one connection; beyond it nothing more is read from the connection
- * @param totalBytes the same for all connections together
- * @param batchBytes answer with several entries, or with the list of them
- * @param connections open connections; further ones take the place of idle ones or are closed at once
- * @param pollsPerConnection long polls parked by one connection; further ones are told BUSY
- * @param residentLedgers ledgers with their state in memory, all loops together, before idle ones are forgotten
+ * @param connectionBytes the bytes of requests and responses per connection; at the limit, the bookie stops reading
+ *     from the connection
+ * @param totalBytes the bytes of requests and responses of all connections together
+ * @param batchBytes the maximum size of a response with several entries, or with a list of entry ids
+ * @param connections the open connections; a further one evicts an idle one, or is closed immediately
+ * @param pollsPerConnection the waiting long polls per connection; a further one fails with BUSY
+ * @param residentLedgers the ledgers whose state is kept in memory on all loops together; idle ones are evicted beyond
+ *     that
  * @hidden
  */
 @Internal
@@ -24,20 +26,20 @@ public record ServerLimits(
         int pollsPerConnection,
         int residentLedgers) {
 
-    /** Bytes a parked long poll is counted as. */
+    /** The bytes that a waiting long poll is charged. */
     static final int POLL_BYTES = 512;
 
     public ServerLimits {
         Check.argument(
                 totalBytes.compareTo(connectionBytes) >= 0,
-                "all connections together need at least the %s of one, not %s",
+                "the limit for all connections must be at least the limit for one, %s, but is %s",
                 connectionBytes,
                 totalBytes);
         Check.argument(
-                connections > 0 && pollsPerConnection > 0 && residentLedgers > 0, "each limit of a bookie is above 0");
+                connections > 0 && pollsPerConnection > 0 && residentLedgers > 0, "the limits on connections, polls and resident ledgers must be positive");
     }
 
-    /** These limits with at most {@code max} connections. */
+    /** Returns a copy that allows at most {@code max} connections. */
     ServerLimits withConnections(int max) {
         return new ServerLimits(
                 connectionBytes,
@@ -48,7 +50,7 @@ public record ServerLimits(
                 residentLedgers);
     }
 
-    /** What {@code total} bytes for requests and answers are enough for. */
+    /** Derives all limits from the memory that is available for requests and responses. */
     public static ServerLimits within(DataSize total, DataSize frameSizeMax) {
         long connection = Math.max(frameSizeMax.bytes() * 2, total.bytes() / 4);
         return new ServerLimits(

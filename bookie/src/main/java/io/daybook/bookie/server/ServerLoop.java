@@ -10,25 +10,31 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a bookie keeps for one of its event loops, which owns connections and ledgers: the ledgers, the bytes its connections have under way, and the queues
- * to the other loops. Belongs to its loop.
+ * The state of one of a bookie's event loops: its ledgers, its connections with their shared byte budget, and the
+ * queues to the other loops. Confined to that loop.
  */
 final class ServerLoop {
-    /** Shorter pauses are usual between two requests: a connection closed then could lose one that is on its way. */
+    /**
+     * The minimum idle time before a connection can be evicted. Shorter gaps are normal between requests, and closing a
+     * connection then could lose a request in transit.
+     */
     private static final long IDLE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
 
     private final Loop loop;
     private final LedgerRegistry ledgers;
     private final long bytesMax;
     private final ServerMetrics metrics;
-    private final List<CrossLoopQueue> queues = new ArrayList<>(); // by number of the other loop
-    private final LinkedHashSet<Session> waiting = new LinkedHashSet<>(); // sessions that found no room
-    private final Set<Session> sessions = new LinkedHashSet<>(); // all that are open
+    // Indexed by the number of the receiving loop.
+    private final List<CrossLoopQueue> queues = new ArrayList<>();
+    // The sessions that wait for the byte budget.
+    private final LinkedHashSet<Session> waiting = new LinkedHashSet<>();
+    private final Set<Session> sessions = new LinkedHashSet<>();
     private final Runnable forgetNow = () -> nowKnown = false;
     private final int number;
 
     private long bytes;
-    private int polls; // that are part of them
+    // The number of waiting long polls. Their charges are included in the bytes in flight.
+    private int polls;
     private long nowNanos;
     private boolean nowKnown;
 
@@ -40,7 +46,7 @@ final class ServerLoop {
         this.metrics = metrics;
     }
 
-    /** Once all loops have theirs. */
+    /** Creates the queues to all loops. Called once all of them exist. */
     void connect(List<ServerLoop> all) {
         all.forEach(other -> queues.add(new CrossLoopQueue(loop, other.loop)));
     }
@@ -61,7 +67,7 @@ final class ServerLoop {
         return queues.get(other.number);
     }
 
-    /** Whether there is room for more; if not, {@code session} is told when there is. */
+    /** Returns whether the byte budget admits another request. If not, {@code session} is resumed when it does. */
     boolean admits(Session session) {
         if (bytes < bytesMax) {
             return true;
@@ -70,7 +76,10 @@ final class ServerLoop {
         return false;
     }
 
-    /** Whether one more connection may wait for something to happen: who waits leaves most of the room to those who have something to do. */
+    /**
+     * Returns whether another long poll may wait. Polls get at most a quarter of the budget, so that they cannot starve
+     * other requests.
+     */
     boolean admitsPoll() {
         return (long) polls * ServerLimits.POLL_BYTES < bytesMax / 4;
     }
@@ -94,7 +103,7 @@ final class ServerLoop {
         }
     }
 
-    /** Bytes under way for this loop's connections. */
+    /** Returns the bytes in flight on this loop's connections. */
     long bytes() {
         return bytes;
     }
@@ -109,7 +118,7 @@ final class ServerLoop {
         metrics.connections.set(sessions.size());
     }
 
-    /** The connection that has been idle longest, which is no longer counted as open here; null if none is idle. */
+    /** Removes and returns the session that has been idle longest, or returns null if none is idle. */
     @Nullable
     Session takeLongestIdle() {
         Session longest = null;
@@ -126,7 +135,7 @@ final class ServerLoop {
         return longest;
     }
 
-    /** The clock, read once per pass. */
+    /** Returns the time in nanoseconds. The clock is read only once per pass of the loop. */
     long now() {
         if (!nowKnown) {
             nowNanos = loop.clock().nanos();

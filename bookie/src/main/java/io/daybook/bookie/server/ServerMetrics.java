@@ -13,10 +13,11 @@ import io.netty.buffer.ByteBuf;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** What one of a bookie's loops measures of connections and requests. Written by that loop. */
+/** The connection and request metrics of one serving loop. Only that loop updates them. */
 final class ServerMetrics {
     private static final int STATUSES = Status.values().length;
-    private static final int POLL = Operation.values().length; // a read that waits is a kind of its own
+    // Long polls are timed separately from other reads, under the index after the last operation.
+    private static final int POLL = Operation.values().length;
 
     final Gauge connections;
     final Gauge pending;
@@ -26,7 +27,8 @@ final class ServerMetrics {
     private final Counter bytesIn;
     private final Counter entriesOut;
     private final Counter bytesOut;
-    private final @Nullable Timer[] requests = new @Nullable Timer[(POLL + 1) * STATUSES]; // made when first needed
+    // Indexed by kind and status, and created on first use.
+    private final @Nullable Timer[] requests = new @Nullable Timer[(POLL + 1) * STATUSES];
 
     ServerMetrics(Metrics metrics) {
         this.metrics = metrics;
@@ -38,7 +40,7 @@ final class ServerMetrics {
         bytesOut = metrics.counter("daybook.sent.bytes");
     }
 
-    /** A request begins: entries that it brings are counted now, since they are given away. */
+    /** Counts the entries of a request when it starts. Its buffers are passed on afterwards. */
     void begun(Request request) {
         if (request instanceof Request.GroupAdd group) {
             entriesIn.add(group.count());
@@ -49,7 +51,7 @@ final class ServerMetrics {
         }
     }
 
-    /** It is answered, {@code nanos} after it began. */
+    /** Records a response that was sent {@code nanos} after its request started. */
     void answered(Request request, Response response, long nanos) {
         Status status = response.status();
         if (status == Status.OK) {
@@ -79,7 +81,7 @@ final class ServerMetrics {
         bytesOut.add(bytes);
     }
 
-    /** The first that went wrong, if one did. */
+    /** Returns the first failure in a group add, or OK if there is none. */
     private static Status ofGroup(AddOutcomes outcomes) {
         for (int run = 0; run < outcomes.runs(); run++) {
             Status status = outcomes.status(run);

@@ -17,18 +17,23 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection to a bookie: decodes its requests, lets as many begin as its byte budget allows, sends the answers.
+ * One client connection of a bookie. It decodes requests, starts as many as its byte budget allows, and sends the
+ * responses.
  *
- * <p>When the budget is used up, or the peer does not take its answers, nothing more is read from the connection; the few requests that
- * were read already wait here. A frame that makes no sense closes the connection. Belongs to the connection's loop; {@link #answer} is for
- * any loop of the bookie.
+ * <p>The session applies back-pressure: it stops reading when the budget is exhausted, or when the client does not read
+ * its responses. The few requests that were already read then wait in a queue. A malformed frame closes the connection.
+ *
+ * <p>Thread safety: confined to the connection's loop. {@link #respond} may be called on any serving loop.
  */
 final class Session implements ConnHandler {
-    private static final int REQUEST_BYTES = 256; // objects and buffers of a request without payload
-    private static final int GROUP_ENTRY_BYTES = 192; // objects of each entry of a group, if each is of another ledger
+    // The estimated memory of a request's objects and buffers, without its payload.
+    private static final int REQUEST_BYTES = 256;
+    // The estimated memory per entry of a group add, assuming that each entry belongs to a different ledger.
+    private static final int GROUP_ENTRY_BYTES = 192;
     private static final int READ_BYTES_MIN = 4 << 10;
     private static final int READ_BYTES_FIRST = 64 << 10;
-    private static final int SHARED_BODY_MIN = 1 << 10; // smaller entries are cheaper copied than sent by reference
+    // An entry below this size is copied into the response, which is cheaper than sending it by reference.
+    private static final int SHARED_BODY_MIN = 1 << 10;
 
     /** Identifies this connection to ledgers, which may keep it after the connection has closed. */
     final Object token = new Object();
@@ -38,18 +43,26 @@ final class Session implements ConnHandler {
     private final RequestDispatcher dispatcher;
     private final ServerLimits limits;
     private final RequestDecoder decoder = new RequestDecoder();
-    private final @Nullable PeerAccess access; // null: in clear, for everybody
-    private final ArrayDeque<Request> parked = new ArrayDeque<>(); // read but not begun, since there is no room
+    // Null for plaintext without authentication.
+    private final @Nullable PeerAccess access;
+    // Requests that have been read, but wait for the budget or for a namespace lookup.
+    private final ArrayDeque<Request> parked = new ArrayDeque<>();
 
-    private long heardNanos; // when the peer last sent or took something
-    private long bytes; // charged for what is under way
-    private int readBytes = READ_BYTES_FIRST; // what an entry read here may weigh: the largest lately
-    private int polls; // parked or on their way
-    private boolean polled; // ever: then other loops may hold waits
+    // When the client last sent a frame, or resumed reading responses.
+    private long heardNanos;
+    // The bytes charged for the requests in flight.
+    private long bytes;
+    // The bytes charged for a read, whose size is not known in advance: a decaying maximum of recent entry sizes.
+    private int readBytes = READ_BYTES_FIRST;
+    // The number of long polls in flight.
+    private int polls;
+    // Whether the connection has ever sent a long poll. If so, closing it must cancel polls on all loops.
+    private boolean polled;
     private boolean reading = true;
     private boolean resuming;
     private volatile boolean closed;
-    private volatile boolean congested; // the peer does not take its answers
+    // Whether the client is not reading its responses.
+    private volatile boolean congested;
 
     Session(
             Conn conn,
@@ -65,14 +78,14 @@ final class Session implements ConnHandler {
         this.access = control == null ? null : new PeerAccess(control, this, conn);
     }
 
-    /** Before any frame. */
+    /** Starts access control. Called before the first frame. */
     void begin() {
         if (access != null) {
             access.begin();
         }
     }
 
-    /** Whether nothing is being done for the peer. */
+    /** Returns whether the connection has no request in flight. */
     boolean idle() {
         return bytes == 0;
     }
@@ -81,22 +94,24 @@ final class Session implements ConnHandler {
         return heardNanos;
     }
 
-    /** The connection's loop. */
+    /** Returns the connection's loop. */
     ServerLoop home() {
         return home;
     }
 
-    /** True while the peer does not take what it asked for; safe from any loop, and may be out of date. */
+    /**
+     * Returns whether the client is not reading its responses. May be called on any loop, but may then be out of date.
+     */
     boolean congested() {
         return congested;
     }
 
-    /** Whether the connection has ended; safe from any loop. */
+    /** Returns whether the connection has closed. May be called on any loop. */
     boolean closed() {
         return closed;
     }
 
-    // ---- frames in
+    // ---- requests
 
     @Override
     public void onFrame(Conn from, ByteBuf frame) {
@@ -119,7 +134,7 @@ final class Session implements ConnHandler {
         }
     }
 
-    /** Begins a request, or answers it at once; false if it has to wait. */
+    /** Starts a request or responds to it immediately. Returns false if the request has to wait. */
     private boolean begins(Request request) {
         if (access != null) {
             if (access.looksUp(request)) {
@@ -140,7 +155,9 @@ final class Session implements ConnHandler {
         return true;
     }
 
-    /** Whether the peer may add entries to {@code ledger}; while {@code request} begins. */
+    /**
+     * Returns whether the client may add entries to {@code ledger}. Valid only while {@code request} is being started.
+     */
     boolean mayAppend(Request.GroupAdd request, long ledger) {
         return access == null || access.mayAppend(request, ledger);
     }
@@ -199,7 +216,7 @@ final class Session implements ConnHandler {
         }
     }
 
-    /** Goes on in TLS, unless this side has none or the connection speaks it already. */
+    /** Upgrades the connection to TLS. Responds with an error if TLS is disabled or already active. */
     void startTls(Request.StartTls request) {
         Response accepted = new Response.Plain(request.tag(), request.operation(), Status.OK);
         if (!conn.secureAfter(WireV3.encode(accepted, dispatcher.allocator()))) {
@@ -207,14 +224,17 @@ final class Session implements ConnHandler {
         }
     }
 
-    // ---- answers out
+    // ---- responses
 
-    /** Sends an answer to a request that was charged nothing. */
+    /** Responds to a request that has not been charged against the budget. */
     void reply(Response response) {
         send(response);
     }
 
-    /** Sends {@code response}, which is taken over, and gives back what its request was charged. On any loop of the bookie. */
+    /**
+     * Passes a response from the loop {@code from} to the connection's loop, which then calls {@link #complete}. Takes
+     * ownership of the response.
+     */
     void answer(ServerLoop from, Request request, Response response, int charge) {
         if (from == home) {
             complete(request, response, charge);
@@ -233,7 +253,7 @@ final class Session implements ConnHandler {
         }
     }
 
-    /** Sends an answer, which is taken over, and gives back what the request was charged for it. */
+    /** Sends a response, takes ownership of it, and releases {@code charge} bytes of the budget. */
     void complete(Request request, Response response, int charge) {
         bytes -= charge;
         if (isPoll(request)) {
@@ -279,7 +299,7 @@ final class Session implements ConnHandler {
         conn.send(head, body);
     }
 
-    // ---- pressure
+    // ---- back-pressure
 
     @Override
     public void onWritable(Conn from, boolean writable) {
@@ -292,7 +312,7 @@ final class Session implements ConnHandler {
         }
     }
 
-    /** There may be room again: goes on in a task of its own, so that answers do not pile up calls. */
+    /** Retries the waiting requests. This runs as a separate task, so that responses and requests do not recurse. */
     void resumeSoon() {
         if (!resuming && !closed) {
             resuming = true;
@@ -323,7 +343,7 @@ final class Session implements ConnHandler {
         }
     }
 
-    // ---- end
+    // ---- closing
 
     @Override
     public void onClosed(Conn from, @Nullable Throwable cause) {
@@ -334,7 +354,8 @@ final class Session implements ConnHandler {
         parked.forEach(Request::release);
         parked.clear();
         dispatcher.closed(this);
-        if (cause instanceof DaybookException refused) { // by this side; what the network does is no news
+        if (cause instanceof DaybookException refused) {
+            // Log only closes that this bookie has caused. Network errors are routine.
             dispatcher.closings().add(conn.peer(), refused, home.now());
         }
         if (polled) {
@@ -342,12 +363,12 @@ final class Session implements ConnHandler {
         }
     }
 
-    /** Closes the connection from any thread. */
+    /** Closes the connection. May be called from any thread. */
     void close() {
         conn.close();
     }
 
-    /** Closes the connection, and says {@code why} in the log. */
+    /** Closes the connection and logs the reason. */
     void close(String why) {
         dispatcher.closings().add(conn.peer(), new TransportException(why, null), home.now());
         conn.close();

@@ -6,14 +6,14 @@ import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
 import java.util.List;
 
-/** The answer of the right form to a request that gets nothing but a status. */
+/** Creates a response that has only a status, in the response type that matches the request. */
 final class StatusResponses {
-    /** What a bookie without authentication calls it; stock clients know the name. */
+    /** The plug-in name with which a bookie tells BookKeeper's clients that authentication is disabled. */
     static final String AUTH_DISABLED = "AuthDisabledPlugin";
 
     private StatusResponses() {}
 
-    /** Releases what {@code request} holds. */
+    /** Returns the response with the given status, and releases the request's buffers. */
     static Response refusal(Request request, Status status) {
         request.release();
         if (request instanceof Request.Add add) {

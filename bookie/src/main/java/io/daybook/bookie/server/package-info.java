@@ -1,14 +1,17 @@
 /**
- * A bookie at work: what happens between a connection's frames and the ledgers behind them, and how all parts of a bookie are put
- * together, started and stopped.
+ * The bookie's request path, from a connection's frames to the ledgers, and the code that assembles, starts and stops a
+ * bookie.
  *
- * <p>Read {@link io.daybook.bookie.server.BookieServer} for the whole, {@link io.daybook.bookie.server.RequestDispatcher} and {@code
- * Session} for the way of a request, then {@code GroupRequest}, {@code AppendHandler} and {@code ReadHandler}. A session belongs to its
- * connection's loop, a ledger to the loop of its id; where these are the same a request changes no thread, else a pass's requests go over
- * in one batch, and so do its answers.
+ * <p>Start with {@link io.daybook.bookie.server.BookieServer} for the life cycle. A request goes through
+ * {@code Session} and {@link io.daybook.bookie.server.RequestDispatcher} to {@code GroupRequest}, {@code AppendHandler}
+ * or {@code ReadHandler}.
  *
- * <p>Everything here is bounded in bytes: what a connection has under way, what all of them have, what waits for a slow reader. Knows no
- * sockets: connections come from {@link io.daybook.base.seam.Transport}.
+ * <p>A session is confined to its connection's loop, and a ledger to the loop that its id hashes to. If these are the
+ * same loop, a request never changes threads. Otherwise the requests of one loop pass are handed over as a batch, and
+ * so are the responses.
+ *
+ * <p>Memory is bounded in bytes: per connection, for all connections together, and for responses that wait for a slow
+ * client. This package does not use sockets; connections come from a {@link io.daybook.base.seam.Transport}.
  */
 @NullMarked
 package io.daybook.bookie.server;

@@ -28,7 +28,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Peers that send nonsense over real sockets: they are cut off, and nobody else notices. */
+/**
+ * Tests clients that send invalid data over real sockets. They are disconnected, and other clients are not affected.
+ */
 final class AbuseTest {
     private static final DataSize MEMORY = DataSize.mebibytes(64);
     private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -133,12 +135,16 @@ final class AbuseTest {
         }
     }
 
-    /** 1,000 frames that never come, 10,000 long polls, and 100 readers that take no answer, for {@code -Ddaybook.minutes}, one unless told. */
+    /**
+     * Holds 1,000 incomplete frames, 10,000 long polls and 100 readers that never read their responses. Runs for
+     * {@code -Ddaybook.minutes}, by default one minute.
+     */
     @Test
     @org.junit.jupiter.api.Tag("benchmark")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
     void aCrowdOfThemStaysWithinTheBudget() throws Exception {
-        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE); // as in production: this is a measurement
+        // Use the production level, because this test measures memory.
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
         long ledger;
         try (LedgerClient client =
                 OneLedger.get(LedgerClients.connect(cluster.uri().toString()))) {

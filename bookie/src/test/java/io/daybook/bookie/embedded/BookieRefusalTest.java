@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a bookie says when it must not start, and that it leaves nothing behind. */
+/** Tests the error messages of a bookie that refuses to start, and that it releases all its resources. */
 final class BookieRefusalTest {
     @TempDir
     static Path shared;
@@ -68,7 +68,8 @@ final class BookieRefusalTest {
         assertThatThrownBy(() -> begin(other).get(60, TimeUnit.SECONDS))
                 .hasCauseInstanceOf(BookieException.Refused.class)
                 .hasMessageContaining(first.id().toString());
-        BookieProcess again = start(folder.resolve("b"), cluster.uri(), 0); // on another port
+        // This start uses another port.
+        BookieProcess again = start(folder.resolve("b"), cluster.uri(), 0);
         again.stop().get(30, TimeUnit.SECONDS);
         assertThat(again.id()).isEqualTo(first.id());
     }

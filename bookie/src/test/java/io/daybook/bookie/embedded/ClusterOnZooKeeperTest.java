@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The classes of metadata and membership on real ZooKeeper and real disks, once through. */
+/** A smoke test of the metadata and membership classes on a real ZooKeeper server and real disks. */
 @Timeout(60)
 final class ClusterOnZooKeeperTest {
     private static final BookieId BOOKIE = new BookieId("b1:3181");

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Thousands of peers at once that want to keep a bookie on TLS from its work. Prints its figures. */
+/** Measures a TLS bookie while thousands of clients try to overload it, and prints the results. */
 @Tag("benchmark")
 @Timeout(600)
 final class CrowdTest {
@@ -65,7 +65,8 @@ final class CrowdTest {
 
     @BeforeAll
     static void start() throws Exception {
-        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE); // as in production: this is a measurement
+        // Use the production level, because this test measures latency.
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
         authority = new TestAuthority(folder, "authority");
         cluster = EmbeddedBookies.start(EmbeddedBookies.Options.of(1).tuned(CrowdTest::secured));
         TlsSettings tls = new TlsSettings(TlsMode.REQUIRED, authority.peer("client/app"));
@@ -86,7 +87,9 @@ final class CrowdTest {
         cluster.close();
     }
 
-    /** Microseconds that all but one in a hundred appends take, made one after the other until {@code end}. */
+    /**
+     * Appends sequentially until {@code end} completes, and returns the 99th percentile of the latency in microseconds.
+     */
     private static long p99(Future<?> end) throws Exception {
         LongStream.Builder micros = LongStream.builder();
         while (!end.isDone()) {
@@ -108,7 +111,10 @@ final class CrowdTest {
         return heap.totalMemory() - heap.freeMemory() + Buffers.POOL.pinnedDirectMemory();
     }
 
-    /** S-4. While Java compiles, p99 is several times higher with or without a crowd, so the first visits are not judged by it. */
+    /**
+     * The first rounds only warm up the JVM: during JIT compilation, p99 is several times higher even without an
+     * attack.
+     */
     @Test
     void whoDawdlesHoldsNobodyUp() throws Exception {
         HostPort bookie = cluster.address(0);
@@ -122,7 +128,7 @@ final class CrowdTest {
         }
     }
 
-    /** By what factor p99 is higher from before the first of the crowd comes until the last has gone. */
+    /** Returns the factor by which p99 rises between the first slow client's connect and the last one's disconnect. */
     private static double slowedBy(JvmProcess crowd) throws Exception {
         long alone = p99(after(Duration.ofSeconds(10)));
         long before = memory();
@@ -145,7 +151,9 @@ final class CrowdTest {
         return (double) among / alone;
     }
 
-    /** S-6: neither who may not nor who may can fill the bookie with ledgers that do not exist. */
+    /**
+     * Neither unauthorized nor authorized clients can fill the bookie's memory with requests for nonexistent ledgers.
+     */
     @Test
     void ledgersThatDoNotExistLeaveNothing() throws Exception {
         long written = written();

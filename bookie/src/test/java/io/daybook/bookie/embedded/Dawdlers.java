@@ -11,14 +11,21 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
-/** A process of peers at many loopback addresses whose handshakes have one byte every five seconds. Its arguments are host, port and how many they are. */
+/**
+ * A process that opens many connections from different loopback addresses, and sends each TLS handshake at one byte
+ * every five seconds. Its arguments are the host, the port and the number of connections.
+ */
 final class Dawdlers {
     private static final long BYTE_EVERY_NANOS = Duration.ofSeconds(5).toNanos();
-    private static final byte HANDSHAKE = 22; // how a handshake begins, and how its record is long
+    // The first byte of a TLS handshake record. Repeating it also forms the record's length.
+    private static final byte HANDSHAKE = 22;
 
     private Dawdlers() {}
 
-    /** On the line "come" all connect, on "stay" they dawdle until they are closed; each line is said back when that is done. */
+    /**
+     * Reads commands from standard input, and echoes each when it is done. The command "come" opens all connections,
+     * and "stay" sends slowly until the bookie has closed them.
+     */
     public static void main(String[] arguments) throws IOException {
         var server = new InetSocketAddress(arguments[0], Integer.parseInt(arguments[1]));
         var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Deferred sync, force and chosen ids on our bookies, over sockets. */
+/** Tests deferred sync, force and caller-chosen entry ids on Daybook bookies, over real sockets. */
 @Timeout(120)
 final class DeferredSyncTest {
     private EmbeddedBookies cluster;
@@ -51,7 +51,8 @@ final class DeferredSyncTest {
         append(writer, 200, 300);
         BookieId victim = writer.metadata().lastFragment().bookies().get(0);
         cluster.crash(cluster.numberOf(victim));
-        cluster.restart(cluster.numberOf(victim)); // back before anybody asks it to sync (X23)
+        // The bookie is back before the writer sends its force request (X23).
+        cluster.restart(cluster.numberOf(victim));
 
         assertThat(get(writer.force())).isEqualTo(299);
         assertThat(writer.lastAddConfirmed()).isEqualTo(299);
@@ -71,7 +72,7 @@ final class DeferredSyncTest {
         reader.close();
     }
 
-    /** In pairs, each the wrong way round. */
+    /** Appends the entries in pairs, with the higher id of each pair first. */
     private static void append(LedgerWriter writer, int from, int to) throws Exception {
         List<CompletableFuture<Long>> appends = new ArrayList<>();
         for (int i = from; i < to; i++) {

@@ -56,7 +56,8 @@ final class EmbeddedZooKeeperTest {
         PrintStream before = System.out;
         System.setOut(new PrintStream(printed, true, StandardCharsets.UTF_8));
         try {
-            for (int i = 0; i < 8; i++) { // each start takes a snapshot
+            for (int i = 0; i < 8; i++) {
+                // Each start takes a snapshot.
                 try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory, 0);
                         ThreadLoop loop = ThreadLoop.start("db-test", SystemClock.INSTANCE);
                         MetaStore store = open(server, loop)) {
@@ -98,8 +99,9 @@ final class EmbeddedZooKeeperTest {
         Files.createFile(directory.resolve("data/version-2"));
 
         try (ThreadLoop loop = ThreadLoop.start("db-test", SystemClock.INSTANCE)) {
+            // Creating the session is the server's first write.
             ZooKeeperMetaStore.open(
-                    server.uri(), Duration.ofSeconds(1), loop); // its session is the first thing to be written
+                    server.uri(), Duration.ofSeconds(1), loop);
 
             assertThatThrownBy(() -> Awaiting.real(server.ended()))
                     .isInstanceOf(BookieException.Stopped.class)
@@ -120,13 +122,14 @@ final class EmbeddedZooKeeperTest {
         }
     }
 
-    /** Ends the thread that takes connections for the only server, as an error such as OutOfMemoryError does. */
+    /** Kills the server's acceptor thread, as an error such as OutOfMemoryError would. */
     @SuppressWarnings({"deprecation", "removal"})
     static void endAcceptor(HostPort address) throws IOException {
         Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().startsWith("NIOServerCxnFactory.AcceptThread"))
                 .forEach(Thread::stop);
-        new Socket(address.host(), address.port()).close(); // wakes it
+        // Wake the thread from its select call.
+        new Socket(address.host(), address.port()).close();
     }
 
     private static ZooKeeperMetaStore open(EmbeddedZooKeeper server, ThreadLoop loop) throws Exception {

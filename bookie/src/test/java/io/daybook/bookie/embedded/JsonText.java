@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** As much of JSON as recorded conversations need: maps, lists, texts, numbers, true, false, null. */
+/**
+ * A minimal JSON parser for recorded protocol exchanges. It supports objects, arrays, strings, numbers, booleans and
+ * null.
+ */
 final class JsonText {
     private final String text;
     private int at;
@@ -20,7 +23,7 @@ final class JsonText {
         this.text = text;
     }
 
-    /** The objects in the list {@code member} of a file of golden data. */
+    /** Returns the objects in the array {@code member} of a golden data file. */
     @SuppressWarnings("unchecked")
     static List<Map<String, Object>> objects(String resource, String member) {
         try (InputStream in = Objects.requireNonNull(JsonText.class.getResourceAsStream(resource), resource)) {
@@ -58,7 +61,7 @@ final class JsonText {
         }
     }
 
-    /** Steps into, or on in, a list of things; false behind its end. */
+    /** Enters an array or object, or advances to its next element. Returns false after its end. */
     private boolean more(char open, char close) {
         char next = peek();
         at++;

@@ -14,7 +14,7 @@ import io.netty.buffer.Unpooled;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** A ledger on one bookie, written and read by a client of its own. */
+/** A test ledger on a single bookie, with its own client for writing and reading. */
 final class OneLedger {
     private OneLedger() {}
 

@@ -17,9 +17,9 @@ import java.security.GeneralSecurityException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** A client of bare bytes: sends what it is given, and tells what comes back. */
+/** A test client that sends raw bytes to a bookie and returns the raw response frames. */
 final class RawPeer implements AutoCloseable {
-    /** What a wait for an answer came to. */
+    /** The result of waiting for a response. */
     record Answer(Outcome outcome, byte @Nullable [] frame) {}
 
     enum Outcome {
@@ -39,7 +39,7 @@ final class RawPeer implements AutoCloseable {
         in = new DataInputStream(socket.getInputStream());
     }
 
-    /** What a client sends for {@code request}. */
+    /** Encodes a request as a client would send it. */
     static byte[] frame(Request request) {
         ByteBuf frame = WireV3.encode(request, ByteBufAllocator.DEFAULT);
         byte[] bytes = new byte[4 + frame.readableBytes()];
@@ -48,7 +48,7 @@ final class RawPeer implements AutoCloseable {
         return bytes;
     }
 
-    /** Sends bytes as they are; false if the other side has closed. */
+    /** Sends bytes unchanged. Returns false if the bookie has closed the connection. */
     boolean send(byte[] bytes) {
         try {
             socket.getOutputStream().write(bytes);
@@ -58,13 +58,13 @@ final class RawPeer implements AutoCloseable {
         }
     }
 
-    /** Goes on in TLS, without a certificate. */
+    /** Upgrades the connection to TLS, without a client certificate. */
     void secure(String version) throws IOException, GeneralSecurityException {
         socket = ForcedClient.over(socket, to, null, version);
         in = new DataInputStream(socket.getInputStream());
     }
 
-    /** Waits for a frame, which comes with its length. */
+    /** Waits for a frame, and returns it with its length prefix. */
     Answer receive(Duration atMost) throws IOException {
         socket.setSoTimeout((int) atMost.toMillis());
         try {

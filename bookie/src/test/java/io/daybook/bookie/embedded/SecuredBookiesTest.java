@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two bookies, one of which speaks nothing but TLS, while the other changes to it when asked. */
+/** Tests two TLS bookies: one in mode {@code required}, and one in mode {@code compatible} that upgrades on request. */
 @Timeout(120)
 final class SecuredBookiesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
@@ -190,7 +190,10 @@ final class SecuredBookiesTest {
         rotate(100, 10);
     }
 
-    /** Appends all the time while the certificate of the strict bookie changes; {@code broken} of the new files are of no use (S-3). */
+    /**
+     * Appends continuously while the certificate of the bookie in mode {@code required} is replaced {@code times}
+     * times. Of the new files, {@code broken} are invalid.
+     */
     private static void rotate(int times, int broken) throws Exception {
         HostPort strict = cluster.address(0);
         TlsCredentials own = TlsCredentials.load(authority.peer("client/watcher"));
@@ -240,11 +243,12 @@ final class SecuredBookiesTest {
         }
     }
 
-    // ---- in clear
+    // ---- plaintext
 
     @Test
     void aNewBookieServesOthersInClearOnlyIfToldTo(@TempDir Path home) throws IOException {
-        String unusual = "127.1"; // this machine alone, though its name does not say so
+        // A loopback address that the bookie does not recognize as one.
+        String unusual = "127.1";
         EmbeddedBookies.Options open = EmbeddedBookies.Options.of(1).in(home).tuned(config -> config.withHost(unusual));
         SecurityConfig told = new SecurityConfig(TlsSettings.OFF, null, null, true);
 
@@ -252,7 +256,8 @@ final class SecuredBookiesTest {
         EmbeddedBookies.start(open.tuned(config -> config.withSecurity(told))).close();
         refused(open);
 
-        Files.delete(Layout.noPlaintext(home.resolve("bookie-0/journal"))); // as one that is older
+        // Without the marker file, the bookie looks as if an older version had formatted it.
+        Files.delete(Layout.noPlaintext(home.resolve("bookie-0/journal")));
         EmbeddedBookies.start(open).close();
     }
 

@@ -38,23 +38,27 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Conversations with a stock bookie, held again with ours: the same bytes in, answers of the same meaning out.
+ * Replays exchanges that were recorded with a BookKeeper bookie against a Daybook bookie, and checks that the responses
+ * are equivalent.
  *
- * <p>Compared is what an answer means, not its bytes: fields may come in another order, and a header may repeat the priority or not. Where
- * the two storages of stock bookies differ, SortedLedgerStorage decides. What is said about authentication and TLS is compared byte by byte.
+ * <p>Responses are compared by meaning, not by bytes: fields may be in another order, and a header may or may not
+ * repeat the priority. Where BookKeeper's two storage implementations differ, SortedLedgerStorage is the reference.
+ * Responses about authentication and TLS are compared byte by byte.
  */
 final class ServerBehaviourTest {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final Duration SILENCE = Duration.ofMillis(150);
 
-    private static final int AUTHENTICATION = 54; // the first scenario of it
+    // The number of the first scenario about authentication.
+    private static final int AUTHENTICATION = 54;
     private static final int TLS = 60;
     private static final int GARBAGE = 62;
 
     @TempDir
     static Path folder;
 
-    private static EmbeddedBookies cluster; // of a bookie in clear, one that authenticates, and one with TLS
+    // Has a plaintext bookie, a bookie with an authentication plug-in, and a bookie with TLS.
+    private static EmbeddedBookies cluster;
 
     @BeforeAll
     static void start() throws IOException {
@@ -120,7 +124,8 @@ final class ServerBehaviourTest {
             disturb(name, all);
         }
         String outcome = (String) step.get("outcome");
-        if (deviation == null && outcome.startsWith("no response")) { // it waits for the rest of a frame
+        if (deviation == null && outcome.startsWith("no response")) {
+            // The bookie is waiting for the rest of a frame.
             assertThat(peer.receive(SILENCE).outcome()).as(name).isEqualTo(Outcome.NOTHING);
             return;
         }
@@ -131,14 +136,16 @@ final class ServerBehaviourTest {
         }
         assertThat(answer.outcome()).as(name).isEqualTo(Outcome.FRAME);
         if (name.equals("start-tls") && number >= TLS) {
-            peer.secure("TLSv1.2"); // as recorded
+            // The TLS version of the recording.
+            peer.secure("TLSv1.2");
         }
         String actual = meaning(answer.frame());
         if (deviation != null) {
             assertThat(actual)
                     .as("%s, deviating: %s", name, deviation.ordered())
                     .contains(deviation.expected());
-        } else if (step.get("responseFrameHex") == null) { // inside TLS it was not recorded
+        } else if (step.get("responseFrameHex") == null) {
+            // The recording has no frames from inside a TLS connection.
             assertThat(actual).as(name).contains("NO_SUCH_LEDGER");
         } else {
             byte[] recorded = HexFormat.of().parseHex((String) step.get("responseFrameHex"));
@@ -150,7 +157,7 @@ final class ServerBehaviourTest {
         }
     }
 
-    /** Does on another connection what the recording did there after half a second. */
+    /** Repeats the requests that the recording sent on a second connection after half a second. */
     private static void disturb(String name, List<Map<String, Object>> all) throws IOException {
         byte[] firstAdd = HexFormat.of().parseHex((String) all.get(0).get("requestFrameHex"));
         Request.Add add = (Request.Add) WireV3.decodeRequest(bare(firstAdd));
@@ -196,7 +203,7 @@ final class ServerBehaviourTest {
         return Unpooled.copiedBuffer(frame, 4, frame.length - 4);
     }
 
-    /** An answer in words: everything in it but what may differ from one bookie to another. */
+    /** Describes a response as text, without the parts that may differ between bookies. */
     private static String meaning(byte @Nullable [] frame) {
         ByteBuf bytes = Unpooled.copiedBuffer(frame);
         boolean v2 = bytes.getByte(0) <= 7;
@@ -258,19 +265,20 @@ final class ServerBehaviourTest {
     }
 
     /**
-     * Where our answer is another one on purpose.
+     * An intentional difference between Daybook's response and the recorded one.
      *
-     * @param scenarios first and last scenario it is about
-     * @param step how the step begins
-     * @param expected what our answer contains
-     * @param ordered the rule that orders it
+     * @param scenarios the first and last scenario that it applies to
+     * @param step the beginning of the step's name
+     * @param expected text that Daybook's response contains
+     * @param rule the protocol rule that requires the difference
      */
     private record Deviation(int[] scenarios, String step, String expected, String ordered) {
         private static final String MISSING = "wire protocol 6.10: a request without its sub-message may be EBADREQ";
         private static final String STORAGES = "where the storages differ, SortedLedgerStorage decides";
         private static final String FIRST_COPY =
                 "0000000000124f80000000000000000100000000000000000000000000000014fd28b4bd0726456483a2c1e0ff1e";
-        private static final String ENTRIES_0_1_3 = "0000000000000002"; // version 0, two runs
+        // Format version 0, with two runs of entry ids.
+        private static final String ENTRIES_0_1_3 = "0000000000000002";
         private static final List<Deviation> TABLE = List.of(
                 both(
                         0,

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The stock tools that make a cluster's metadata anew, or remove it, on a cluster of ours. */
+/** Runs BookKeeper's tools for reformatting and removing cluster metadata against a Daybook cluster. */
 @Timeout(180)
 @Tag("long")
 final class StockAdminTest {

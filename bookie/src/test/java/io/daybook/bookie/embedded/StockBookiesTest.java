@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Our client on stock bookies, and on both kinds at once. */
+/** Tests the Daybook client against unmodified ("stock") BookKeeper bookies, and against a mix of both kinds. */
 @Timeout(180)
 final class StockBookiesTest {
     private static final int STOCK = 5;
@@ -80,7 +80,7 @@ final class StockBookiesTest {
         cluster.close();
     }
 
-    /** A client with what it stands on. */
+    /** A client together with the resources that must be closed with it. */
     private record Session(LedgerClient client, NettyTransport transport, ZooKeeperMetaStore store, NettyLoops loops)
             implements AutoCloseable {
         static Session open(ClientConfig.Wire wire) throws Exception {
@@ -177,7 +177,8 @@ final class StockBookiesTest {
             stock.say("stop " + stockIds.indexOf(victim));
             assertThat(stock.line()).isEqualTo("STOPPED");
             append(writer, 100, 300);
-            int entries = 300; // the other two acknowledge them, whether or not the change of bookies is committed yet
+            // The other two bookies acknowledge these entries, even before the ensemble change is committed.
+            int entries = 300;
             while (writer.metadata().lastFragment().bookies().contains(victim)) {
                 append(writer, entries, entries + 1);
                 entries++;
@@ -192,7 +193,10 @@ final class StockBookiesTest {
         }
     }
 
-    /** Stock bookies answer such adds from memory; a stock client gives up at the first failure (R107 to R110). */
+    /**
+     * Stock bookies acknowledge deferred-sync adds from memory. A stock client would give up at the first bookie
+     * failure (R107 to R110).
+     */
     @ParameterizedTest
     @CsvSource({"V2", "V3"})
     @Tag("long")
@@ -264,7 +268,7 @@ final class StockBookiesTest {
         }
     }
 
-    /** Stops a stock bookie and starts it again, as one that crashed and came back. */
+    /** Restarts a stock bookie, to simulate a crash. */
     private static void restart(BookieId bookie) throws IOException {
         int number = stockIds.indexOf(bookie);
         stock.say("stop " + number);
@@ -294,7 +298,7 @@ final class StockBookiesTest {
         return stockIds.containsAll(ensemble);
     }
 
-    /** Creates ledgers until placement has chosen an ensemble as wanted. */
+    /** Creates ledgers until the placement policy chooses the desired ensemble. */
     private static LedgerWriter create(
             Session session, Replication replication, DigestType digest, Predicate<List<BookieId>> wanted)
             throws Exception {

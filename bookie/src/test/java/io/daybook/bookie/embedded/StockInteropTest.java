@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The stock 4.17.3 client, unchanged and in a process of its own, on our bookies. */
+/** Runs the unmodified ("stock") BookKeeper 4.17.3 client in a separate process against Daybook bookies. */
 @Timeout(180)
 final class StockInteropTest {
     private static final int ENTRIES = 2_000;
@@ -75,7 +75,8 @@ final class StockInteropTest {
         List<String> expected =
                 new ArrayList<>(List.of("READ " + ENTRIES, "POLLED", "FORCED", "FENCED", "CHANGED", "DELETED", "DONE"));
         if (wire.equals("v2")) {
-            expected.removeAll(List.of("POLLED", "FORCED")); // v2 has neither
+            // Protocol v2 supports neither long polls nor force.
+            expected.removeAll(List.of("POLLED", "FORCED"));
         }
         assertThat(said).as(client.errors()).isEqualTo(expected);
     }

@@ -19,11 +19,11 @@ import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JVM of its own with stock BookKeeper 4.17.3 on its class path and nothing of ours but one small driver, compiled against it here. The
- * stock jars are fetched by the build into {@code target/stock-lib}.
+ * A separate JVM that runs unmodified ("stock") BookKeeper 4.17.3. Its class path has no Daybook code except a small
+ * driver, which this class compiles. The build downloads BookKeeper's jars to {@code target/stock-lib}.
  */
 public final class StockProcess implements AutoCloseable {
-    /** This module, for tests of others, too. */
+    /** The directory of the bookie module, which is also found when the tests of other modules use this class. */
     private static final Path MODULE =
             Path.of(System.getProperty("basedir", "")).toAbsolutePath().resolveSibling("bookie");
 
@@ -43,7 +43,9 @@ public final class StockProcess implements AutoCloseable {
         this.in = new OutputStreamWriter(process.getOutputStream(), StandardCharsets.UTF_8);
     }
 
-    /** Runs the driver class {@code main}; compiled classes and what it says on standard error go to {@code folder}. */
+    /**
+     * Runs the driver class {@code main}. Its compiled classes and its standard error are written to {@code folder}.
+     */
     public static StockProcess start(Path folder, String main, List<String> arguments) throws IOException {
         Path classes = Files.createDirectories(folder.resolve("classes"));
         compile(main, classes);
@@ -63,7 +65,7 @@ public final class StockProcess implements AutoCloseable {
         return new StockProcess(process, errors);
     }
 
-    /** Ports of this machine that were free just now: a stock bookie is known by the one that it was told. */
+    /** Returns ports that are currently free. A stock bookie needs a fixed port, because the port is part of its id. */
     public static List<Integer> freePorts(int n) throws IOException {
         List<ServerSocket> taken = new ArrayList<>();
         List<Integer> ports = new ArrayList<>();
@@ -99,7 +101,7 @@ public final class StockProcess implements AutoCloseable {
         }
     }
 
-    /** The next line it says; null when it has ended. */
+    /** Returns the next line of the process's output, or null if it has exited. */
     public @Nullable String line() throws IOException {
         return out.readLine();
     }
@@ -113,7 +115,7 @@ public final class StockProcess implements AutoCloseable {
         return process.isAlive();
     }
 
-    /** What it said on standard error. */
+    /** Returns the process's standard error. */
     public String errors() throws IOException {
         return Files.readString(errors);
     }

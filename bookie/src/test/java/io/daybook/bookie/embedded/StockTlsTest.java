@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** TLS between us and BookKeeper 4.17.3, which begins in clear. */
+/** Tests StartTLS between Daybook and BookKeeper 4.17.3, in both directions. */
 @Timeout(120)
 @Tag("long")
 final class StockTlsTest {
@@ -92,7 +92,8 @@ final class StockTlsTest {
             for (int attempt = 1; read == 0; attempt++) {
                 try {
                     read = OneLedger.appendAndRead(metadata.uri(), client, 100);
-                } catch (ExecutionException late) { // its first handshake may take longer than a client waits
+                } catch (ExecutionException late) {
+                    // The stock bookie's first handshake can exceed the client's timeout.
                     assertThat(attempt).as(late.toString()).isLessThan(5);
                 }
             }

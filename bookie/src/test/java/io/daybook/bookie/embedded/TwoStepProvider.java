@@ -4,7 +4,9 @@ import io.daybook.base.seam.HostPort;
 import io.daybook.bookie.access.AuthProvider;
 import java.nio.charset.StandardCharsets;
 
-/** The plug-in of the recorded exchanges: wants {@code step1}, then {@code step2}. */
+/**
+ * The authentication plug-in of the recorded exchanges. It expects the message {@code step1}, and then {@code step2}.
+ */
 public final class TwoStepProvider implements AuthProvider {
     static final String NAME = "TestAuthPlugin";
 

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** Each request by each identity (S-1), and what a stolen identity cannot do (S-7). */
+/** Tests every type of request with every combination of roles, and the limits of a stolen identity. */
 final class AccessMatrixTest {
     private static final Password PASSWORD = Password.of("p");
     private static final byte[] KEY = LedgerKeys.masterKey(PASSWORD);
@@ -61,7 +61,7 @@ final class AccessMatrixTest {
 
     private static final Set<Role> ALL = EnumSet.allOf(Role.class);
 
-    /** What is asked of a ledger, and which roles allow it. */
+    /** A request for a ledger, and the roles that allow it. */
     private record Row(String name, Operation operation, Set<Role> roles, LongFunction<Request> request) {}
 
     private static final List<Row> ROWS = List.of(
@@ -84,7 +84,7 @@ final class AccessMatrixTest {
             row("fencing batch read", Operation.BATCH_READ, id -> batch(id, true), Role.RECOVER),
             row("room on disk", Operation.BOOKIE_INFO, id -> new Request.BookieInfo(TAG, 3), ALL.toArray(Role[]::new)));
 
-    /** Not asked of a ledger: the way to an identity, and what no bookie can do. */
+    /** The operations without a row: those that establish an identity, and those that the bookie does not support. */
     private static final Set<Operation> OTHERS =
             EnumSet.of(Operation.AUTH, Operation.START_TLS, Operation.RANGE_READ, Operation.RANGE_ADD);
 
@@ -117,7 +117,7 @@ final class AccessMatrixTest {
         return new Request.BatchRead(Tag.V2, ledgerId, 0, 5, 1, 1_000, fence, fence ? KEY : null);
     }
 
-    /** Believes everybody to be who they say. */
+    /** An authentication plug-in that accepts whatever identity a client claims. */
     private static final class Credulous implements AuthProvider {
         @Override
         public String name() {
@@ -139,7 +139,7 @@ final class AccessMatrixTest {
     private AccessRules rules = everySubset();
     private long ledgers;
 
-    /** Identity {@code user/read+write} has the two roles, and so on. */
+    /** Returns rules with one identity per combination of roles. For example, {@code user/read+write} has those two. */
     private static AccessRules everySubset() {
         return AccessRules.parse(
                 subsets()
@@ -168,7 +168,7 @@ final class AccessMatrixTest {
         return "user/" + roles.stream().map(Role::toString).collect(Collectors.joining("+"));
     }
 
-    /** Odd ledgers are in the namespace ours, even ones in another. */
+    /** Ledgers with odd ids are in the namespace "ours", and the others in a different one. */
     @BeforeEach
     void listen() {
         namespaces.ask((ledger, loop) -> loop.completed(ledger % 2 == 1 ? "ours" : "theirs"));
@@ -203,13 +203,14 @@ final class AccessMatrixTest {
     }
 
     private void connectAs(String identity) {
-        world.runFor(Duration.ofMillis(10)); // not too many in a second
+        // Stay below the rate limit for new connections.
+        world.runFor(Duration.ofMillis(10));
         peer.connect(ADDRESS);
         assertThat(peer.ask(new Request.Auth(TAG, "credulous", identity.getBytes(StandardCharsets.US_ASCII))))
                 .isEqualTo(Status.OK);
     }
 
-    /** Whether the bookie refuses to do it for this peer; whatever else it may say. */
+    /** Returns whether the bookie denies the request as unauthorized. Any other response counts as allowed. */
     private boolean denied(Row row) {
         Request request = row.request.apply(++ledgers);
         peer.release();
@@ -255,7 +256,8 @@ final class AccessMatrixTest {
         return ROWS.stream()
                 .map(row -> DynamicTest.dynamicTest(row.name, () -> {
                     peer.connect(ADDRESS);
-                    if (row.operation == Operation.BATCH_READ) { // over v2 there is no other answer than to hang up
+                    if (row.operation == Operation.BATCH_READ) {
+                        // Protocol v2 has no error response for this request, so the bookie closes the connection.
                         peer.sendRaw(WireV2.encode(row.request.apply(1), ByteBufAllocator.DEFAULT));
                         assertThat(peer.closed()).isTrue();
                     } else {

@@ -46,7 +46,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** The whole bookie, journal and store included, in a simulated world. */
+/** Tests a complete bookie, including its journal and entry store, in the simulator. */
 final class BookieServerTest {
     private static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
     private static final Password PASSWORD = Password.of("p");
@@ -87,7 +87,8 @@ final class BookieServerTest {
                 on.host(),
                 layout -> lock,
                 EntryIndex::heap,
-                new UnpooledByteBufAllocator(false)); // a crashed bookie releases nothing
+                // Use an untracked allocator, because a crashed bookie does not release its buffers.
+                new UnpooledByteBufAllocator(false));
     }
 
     private void initialise() {
@@ -278,7 +279,7 @@ final class BookieServerTest {
         world.await(again.stop());
     }
 
-    /** What stands on the list of writable bookies, at any moment from now on. */
+    /** Returns a live set that collects every bookie that registers as writable from now on. */
     private Set<String> offered() {
         Set<String> names = new TreeSet<>();
         world.observe(now -> names.addAll(now.metadata().children("/ledgers/available")));
@@ -352,7 +353,8 @@ final class BookieServerTest {
         peer.await(2);
         peer.send(fence(1, 4));
         peer.await(3);
-        world.runFor(Duration.ofMinutes(5)); // the fence waits for room in the entry log
+        // The fence can be flushed only when the entry log has free space.
+        world.runFor(Duration.ofMinutes(5));
 
         assertThat(peer.answers()).extracting(Response::status).containsExactly(Status.OK, Status.READ_ONLY, Status.OK);
         assertThat(node.lastExit()).isNull();
@@ -441,7 +443,8 @@ final class BookieServerTest {
         BookieSeams seams = seams(node, () -> atRelease.add(node.disk().content(identity)));
         BookieServer server = world.await(BookieServer.start(config(), seams));
         byte[] before = node.disk().content(identity);
-        world.runFor(Duration.ofMinutes(10).minusMillis(500)); // the next renewal is near
+        // Advance to just before the next identity renewal.
+        world.runFor(Duration.ofMinutes(10).minusMillis(500));
         world.network().latency("b1", SimWorld.METADATA, Duration.ofMillis(400));
         world.network().latency(SimWorld.METADATA, "b1", Duration.ofMillis(400));
         world.runFor(Duration.ofMillis(600));
@@ -458,7 +461,8 @@ final class BookieServerTest {
         initialise();
         BookieServer server = start();
         world.network().cutBoth("b1", SimWorld.METADATA);
-        world.runFor(Duration.ofMinutes(1)); // its session ends
+        // Let the bookie's session expire.
+        world.runFor(Duration.ofMinutes(1));
         SimNode copy = world.node("copy");
         MetaStore store = copy.metaStore();
         ClusterLayout cluster = world.await(ClusterLayout.open(store, URI, copy.loop("meta")));

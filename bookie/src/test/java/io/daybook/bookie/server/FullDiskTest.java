@@ -35,7 +35,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Something else fills the disk of a bookie between two looks at its free space, so that a write of its own finds it full. */
+/**
+ * Tests a disk that another program fills between two free space checks, so that one of the bookie's own writes fails.
+ */
 final class FullDiskTest {
     private static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
     private static final Password PASSWORD = Password.of("p");
@@ -51,7 +53,8 @@ final class FullDiskTest {
             "bookie.journal.file-size-max", "16MiB",
             "bookie.storage.flush-interval", "1s",
             "metadata.uri", URI));
-    private final List<Long> stored = new ArrayList<>(); // ledgers of one entry
+    // The ids of the stored ledgers, each of which has one entry.
+    private final List<Long> stored = new ArrayList<>();
     private SimWorld world;
     private SimNode node;
     private SimNode admin;
@@ -79,7 +82,10 @@ final class FullDiskTest {
         peer.connect(server.address());
     }
 
-    /** @param room left when it happens, in bytes: journal, entry log or index meets the end */
+    /**
+     * @param room the free bytes that remain, which determine whether the journal, an entry log or the index fails
+     *     first
+     */
     @ParameterizedTest
     @ValueSource(
             ints = {
@@ -137,7 +143,7 @@ final class FullDiskTest {
         peer.release();
     }
 
-    /** They may be as many, and as large, as an earlier load wanted them. */
+    /** An earlier load may have left many large journal files behind. */
     @Test
     void emptyJournalFilesDoNotKeepABookieReadOnly() {
         begin(1);
@@ -145,7 +151,8 @@ final class FullDiskTest {
         while (next <= 36) {
             assertThat(add(next++)).isEqualTo(Status.OK);
         }
-        world.runFor(Duration.ofSeconds(5)); // all is flushed
+        // By now everything has been flushed.
+        world.runFor(Duration.ofSeconds(5));
         node.crash();
         node.restart();
         for (String name : world.await(node.disk().list(JOURNAL, node.loop("test")))) {
@@ -179,7 +186,8 @@ final class FullDiskTest {
             assertThat(next).as("entries on a small disk").isLessThan(300);
         }
 
-        world.runFor(Duration.ofSeconds(70)); // all is flushed
+        // By now everything has been flushed.
+        world.runFor(Duration.ofSeconds(70));
 
         assertThat(next).isGreaterThan(100);
         for (int more = 0; more < 20; more++) {
@@ -208,7 +216,7 @@ final class FullDiskTest {
         return status;
     }
 
-    /** Reads what was acknowledged, and fences it. */
+    /** Reads and fences every ledger whose entry was acknowledged. */
     private void checkAll() {
         for (long id : stored) {
             assertThat(peer.ask(Request.Read.fencing(new Tag(Tag.V3, 1, 0), id, 0, KEY)))

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Groups with entries of many ledgers, on a bookie whose ledgers live on two loops. */
+/** Tests group adds with entries of many ledgers, on a bookie with two serving loops. */
 final class GroupRequestTest {
     private static final Password PASSWORD = Password.of("p");
     private static final byte[] KEY = LedgerKeys.masterKey(PASSWORD);
@@ -54,8 +54,10 @@ final class GroupRequestTest {
     private final Loops loops = node.loops("loop", 2);
     private final MemoryDurableLog.Platter platter = new MemoryDurableLog.Platter();
     private final MemoryDurableLog log = new MemoryDurableLog(platter, node.loop("journal"), 100_000);
-    private final Map<Long, Promise<LedgerLookup.@Nullable Facts>> asked = new LinkedHashMap<>(); // not answered yet
-    private long slow = -1; // this ledger's first touch is answered by the test
+    // The metadata lookups that the test has not completed yet.
+    private final Map<Long, Promise<LedgerLookup.@Nullable Facts>> asked = new LinkedHashMap<>();
+    // The ledger whose metadata lookup the test completes by hand.
+    private long slow = -1;
     private final RequestDispatcher dispatcher = new RequestDispatcher(
             loops,
             new LedgerServices(new MemoryEntryStore(1L << 30), log, this::touch, new WriteGate()),
@@ -99,7 +101,7 @@ final class GroupRequestTest {
         }
     }
 
-    /** An entry as it is stored. */
+    /** Returns an entry in its stored format. */
     private static ByteBuf entry(long ledgerId, long entryId) {
         ByteBuf payload = Unpooled.buffer().writeLong(ledgerId).writeLong(entryId);
         return DIGEST.pack(ledgerId, entryId, entryId - 1, 16 * (entryId + 1), payload, ByteBufAllocator.DEFAULT);
@@ -114,7 +116,7 @@ final class GroupRequestTest {
         peer.send(new Request.GroupAdd(TAG, key, entries.length, group));
     }
 
-    /** What was answered so far of each entry; each must have been told of at most once. */
+    /** Returns the status received so far for each entry, and checks that none was reported twice. */
     private List<@Nullable Status> told(int count) {
         @Nullable Status[] all = new @Nullable Status[count];
         for (Response answer : peer.answers()) {
@@ -207,7 +209,8 @@ final class GroupRequestTest {
         assertThat(told(4)).containsExactly(Status.OK, null, null, Status.OK);
         long underWay =
                 loops.all().stream().mapToLong(dispatcher::bytesUnderWay).sum();
-        assertThat(underWay).isBetween(1L, 700L); // of the 1,256 of the whole
+        // The whole request was charged 1,256 bytes.
+        assertThat(underWay).isBetween(1L, 700L);
 
         answerTouch();
         assertThat(awaitAll(4)).isEqualTo(all(4, Status.OK));
@@ -236,6 +239,7 @@ final class GroupRequestTest {
         answerTouch();
         world.runFor(Duration.ofSeconds(1));
 
-        assertThat(platter.holds(2, 0)).isTrue(); // it arrived, so it may be there; nobody is told
+        // The entry had arrived, so it may be stored although no response is sent.
+        assertThat(platter.holds(2, 0)).isTrue();
     }
 }

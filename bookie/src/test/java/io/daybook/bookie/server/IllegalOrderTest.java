@@ -40,8 +40,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * Whole requests in an order that no client has, of both wire formats, with ledgers, keys and entries that do not belong together: each is answered with a status
- * that is documented, or its connection ends; a client that behaves is served as if it were alone.
+ * Sends random sequences of well-formed requests in both wire formats, with mismatched ledgers, keys and entries. Each
+ * request must get a documented status or close its connection, and a correct client must not be affected.
  */
 final class IllegalOrderTest {
     private static final HostPort ADDRESS = new HostPort("b1", 3181);
@@ -68,7 +68,7 @@ final class IllegalOrderTest {
         }
     }
 
-    /** One bookie, two clients that make no sense, and one that does. */
+    /** One run with a bookie, two random clients and one correct client. */
     private static final class Sequence {
         private final int seed;
         private final Random random;
@@ -113,7 +113,8 @@ final class IllegalOrderTest {
                     if (peer.closed || random.nextInt(30) == 0) {
                         peer.reconnect();
                     }
-                    peer.v2 |= random.nextInt(15) == 0; // there is no way back: a v3 frame after it ends the connection
+                    // The switch is permanent: a v3 frame after a v2 frame closes the connection.
+                    peer.v2 |= random.nextInt(15) == 0;
                     peer.send(request(peer.v2 && random.nextInt(15) != 0));
                     if (i % 10 == 9) {
                         innocent.send(add(v3(), INNOCENT, i / 10, KEY, false));
@@ -155,7 +156,7 @@ final class IllegalOrderTest {
             return random.nextInt(5) == 0 ? OTHER_KEY : KEY;
         }
 
-        /** An entry as its ledger would have it, or one that names another, has a false digest, or is cut short. */
+        /** Returns a valid entry, or one that has another ledger's id, has a wrong digest, or is truncated. */
         private ByteBuf body(long ledgerId, long entryId) {
             ByteBuf payload = Unpooled.buffer().writeZero(random.nextInt(100));
             ByteBuf body = digest.pack(ledgerId, entryId, entryId - 1, 100, payload, ByteBufAllocator.DEFAULT);
@@ -228,7 +229,7 @@ final class IllegalOrderTest {
         }
     }
 
-    /** Sends requests of both wire formats and keeps the statuses of what comes back. */
+    /** Sends requests in both wire formats, and records the status of each response. */
     private static final class Peer implements ConnHandler {
         private final SimWorld world;
         private final SimNode node;

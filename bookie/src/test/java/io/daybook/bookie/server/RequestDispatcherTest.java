@@ -257,7 +257,7 @@ final class RequestDispatcherTest {
         peer.connect(ADDRESS);
         peer.send(add(1, 1, 10));
         peer.await(1);
-        // the wait's charge was given back: checked after each test
+        // The check after each test verifies that the poll's charge was released.
     }
 
     @Test
@@ -282,10 +282,12 @@ final class RequestDispatcherTest {
         peer.await(29);
         peer.release();
 
-        assertThat(strided(1, 0, 3, 100, 1 << 20)).isEqualTo(7); // up to the hole
+        // The read stops at the gap.
+        assertThat(strided(1, 0, 3, 100, 1 << 20)).isEqualTo(7);
         assertThat(strided(1, 22, 3, 2, 1 << 20)).isEqualTo(2);
         assertThat(strided(1, 5, 1, 100, 400)).isEqualTo(2);
-        assertThat(strided(1, 5, 1, 100, 0)).isEqualTo(1); // the first always comes
+        // The first entry is always returned.
+        assertThat(strided(1, 5, 1, 100, 0)).isEqualTo(1);
         assertThat(strided(1, 29, Integer.MAX_VALUE, Integer.MAX_VALUE, Long.MAX_VALUE))
                 .isEqualTo(1);
         assertThat(refused(1, 21)).isEqualTo(Status.NO_SUCH_ENTRY);
@@ -356,7 +358,8 @@ final class RequestDispatcherTest {
         int count = 100;
         int apart = 0;
         for (int i = 0; i < count; i++) {
-            peer.send(add(1, 3L * i, 10)); // as a striped ledger
+            // Store every third entry, as in a striped ledger.
+            peer.send(add(1, 3L * i, 10));
             apart += 2 + i % 2 * i;
             peer.send(add(2, apart, 10));
         }

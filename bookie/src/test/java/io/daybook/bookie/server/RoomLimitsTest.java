@@ -33,7 +33,7 @@ final class RoomLimitsTest {
         assertThat(limits(DATA, 2000, 400)).isEqualTo(mebibytes(600, 1000));
     }
 
-    /** The current and the next file may each have taken a quarter of the room there was. */
+    /** The current and the next journal file may each use a quarter of the space that was free. */
     @Test
     void anEmptyJournalLeavesEnoughOnAnyDisk() {
         for (int total = 16; total < 10_000; total += 7) {

@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A client of a bookie in a simulated world: sends requests as they are and keeps what comes back. */
+/** A simulated client of a bookie, which sends requests unchanged and records the responses. */
 final class SimPeer implements ConnHandler {
     private final SimWorld world;
     private final SimNode node;
@@ -60,7 +60,7 @@ final class SimPeer implements ConnHandler {
         loop.enter(conn::close);
     }
 
-    /** Runs the world until {@code n} answers are here. */
+    /** Runs the simulation until {@code n} responses have arrived. */
     void await(int n) {
         boolean came = world.runUntil(() -> answers.size() >= n, Duration.ofSeconds(30));
         if (!came) {
@@ -68,7 +68,7 @@ final class SimPeer implements ConnHandler {
         }
     }
 
-    /** Forgets what came before, and tells how this one request is answered. */
+    /** Discards earlier responses, sends one request, and returns the status of its response. */
     Status ask(Request request) {
         release();
         send(request);
