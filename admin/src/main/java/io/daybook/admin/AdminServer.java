@@ -54,47 +54,47 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: all methods may be called from any thread.
  */
 public final class AdminServer implements AutoCloseable {
-    private static final Duration REQUEST_MAX = Duration.ofSeconds(30);
-    private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
-    private static final Duration HEADERS_MAX = Duration.ofSeconds(10);
-    private static final Duration CONNECTION_MAX = Duration.ofMinutes(10);
-    private static final Duration ENDING_MAX = Duration.ofSeconds(1);
+    private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration HEADER_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration CONNECTION_AGE_MAX = Duration.ofMinutes(10);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
     private static final int BODY_BYTES_MAX = 1 << 20;
     private static final int HEADER_BYTES_MAX = 16 << 10;
     private static final int LINE_BYTES_MAX = 8 << 10;
     private static final int CONNECTIONS_MAX = 256;
-    private static final int NOTES_SECONDS = 10;
+    private static final int SAMPLE_INTERVAL_SECONDS = 10;
 
     private final Server server;
     private final HostPort address;
-    private final MetricsPage page;
-    private final Guard guard;
-    private final Future<?> notes;
-    private final Map<LastMinute, MetricsBinder> shown = new ConcurrentHashMap<>();
+    private final MetricsPage metricsPage;
+    private final RequestGuard guard;
+    private final Future<?> sampling;
+    private final Map<LastMinute, MetricsBinder> binders = new ConcurrentHashMap<>();
 
     private AdminServer(Builder builder) {
         HostPort bind = builder.bind;
-        page = new MetricsPage(builder.texts);
-        guard = new Guard(builder.names, builder.secrets);
+        metricsPage = new MetricsPage(builder.texts);
+        guard = new RequestGuard(builder.names, builder.protectedPrefixes);
         // Armeria's own metrics are discarded. Each server gets a separate registry for them, because several servers
         // in one process would register the same names.
-        ServerBuilder made = Server.builder()
+        ServerBuilder serverBuilder = Server.builder()
                 .http(new InetSocketAddress(bind.host(), bind.port()))
-                .requestTimeout(REQUEST_MAX)
-                .idleTimeout(SILENCE_MAX)
-                .maxConnectionAge(CONNECTION_MAX)
+                .requestTimeout(REQUEST_TIMEOUT)
+                .idleTimeout(IDLE_TIMEOUT)
+                .maxConnectionAge(CONNECTION_AGE_MAX)
                 .maxNumConnections(CONNECTIONS_MAX)
                 .maxRequestLength(BODY_BYTES_MAX)
                 .http1MaxInitialLineLength(LINE_BYTES_MAX)
                 .http1MaxHeaderSize(HEADER_BYTES_MAX)
                 .http2MaxHeaderListSize(HEADER_BYTES_MAX)
-                .gracefulShutdownTimeout(Duration.ZERO, ENDING_MAX)
+                .gracefulShutdownTimeout(Duration.ZERO, SHUTDOWN_TIMEOUT)
                 .disableServerHeader()
                 .meterRegistry(new CompositeMeterRegistry())
                 .errorHandler(Problem.HANDLER)
                 .service("/livez", (context, request) -> AdminJson.response(Map.of("alive", true)))
-                .service("/readyz", new Health(builder.checks))
-                .service("/metrics", page)
+                .service("/readyz", new ReadinessService(builder.checks))
+                .service("/metrics", metricsPage)
                 .service(
                         "/",
                         (context, request) -> HttpResponse.of(ResponseHeaders.of(
@@ -104,26 +104,26 @@ public final class AdminServer implements AutoCloseable {
                         FileService.builder(AdminServer.class.getClassLoader(), "console")
                                 .cacheControl(ServerCacheControl.REVALIDATED)
                                 .build()
-                                .orElse(AdminServer::nothing))
+                                .orElse(AdminServer::notFound))
                 .service(
                         "/api/v2/openapi.json",
                         HttpFile.of(AdminServer.class.getClassLoader(), "io/daybook/admin/openapi.json")
                                 .asService())
-                .serviceUnder("/", AdminServer::nothing)
+                .serviceUnder("/", AdminServer::notFound)
                 .decorator(guard);
-        HeadLimit.set(made, HEADERS_MAX);
+        HeaderTimeout.install(serverBuilder, HEADER_TIMEOUT);
         builder.services.forEach((prefix, service) -> {
-            made.serviceUnder(prefix, service);
+            serverBuilder.serviceUnder(prefix, service);
             if (!prefix.endsWith("/")) {
                 // Without this route, Armeria would redirect to the path with a trailing slash.
-                made.service(prefix, service);
+                serverBuilder.service(prefix, service);
             }
         });
-        server = made.build();
+        server = serverBuilder.build();
         try {
             server.start().join();
         } catch (CompletionException e) {
-            page.close();
+            metricsPage.close();
             throw new TransportException(
                     "the admin server cannot listen at %s: %s; is the port in use?"
                             .formatted(bind, Futures.cause(e).getMessage()),
@@ -132,12 +132,15 @@ public final class AdminServer implements AutoCloseable {
         ServerPort port = server.activePort();
         address = new HostPort(
                 bind.host(), port == null ? bind.port() : port.localAddress().getPort());
-        notes = CommonPools.workerGroup()
+        sampling = CommonPools.workerGroup()
                 .scheduleAtFixedRate(
-                        () -> shown.keySet().forEach(LastMinute::note), NOTES_SECONDS, NOTES_SECONDS, TimeUnit.SECONDS);
+                        () -> binders.keySet().forEach(LastMinute::note),
+                        SAMPLE_INTERVAL_SECONDS,
+                        SAMPLE_INTERVAL_SECONDS,
+                        TimeUnit.SECONDS);
     }
 
-    private static HttpResponse nothing(ServiceRequestContext context, HttpRequest request) {
+    private static HttpResponse notFound(ServiceRequestContext context, HttpRequest request) {
         return Problem.of(HttpStatus.NOT_FOUND, "unknown path " + context.path());
     }
 
@@ -159,8 +162,8 @@ public final class AdminServer implements AutoCloseable {
      */
     public void show(LastMinute metrics, String... tags) {
         MetricsBinder binder = new MetricsBinder(metrics, tags);
-        shown.put(metrics, binder);
-        page.add(binder);
+        binders.put(metrics, binder);
+        metricsPage.add(binder);
     }
 
     /**
@@ -169,9 +172,9 @@ public final class AdminServer implements AutoCloseable {
      * @param metrics the object that was passed to {@link #show}
      */
     public void hide(LastMinute metrics) {
-        MetricsBinder binder = shown.remove(metrics);
+        MetricsBinder binder = binders.remove(metrics);
         if (binder != null) {
-            page.remove(binder);
+            metricsPage.remove(binder);
         }
     }
 
@@ -190,8 +193,8 @@ public final class AdminServer implements AutoCloseable {
      *
      * @param reason the error message for those requests, which should tell the caller what to do
      */
-    public void refuseChanges(String why) {
-        guard.refuse(why);
+    public void refuseChanges(String reason) {
+        guard.refuse(reason);
     }
 
     /**
@@ -200,8 +203,8 @@ public final class AdminServer implements AutoCloseable {
      */
     @Override
     public void close() {
-        notes.cancel(false);
-        server.stop().thenRun(page::close);
+        sampling.cancel(false);
+        server.stop().thenRun(metricsPage::close);
     }
 
     /** Configures and starts an {@link AdminServer}. Not thread-safe. */
@@ -209,9 +212,9 @@ public final class AdminServer implements AutoCloseable {
         private HostPort bind = new HostPort("127.0.0.1", 0);
         private final List<String> names = new ArrayList<>();
         private final Map<String, Supplier<@Nullable String>> checks = new LinkedHashMap<>();
-        private final List<Consumer<AdminServer>> meters = new ArrayList<>();
+        private final List<Consumer<AdminServer>> metricBindings = new ArrayList<>();
         private final List<Supplier<String>> texts = new ArrayList<>();
-        private final List<String> secrets = new ArrayList<>();
+        private final List<String> protectedPrefixes = new ArrayList<>();
         private final Map<String, HttpService> services = new LinkedHashMap<>();
 
         private Builder() {}
@@ -255,8 +258,8 @@ public final class AdminServer implements AutoCloseable {
          * @param metrics the metrics to expose
          * @param tags additional tags as alternating names and values, to distinguish metrics of the same name
          */
-        public Builder metrics(Metrics some, String... tags) {
-            return metrics(new LastMinute(some, SystemClock.INSTANCE), tags);
+        public Builder metrics(Metrics metrics, String... tags) {
+            return metrics(new LastMinute(metrics, SystemClock.INSTANCE), tags);
         }
 
         /**
@@ -265,8 +268,8 @@ public final class AdminServer implements AutoCloseable {
          * @param metrics the metrics, with their values of the last minute
          * @param tags additional tags as alternating names and values, to distinguish metrics of the same name
          */
-        public Builder metrics(LastMinute some, String... tags) {
-            meters.add(server -> server.show(some, tags));
+        public Builder metrics(LastMinute metrics, String... tags) {
+            metricBindings.add(server -> server.show(metrics, tags));
             return this;
         }
 
@@ -287,7 +290,7 @@ public final class AdminServer implements AutoCloseable {
          * @param prefix the beginning of the paths to protect
          */
         public Builder secretUnder(String prefix) {
-            secrets.add(prefix);
+            protectedPrefixes.add(prefix);
             return this;
         }
 
@@ -310,7 +313,7 @@ public final class AdminServer implements AutoCloseable {
          */
         public AdminServer open() {
             AdminServer server = new AdminServer(this);
-            meters.forEach(each -> each.accept(server));
+            metricBindings.forEach(each -> each.accept(server));
             return server;
         }
     }

@@ -19,8 +19,8 @@ import java.util.Base64;
  * {@code Authorization: Bearer TOKEN}. Immutable; {@link #toString} does not reveal it.
  */
 public final class AdminToken {
-    private static final String FILE = "admin-token";
-    private static final int BYTES = 24;
+    private static final String FILE_NAME = "admin-token";
+    private static final int RANDOM_BYTES = 24;
     private static final int LENGTH_MIN = 16;
     private static final String OWNER_ONLY = "rw-------";
 
@@ -54,19 +54,19 @@ public final class AdminToken {
      * @throws IOException if the file cannot be created or read, is readable by other users, or has no valid token
      */
     public static AdminToken in(Path directory, Entropy entropy) throws IOException {
-        Path file = directory.resolve(FILE);
+        Path file = directory.resolve(FILE_NAME);
         if (!Files.exists(file)) {
-            byte[] random = new byte[BYTES];
+            byte[] random = new byte[RANDOM_BYTES];
             entropy.nextBytes(random);
             boolean posix = Files.getFileStore(directory).supportsFileAttributeView("posix");
-            FileAttribute<?>[] rights = posix
+            FileAttribute<?>[] permissions = posix
                     ? new FileAttribute<?>[] {
                         PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(OWNER_ONLY))
                     }
                     : new FileAttribute<?>[0];
-            Path whole = Files.createTempFile(directory, FILE, ".new", rights);
-            Files.writeString(whole, Base64.getUrlEncoder().encodeToString(random) + "\n");
-            Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE);
+            Path temporary = Files.createTempFile(directory, FILE_NAME, ".new", permissions);
+            Files.writeString(temporary, Base64.getUrlEncoder().encodeToString(random) + "\n");
+            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
         }
         String secret = Secret.in(file).reveal();
         if (secret.length() < LENGTH_MIN) {

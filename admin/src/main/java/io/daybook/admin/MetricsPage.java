@@ -24,9 +24,9 @@ final class MetricsPage implements HttpService, AutoCloseable {
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     // Listens for garbage collections until it is closed.
-    private final JvmGcMetrics collections = new JvmGcMetrics();
+    private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
 
-    private final BlockingAnswers answers = new BlockingAnswers("metrics");
+    private final BlockingResponder responder = new BlockingResponder("metrics");
     private final List<Supplier<String>> texts;
 
     /**
@@ -34,24 +34,24 @@ final class MetricsPage implements HttpService, AutoCloseable {
      */
     MetricsPage(List<Supplier<String>> texts) {
         this.texts = List.copyOf(texts);
-        collections.bindTo(registry);
+        gcMetrics.bindTo(registry);
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
         new ProcessorMetrics().bindTo(registry);
         new FileDescriptorMetrics().bindTo(registry);
     }
 
-    void add(MetricsBinder meters) {
-        meters.bindTo(registry);
+    void add(MetricsBinder binder) {
+        binder.bindTo(registry);
     }
 
-    void remove(MetricsBinder meters) {
-        meters.unbindFrom(registry);
+    void remove(MetricsBinder binder) {
+        binder.unbindFrom(registry);
     }
 
     @Override
     public HttpResponse serve(ServiceRequestContext context, HttpRequest request) {
-        return HttpResponse.of(answers.make(() -> HttpResponse.of(HttpStatus.OK, TEXT, HttpData.ofUtf8(text()))));
+        return HttpResponse.of(responder.submit(() -> HttpResponse.of(HttpStatus.OK, TEXT, HttpData.ofUtf8(text()))));
     }
 
     private String text() {
@@ -62,7 +62,7 @@ final class MetricsPage implements HttpService, AutoCloseable {
 
     @Override
     public void close() {
-        collections.close();
+        gcMetrics.close();
         registry.close();
     }
 }

@@ -8,7 +8,7 @@
  * and services.
  *
  * <p>Requests run on Armeria's event loops. Work that waits for a disk or another server must be asynchronous, or run
- * in a {@link io.daybook.admin.BlockingAnswers}.
+ * in a {@link io.daybook.admin.BlockingResponder}.
  */
 @NullMarked
 package io.daybook.admin;

@@ -20,16 +20,16 @@ import org.junit.jupiter.api.io.TempDir;
 final class AdminServerTest {
 
     @Test
-    void saysWhetherItIsReadyAndIfNotWhy() throws Exception {
+    void readyzReportsEachFailingCheck() throws Exception {
         AtomicReference<String> reason = new AtomicReference<>("the disk is full");
         try (AdminServer server = AdminServer.builder()
                 .check("storage", reason::get)
                 .check("metadata", () -> null)
                 .open()) {
 
-            RawHttp.Answer not = get(server, "/readyz");
+            RawHttp.RawResponse not = get(server, "/readyz");
             reason.set(null);
-            RawHttp.Answer now = get(server, "/readyz");
+            RawHttp.RawResponse now = get(server, "/readyz");
 
             assertThat(not.status()).isEqualTo(503);
             assertThat(not.body()).contains("\"reason\" : \"the disk is full\"", "\"metadata\" : {");
@@ -40,13 +40,13 @@ final class AdminServerTest {
     }
 
     @Test
-    void showsMetersToPrometheusAlsoThoseMadeLater() throws Exception {
+    void exposesMetricsIncludingThoseCreatedLater() throws Exception {
         Metrics metrics = new Metrics();
         metrics.counter("daybook.test.entries", "journal", "0").add(7);
         try (AdminServer server = AdminServer.builder().metrics(metrics).open()) {
             metrics.timer("daybook.test.sync.seconds").record(2_000_000_000L);
 
-            RawHttp.Answer answer = get(server, "/metrics");
+            RawHttp.RawResponse answer = get(server, "/metrics");
 
             assertThat(answer.status()).isEqualTo(200);
             assertThat(answer.header("content-type")).isEqualTo("text/plain; version=0.0.4; charset=utf-8");
@@ -61,7 +61,7 @@ final class AdminServerTest {
     }
 
     @Test
-    void startsNoThreadForEachScrape() throws Exception {
+    void usesOneThreadForAllScrapes() throws Exception {
         Set<Thread> threads = ConcurrentHashMap.newKeySet();
         try (AdminServer server = AdminServer.builder()
                 .metricsText(() -> {
@@ -79,7 +79,7 @@ final class AdminServerTest {
     }
 
     @Test
-    void theLongestPrefixCounts() throws Exception {
+    void theLongestPrefixWins() throws Exception {
         try (AdminServer server = AdminServer.builder()
                 .serviceUnder("/api/", (context, request) -> AdminJson.response("short"))
                 .serviceUnder("/api/v2/", (context, request) -> AdminJson.response("long"))
@@ -92,7 +92,7 @@ final class AdminServerTest {
     }
 
     @Test
-    void knowsItsAddressesOfIpv6HoweverTheyAreWritten() throws Exception {
+    void acceptsItsIpv6AddressesInAnyNotation() throws Exception {
         String request = "GET /livez HTTP/1.1\r\nHost: [%s]:8080\r\nConnection: close\r\n\r\n";
         try (AdminServer server = AdminServer.builder().name("2001:db8::7").open()) {
             HostPort address = server.address();
@@ -113,7 +113,7 @@ final class AdminServerTest {
     }
 
     @Test
-    void saysThatAPortIsTaken() {
+    void reportsThatItsPortIsInUse() {
         try (AdminServer first = AdminServer.builder().open()) {
             assertThatThrownBy(() -> AdminServer.builder().bind(first.address()).open())
                     .isInstanceOf(TransportException.class)
@@ -122,12 +122,12 @@ final class AdminServerTest {
     }
 
     @Test
-    void takesNoOrdersWithoutAToken() throws Exception {
-        String order = "PUT /x HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
+    void rejectsChangesWhileItHasNoToken() throws Exception {
+        String change = "PUT /x HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
         try (AdminServer server = AdminServer.builder().open()) {
-            RawHttp.Answer early = RawHttp.exchange(server.address(), order);
+            RawHttp.RawResponse early = RawHttp.exchange(server.address(), change);
             server.refuseChanges("there is no token");
-            RawHttp.Answer late = RawHttp.exchange(server.address(), order);
+            RawHttp.RawResponse late = RawHttp.exchange(server.address(), change);
 
             assertThat(early.status()).isEqualTo(503);
             assertThat(late.status()).isEqualTo(403);
@@ -136,7 +136,7 @@ final class AdminServerTest {
     }
 
     @Test
-    void makesATokenOnceForItsOwnerAlone(@TempDir Path folder) throws IOException {
+    void createsTheTokenOnceAndOnlyItsOwnerCanReadIt(@TempDir Path folder) throws IOException {
         AdminToken made = AdminToken.in(folder, new SecureEntropy());
         AdminToken read = AdminToken.in(folder, new SecureEntropy());
 
@@ -162,7 +162,7 @@ final class AdminServerTest {
                 .hasMessageContaining("chmod 600");
     }
 
-    private static RawHttp.Answer get(AdminServer server, String path) throws IOException {
+    private static RawHttp.RawResponse get(AdminServer server, String path) throws IOException {
         HostPort address = server.address();
         return RawHttp.exchange(
                 address, "GET %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n".formatted(path, address));

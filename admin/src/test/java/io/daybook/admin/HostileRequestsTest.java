@@ -78,7 +78,7 @@ final class HostileRequestsTest {
         return request("GET /api/test/x", host, "");
     }
 
-    private static final String KNOWN = "Authorization: Bearer " + TOKEN;
+    private static final String VALID_TOKEN_HEADER = "Authorization: Bearer " + TOKEN;
 
     static List<Case> cases() {
         List<Case> all = new ArrayList<>();
@@ -119,7 +119,7 @@ final class HostileRequestsTest {
             all.add(of("origin '" + origin + "'", get("/api/test/x", "Origin: " + origin), 403));
             all.add(of(
                     "change with the token from '" + origin + "'",
-                    put("", "Origin: " + origin, KNOWN, "Content-Length: 0"),
+                    put("", "Origin: " + origin, VALID_TOKEN_HEADER, "Content-Length: 0"),
                     403));
         }
         all.add(of(
@@ -163,12 +163,12 @@ final class HostileRequestsTest {
                 get("/api/test/x", "X-Some: 0123456789\r\n".repeat(2_000).strip()),
                 400,
                 431));
-        all.add(of("a large body announced", put("", KNOWN, "Content-Length: 2000000"), 413));
+        all.add(of("a large body announced", put("", VALID_TOKEN_HEADER, "Content-Length: 2000000"), 413));
         all.add(of(
                 "a large body in chunks",
                 put(
                         ("ffff\r\n" + "a".repeat(0xffff) + "\r\n").repeat(20) + "0\r\n\r\n",
-                        KNOWN,
+                        VALID_TOKEN_HEADER,
                         "Transfer-Encoding: chunked"),
                 413));
 
@@ -178,9 +178,22 @@ final class HostileRequestsTest {
         all.add(of("negative length", put("", "Content-Length: -1"), 400));
         all.add(of("no number", put("", "Content-Length: x"), 400));
         all.add(of("a length beyond all numbers", put("", "Content-Length: 99999999999999999999"), 400));
-        all.add(of("chunk without a size", put("zz\r\nabc\r\n0\r\n\r\n", KNOWN, "Transfer-Encoding: chunked"), 0, 400));
-        all.add(of("negative chunk", put("-1\r\nabc\r\n0\r\n\r\n", KNOWN, "Transfer-Encoding: chunked"), 0, 400));
-        all.add(of("huge chunk", put("7fffffffffffffff\r\nabc", KNOWN, "Transfer-Encoding: chunked"), 0, 400, 413));
+        all.add(of(
+                "chunk without a size",
+                put("zz\r\nabc\r\n0\r\n\r\n", VALID_TOKEN_HEADER, "Transfer-Encoding: chunked"),
+                0,
+                400));
+        all.add(of(
+                "negative chunk",
+                put("-1\r\nabc\r\n0\r\n\r\n", VALID_TOKEN_HEADER, "Transfer-Encoding: chunked"),
+                0,
+                400));
+        all.add(of(
+                "huge chunk",
+                put("7fffffffffffffff\r\nabc", VALID_TOKEN_HEADER, "Transfer-Encoding: chunked"),
+                0,
+                400,
+                413));
         all.add(of("unknown coding", put("abc", "Transfer-Encoding: gzip"), 400, 401, 501));
 
         // Unusual methods and malformed lines
@@ -222,7 +235,7 @@ final class HostileRequestsTest {
     void refuses(Case one) throws Exception {
         int before = CHANGES.get();
 
-        RawHttp.Answer answer = RawHttp.exchange(server.address(), one.request());
+        RawHttp.RawResponse answer = RawHttp.exchange(server.address(), one.request());
 
         assertThat(answer.status()).as(answer.toString()).isIn(one.statuses());
         assertThat(answer.headers().toLowerCase(Locale.ROOT)).doesNotContain("access-control-", "set-cookie");
@@ -234,14 +247,14 @@ final class HostileRequestsTest {
     }
 
     @Test
-    void areManyKinds() {
+    void coversAtLeastSixtyCases() {
         assertThat(cases()).hasSizeGreaterThanOrEqualTo(60);
     }
 
     @ParameterizedTest
     @MethodSource("friendly")
-    void servesItsOwn(Case one) throws Exception {
-        RawHttp.Answer answer = RawHttp.exchange(server.address(), one.request());
+    void servesLegitimateRequests(Case one) throws Exception {
+        RawHttp.RawResponse answer = RawHttp.exchange(server.address(), one.request());
 
         assertThat(answer.status()).as(answer.toString()).isIn(one.statuses());
         assertThat(answer.headers().toLowerCase(Locale.ROOT)).contains("x-content-type-options: nosniff");
@@ -256,8 +269,14 @@ final class HostileRequestsTest {
                 of("an IPv6 address", from("[::1]:80"), 200),
                 of("a name from the settings", from("Bookie.Example"), 200),
                 of("a page of its own", get("/api/test/x", "Origin: http://localhost"), 200),
-                of("a change", put("abc", KNOWN, "Content-Length: 3"), 200),
-                of("a change in chunks", put("3\r\nabc\r\n0\r\n\r\n", KNOWN, "Transfer-Encoding: chunked"), 200),
-                of("a change by its own page", put("", KNOWN, "Origin: http://localhost", "Content-Length: 0"), 200));
+                of("a change", put("abc", VALID_TOKEN_HEADER, "Content-Length: 3"), 200),
+                of(
+                        "a change in chunks",
+                        put("3\r\nabc\r\n0\r\n\r\n", VALID_TOKEN_HEADER, "Transfer-Encoding: chunked"),
+                        200),
+                of(
+                        "a change by its own page",
+                        put("", VALID_TOKEN_HEADER, "Origin: http://localhost", "Content-Length: 0"),
+                        200));
     }
 }

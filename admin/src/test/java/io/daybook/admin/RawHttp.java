@@ -10,10 +10,10 @@ import java.util.Locale;
 
 /** A test client that sends raw bytes, which no HTTP library would, and reads one response. */
 final class RawHttp {
-    private static final int SILENCE_MAX_MILLIS = 10_000;
+    private static final int READ_TIMEOUT_MILLIS = 10_000;
 
     /** A parsed response. The status is 0 if the server closed the connection without responding. */
-    record Answer(int status, String headers, String body) {
+    record RawResponse(int status, String headers, String body) {
         /**
          * Returns the value of a header, whose name must be given in lower case, or an empty string if it is absent.
          */
@@ -30,18 +30,18 @@ final class RawHttp {
     private RawHttp() {}
 
     /** Sends {@code request}, one byte per character. */
-    static Answer exchange(HostPort server, String request) throws IOException {
+    static RawResponse exchange(HostPort server, String request) throws IOException {
         try (Socket socket = new Socket(InetAddress.getByName(server.host()), server.port())) {
-            socket.setSoTimeout(SILENCE_MAX_MILLIS);
+            socket.setSoTimeout(READ_TIMEOUT_MILLIS);
             StringBuilder received = new StringBuilder();
             try {
                 socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
                 socket.getOutputStream().flush();
                 byte[] some = new byte[8192];
                 int n = 0;
-                while (n >= 0 && !whole(received)) {
+                while (n >= 0 && !isComplete(received)) {
                     received.append(new String(some, 0, n, StandardCharsets.ISO_8859_1));
-                    n = whole(received) ? -1 : socket.getInputStream().read(some);
+                    n = isComplete(received) ? -1 : socket.getInputStream().read(some);
                 }
             } catch (SocketTimeoutException silent) {
                 throw silent;
@@ -53,18 +53,18 @@ final class RawHttp {
     }
 
     /** Returns whether the response is complete according to its Content-Length. */
-    private static boolean whole(CharSequence received) {
-        Answer answer = parse(received.toString());
+    private static boolean isComplete(CharSequence received) {
+        RawResponse answer = parse(received.toString());
         String length = answer.header("content-length");
         return !length.isEmpty() && answer.body().length() >= Integer.parseInt(length);
     }
 
-    private static Answer parse(String text) {
+    private static RawResponse parse(String text) {
         int end = text.indexOf("\r\n\r\n");
         if (end < 0) {
-            return new Answer(0, "", text);
+            return new RawResponse(0, "", text);
         }
         String head = text.substring(0, end);
-        return new Answer(Integer.parseInt(head.substring(9, 12)), head, text.substring(end + 4));
+        return new RawResponse(Integer.parseInt(head.substring(9, 12)), head, text.substring(end + 4));
     }
 }

@@ -26,9 +26,9 @@ public record StoredRecords(int count, ByteBuf bytes) {
     /** Extracts the entry bodies and releases {@code bytes}. The caller must release each body. */
     public List<ByteBuf> bodies() {
         List<ByteBuf> bodies = new ArrayList<>(count);
-        Records walk = new Records(bytes);
-        while (walk.next()) {
-            bodies.add(walk.body());
+        Records records = new Records(bytes);
+        while (records.next()) {
+            bodies.add(records.body());
         }
         bytes.release();
         return bodies;

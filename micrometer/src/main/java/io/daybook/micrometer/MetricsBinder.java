@@ -35,7 +35,7 @@ public final class MetricsBinder implements MeterBinder {
     private final LastMinute recent;
     private final Tags tags;
     private final Queue<Meter> bound = new ConcurrentLinkedQueue<>();
-    private volatile boolean ended;
+    private volatile boolean unbound;
 
     /**
      * Creates a binder.
@@ -70,53 +70,53 @@ public final class MetricsBinder implements MeterBinder {
      * @param registry the registry that was passed to {@link #bindTo}
      */
     public void unbindFrom(MeterRegistry registry) {
-        ended = true;
+        unbound = true;
         bound.forEach(registry::remove);
         bound.clear();
     }
 
     private void bind(MeterRegistry registry, Metrics.Series series) {
-        if (ended) {
+        if (unbound) {
             return;
         }
-        Tags all = tags.and(series.tags().toArray(String[]::new));
-        String meaning = Meanings.of(series.name());
+        Tags allTags = tags.and(series.tags().toArray(String[]::new));
+        String description = MetricDescriptions.of(series.name());
         switch (series.kind()) {
             case COUNTER ->
                 bound.add(FunctionCounter.builder(series.name(), series, Metrics.Series::value)
-                        .tags(all)
-                        .description(meaning)
+                        .tags(allTags)
+                        .description(description)
                         .register(registry));
             case GAUGE ->
                 bound.add(Gauge.builder(series.name(), series, Metrics.Series::value)
-                        .tags(all)
-                        .description(meaning)
+                        .tags(allTags)
+                        .description(description)
                         .register(registry));
-            case TIMER -> bindTimer(registry, series, all, meaning);
+            case TIMER -> bindTimer(registry, series, allTags, description);
         }
     }
 
-    private void bindTimer(MeterRegistry registry, Metrics.Series series, Tags all, String meaning) {
+    private void bindTimer(MeterRegistry registry, Metrics.Series series, Tags allTags, String description) {
         bound.add(FunctionTimer.builder(
                         series.name(),
                         series,
                         timer -> timer.distribution().count(),
                         timer -> timer.distribution().sumNanos(),
                         TimeUnit.NANOSECONDS)
-                .tags(all)
-                .description(meaning)
+                .tags(allTags)
+                .description(description)
                 .register(registry));
         String name = series.name().endsWith(UNIT)
                 ? series.name().substring(0, series.name().length() - UNIT.length())
                 : series.name();
         for (String quantile : QUANTILES) {
-            double share = Double.parseDouble(quantile);
+            double fraction = Double.parseDouble(quantile);
             bound.add(Gauge.builder(
                             name + ".recent" + UNIT,
                             series,
-                            timer -> recent.durations(timer).quantileNanos(share) / 1e9)
-                    .tags(all.and("quantile", quantile))
-                    .description("Quantiles of the last minute. " + meaning)
+                            timer -> recent.durations(timer).quantileNanos(fraction) / 1e9)
+                    .tags(allTags.and("quantile", quantile))
+                    .description("Quantiles of the last minute. " + description)
                     .register(registry));
         }
     }

@@ -14,7 +14,7 @@ final class MetricsBinderTest {
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
     @Test
-    void showsCountersAndGaugesAsTheyAreWhenTheRegistryIsRead() {
+    void exposesTheCurrentValuesOfCountersAndGauges() {
         Counter entries = metrics.counter("daybook.test.entries", "journal", "0");
         new MetricsBinder(metrics, "bookie", "b1").bindTo(registry);
 
@@ -32,7 +32,7 @@ final class MetricsBinderTest {
     }
 
     @Test
-    void saysWhatEachMeterMeans() {
+    void describesEachMetric() {
         metrics.counter("daybook.journal.refused.appends");
         metrics.timer("daybook.flush.seconds");
 

@@ -9,7 +9,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.admin.AdminJson;
 import io.daybook.admin.AdminServer;
 import io.daybook.admin.AdminToken;
-import io.daybook.admin.BlockingAnswers;
+import io.daybook.admin.BlockingResponder;
 import io.daybook.admin.Problem;
 import io.daybook.admin.cluster.ClusterApi;
 import io.daybook.base.error.FileReason;
@@ -46,20 +46,20 @@ import org.slf4j.LoggerFactory;
  */
 public final class BookieAdmin implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BookieAdmin.class);
-    private static final String STATUS = "/api/v2/bookie";
+    private static final String STATUS_PATH = "/api/v2/bookie";
 
     private final BookieConfig config;
     private final AdminServer server;
-    private final BlockingAnswers statuses = new BlockingAnswers("status");
-    private volatile @Nullable Served served;
+    private final BlockingResponder statusResponder = new BlockingResponder("status");
+    private volatile @Nullable Running running;
 
     /** The running bookie and the services that depend on it. */
-    private record Served(
+    private record Running(
             BookieProcess bookie,
             Supplier<BookieStatus> status,
             SyncHistory syncs,
-            StockApi stock,
-            StockMetrics meters,
+            BookKeeperApi bookKeeperApi,
+            BookKeeperMetrics metrics,
             LastMinute recent,
             ClusterApi cluster) {}
 
@@ -71,11 +71,11 @@ public final class BookieAdmin implements AutoCloseable {
                 .name(config.advertised())
                 .check("bookie", this::whyNotReady)
                 .secretUnder("/api/v1/ledger/read")
-                .metricsText(this::stockMetrics)
+                .metricsText(this::bookKeeperMetrics)
                 .serviceUnder("/heartbeat", (context, request) -> HttpResponse.of(MediaType.PLAIN_TEXT_UTF_8, "OK\n"))
-                .serviceUnder("/api/v1/", this::stock)
+                .serviceUnder("/api/v1/", this::bookKeeperApi)
                 .serviceUnder("/api/v2/", this::cluster)
-                .serviceUnder(STATUS, this::status);
+                .serviceUnder(STATUS_PATH, this::status);
         admin.names().forEach(builder::name);
         this.server = builder.open();
     }
@@ -92,19 +92,19 @@ public final class BookieAdmin implements AutoCloseable {
     public static BookieAdmin listen(BookieConfig config) {
         HostPort bind = config.admin().bind();
         if (!bind.isLoopback() && !config.security().unsafePlaintext()) {
-            String fault =
+            String problem =
                     "bookie.admin.bind is %s, which other machines can reach without TLS; leave it at 127.0.0.1, or allow it with bookie.unsafe-plaintext=true"
                             .formatted(bind.host());
-            if (!isOlderThanRule(config.layout().allJournals())) {
-                throw new BookieException.Refused(fault);
+            if (!predatesPlaintextCheck(config.layout().allJournals())) {
+                throw new BookieException.Refused(problem);
             }
-            LOG.warn("{}", fault);
+            LOG.warn("{}", problem);
         }
         return new BookieAdmin(config);
     }
 
     /** Returns whether these journals were formatted by a version that did not check for plaintext yet. */
-    private static boolean isOlderThanRule(List<Path> journals) {
+    private static boolean predatesPlaintextCheck(List<Path> journals) {
         return journals.stream().anyMatch(journal -> Files.exists(Layout.cookie(journal)))
                 && journals.stream().noneMatch(journal -> Files.exists(Layout.noPlaintext(journal)));
     }
@@ -124,81 +124,83 @@ public final class BookieAdmin implements AutoCloseable {
      */
     public void serve(BookieProcess bookie) {
         allowChanges();
-        Served before = served;
+        Running previous = running;
         LastMinute recent = new LastMinute(bookie.metrics(), SystemClock.INSTANCE);
-        Meters meters = new Meters(recent);
-        if (before != null) {
-            server.hide(before.recent());
+        MetricLookup metrics = new MetricLookup(recent);
+        if (previous != null) {
+            server.hide(previous.recent());
         }
         server.show(recent);
-        SyncHistory syncs = new SyncHistory(meters, config.layout().allJournals());
-        served = new Served(
+        SyncHistory syncs = new SyncHistory(metrics, config.layout().allJournals());
+        running = new Running(
                 bookie,
-                () -> BookieStatus.of(bookie, config.layout(), meters, syncs),
+                () -> BookieStatus.of(bookie, config.layout(), metrics, syncs),
                 syncs,
-                new StockApi(bookie, config, meters),
-                new StockMetrics(recent),
+                new BookKeeperApi(bookie, config, metrics),
+                new BookKeeperMetrics(recent),
                 recent,
                 ClusterApi.open(bookie.metadata(), false));
-        close(before);
+        close(previous);
     }
 
-    private static void close(@Nullable Served last) {
-        if (last != null) {
-            last.stock().close();
-            last.cluster().close();
-            last.syncs().close();
+    private static void close(@Nullable Running stopped) {
+        if (stopped != null) {
+            stopped.bookKeeperApi().close();
+            stopped.cluster().close();
+            stopped.syncs().close();
         }
     }
 
     /** Loads the admin token from the first usable storage directory. A bookie can run with some disks failed. */
     private void allowChanges() {
-        String why = "";
+        String reason = "";
         for (Path directory : config.layout().allData()) {
             try {
                 server.allowChanges(AdminToken.in(directory, new SecureEntropy()));
                 return;
             } catch (IOException unusable) {
-                why = FileReason.of(unusable);
+                reason = FileReason.of(unusable);
             }
         }
-        LOG.warn("the admin server is read-only, because it has no token: {}", why);
+        LOG.warn("the admin server is read-only, because it has no token: {}", reason);
         server.refuseChanges("this admin server is read-only, because its token cannot be read; see the bookie's log");
     }
 
     private @Nullable String whyNotReady() {
-        Served now = served;
-        return now == null ? "the bookie is starting" : now.bookie().serves() ? null : "the bookie is stopping";
+        Running current = running;
+        return current == null ? "the bookie is starting" : current.bookie().serves() ? null : "the bookie is stopping";
     }
 
-    private String stockMetrics() {
-        Served now = served;
-        return now == null ? "" : now.meters().text(now.bookie().whyReadOnly().isEmpty());
+    private String bookKeeperMetrics() {
+        Running current = running;
+        return current == null
+                ? ""
+                : current.metrics().text(current.bookie().whyReadOnly().isEmpty());
     }
 
-    private HttpResponse stock(ServiceRequestContext context, HttpRequest request) throws Exception {
-        Served now = served;
-        return now == null ? starting() : now.stock().serve(context, request);
+    private HttpResponse bookKeeperApi(ServiceRequestContext context, HttpRequest request) throws Exception {
+        Running current = running;
+        return current == null ? starting() : current.bookKeeperApi().serve(context, request);
     }
 
     private HttpResponse cluster(ServiceRequestContext context, HttpRequest request) {
-        Served now = served;
-        return now == null ? starting() : now.cluster().serve(context, request);
+        Running current = running;
+        return current == null ? starting() : current.cluster().serve(context, request);
     }
 
     private HttpResponse status(ServiceRequestContext context, HttpRequest request) {
-        Served now = served;
-        if (now == null) {
+        Running current = running;
+        if (current == null) {
             return starting();
         }
-        if (!context.path().equals(STATUS)) {
+        if (!context.path().equals(STATUS_PATH)) {
             return Problem.of(HttpStatus.NOT_FOUND, "unknown path " + context.path());
         }
         if (request.method() != HttpMethod.GET && request.method() != HttpMethod.HEAD) {
             return Problem.of(HttpStatus.METHOD_NOT_ALLOWED, "this path only supports GET");
         }
         return HttpResponse.of(
-                statuses.make(() -> AdminJson.response(now.status().get())));
+                statusResponder.submit(() -> AdminJson.response(current.status().get())));
     }
 
     private static HttpResponse starting() {
@@ -208,6 +210,6 @@ public final class BookieAdmin implements AutoCloseable {
     @Override
     public void close() {
         server.close();
-        close(served);
+        close(running);
     }
 }

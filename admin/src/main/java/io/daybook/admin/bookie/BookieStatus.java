@@ -74,7 +74,7 @@ record BookieStatus(
             long failures) {}
 
     /** Collects the current status. Queries the file system, so it must not be called on an event loop. */
-    static BookieStatus of(BookieProcess bookie, Layout layout, Meters metrics, SyncHistory syncs) {
+    static BookieStatus of(BookieProcess bookie, Layout layout, MetricLookup metrics, SyncHistory syncs) {
         List<String> readOnlyReasons = bookie.whyReadOnly();
         return new BookieStatus(
                 bookie.id().value(),
@@ -116,7 +116,7 @@ record BookieStatus(
                 slowComponents(layout, metrics));
     }
 
-    private static DirectoryStatus directory(Path path, Layout layout, Meters metrics) {
+    private static DirectoryStatus directory(Path path, Layout layout, MetricLookup metrics) {
         String name = path.toString();
         boolean journal = layout.allJournals().contains(path);
         boolean data = layout.allData().contains(path);
@@ -129,7 +129,7 @@ record BookieStatus(
         }
     }
 
-    private static JournalStatus journal(Path path, Meters metrics) {
+    private static JournalStatus journal(Path path, MetricLookup metrics) {
         String[] tag = {"journal", path.toString()};
         return new JournalStatus(
                 path.toString(),
@@ -142,7 +142,7 @@ record BookieStatus(
     }
 
     /** Names the disks and services on which an operation took more than a second within the last minute. */
-    private static List<String> slowComponents(Layout layout, Meters metrics) {
+    private static List<String> slowComponents(Layout layout, MetricLookup metrics) {
         List<String> slow = new ArrayList<>();
         for (Path directory : layout.allJournals()) {
             if (metrics.sum("daybook.journal.slow", "journal", directory.toString()) > 0) {

@@ -21,12 +21,12 @@ final class ClusterAccess implements AutoCloseable {
     private final MetadataUri uri;
     private final ClientConfig config;
     // Guarded by this. Replaced if the connection attempt has failed.
-    private @Nullable CompletableFuture<Opened> opened;
+    private @Nullable CompletableFuture<Connected> connecting;
     // Guarded by this.
     private boolean closed;
 
     /** An open connection. The objects in {@code access} are confined to {@link #loop}. */
-    record Opened(Cluster cluster, RepairAccess access) {
+    record Connected(Cluster cluster, RepairAccess access) {
         Loop loop() {
             return access.home().loop();
         }
@@ -41,36 +41,36 @@ final class ClusterAccess implements AutoCloseable {
      * Connects if necessary, and runs {@code operation} on the connection's loop. The result fails if the operation
      * fails, or with a {@code MetaException} if the metadata store is unavailable.
      */
-    <T> CompletableFuture<T> ask(Function<Opened, CompletionStage<T>> question) {
-        return connect().thenCompose(there -> Async.on(there.loop(), () -> question.apply(there)));
+    <T> CompletableFuture<T> call(Function<Connected, CompletionStage<T>> operation) {
+        return connect().thenCompose(connected -> Async.on(connected.loop(), () -> operation.apply(connected)));
     }
 
-    private synchronized CompletableFuture<Opened> connect() {
+    private synchronized CompletableFuture<Connected> connect() {
         if (closed) {
             return CompletableFuture.failedFuture(new IllegalStateException("the admin server is closed"));
         }
-        CompletableFuture<Opened> known = opened;
-        if (known == null || known.isCompletedExceptionally()) {
-            known = Cluster.open(uri, config)
+        CompletableFuture<Connected> current = connecting;
+        if (current == null || current.isCompletedExceptionally()) {
+            current = Cluster.open(uri, config)
                     .thenCompose(cluster -> cluster.openRepairs().handle((access, failure) -> {
                         if (access == null) {
                             cluster.close();
                             throw new java.util.concurrent.CompletionException(failure);
                         }
-                        return new Opened(cluster, access);
+                        return new Connected(cluster, access);
                     }));
-            opened = known;
+            connecting = current;
         }
-        return known;
+        return current;
     }
 
     @Override
     public synchronized void close() {
         closed = true;
-        if (opened != null) {
-            opened.thenAccept(there -> {
-                there.access().close();
-                there.cluster().close();
+        if (connecting != null) {
+            connecting.thenAccept(connected -> {
+                connected.access().close();
+                connected.cluster().close();
             });
         }
     }

@@ -18,66 +18,66 @@ import java.util.concurrent.TimeUnit;
  * long a disk has been slow. Thread-safe.
  */
 final class SyncHistory implements AutoCloseable {
-    private static final String SYNCS = "daybook.journal.sync.seconds";
-    private static final int MINUTES = 60;
+    private static final String SYNC_METRIC = "daybook.journal.sync.seconds";
+    private static final int MINUTES_KEPT = 60;
 
-    private final Meters meters;
+    private final MetricLookup metrics;
     // Guarded by this.
-    private final Map<String, Line> journals = new LinkedHashMap<>();
-    private final Future<?> clock;
+    private final Map<String, JournalHistory> journals = new LinkedHashMap<>();
+    private final Future<?> sampling;
 
     /** The history of one journal in milliseconds, oldest first. A minute without syncs has the value 0. */
-    private static final class Line {
+    private static final class JournalHistory {
         private final Deque<Double> p50 = new ArrayDeque<>();
         private final Deque<Double> p99 = new ArrayDeque<>();
-        private Distribution before;
+        private Distribution previous;
 
-        Line(Distribution first) {
-            before = first;
+        JournalHistory(Distribution first) {
+            previous = first;
         }
     }
 
     record Latencies(List<Double> p50Millis, List<Double> p99Millis) {}
 
-    SyncHistory(Meters meters, Collection<Path> directories) {
-        this.meters = meters;
+    SyncHistory(MetricLookup metrics, Collection<Path> directories) {
+        this.metrics = metrics;
         for (Path directory : directories) {
             String name = directory.toString();
-            if (meters.all(SYNCS, "journal", name).findAny().isPresent()) {
+            if (metrics.all(SYNC_METRIC, "journal", name).findAny().isPresent()) {
                 // A journal whose disk had already failed at startup has no metrics.
-                journals.put(name, new Line(distribution(name)));
+                journals.put(name, new JournalHistory(distribution(name)));
             }
         }
         ScheduledExecutorService timers = CommonPools.workerGroup();
-        this.clock = timers.scheduleAtFixedRate(this::recordMinute, 1, 1, TimeUnit.MINUTES);
+        this.sampling = timers.scheduleAtFixedRate(this::recordMinute, 1, 1, TimeUnit.MINUTES);
     }
 
     /** Records the minute that has just ended. */
     private synchronized void recordMinute() {
-        journals.forEach((directory, line) -> {
+        journals.forEach((directory, history) -> {
             Distribution now = distribution(directory);
-            Distribution minute = now.since(line.before);
-            line.before = now;
-            add(line.p50, minute.quantileNanos(0.5));
-            add(line.p99, minute.quantileNanos(0.99));
+            Distribution minute = now.since(history.previous);
+            history.previous = now;
+            add(history.p50, minute.quantileNanos(0.5));
+            add(history.p99, minute.quantileNanos(0.99));
         });
     }
 
     /** Returns the history of each journal, by directory. */
     synchronized Map<String, Latencies> get() {
         Map<String, Latencies> all = new LinkedHashMap<>();
-        journals.forEach(
-                (directory, line) -> all.put(directory, new Latencies(List.copyOf(line.p50), List.copyOf(line.p99))));
+        journals.forEach((directory, history) ->
+                all.put(directory, new Latencies(List.copyOf(history.p50), List.copyOf(history.p99))));
         return all;
     }
 
     @Override
     public void close() {
-        clock.cancel(false);
+        sampling.cancel(false);
     }
 
     private Distribution distribution(String directory) {
-        return meters.all(SYNCS, "journal", directory)
+        return metrics.all(SYNC_METRIC, "journal", directory)
                 .findFirst()
                 .map(series -> series.distribution())
                 .orElseThrow(() -> new IllegalStateException("journal " + directory + " has no metrics"));
@@ -85,7 +85,7 @@ final class SyncHistory implements AutoCloseable {
 
     private static void add(Deque<Double> minutes, long nanos) {
         minutes.add(Math.round(nanos / 1e4) / 100.0);
-        if (minutes.size() > MINUTES) {
+        if (minutes.size() > MINUTES_KEPT) {
             minutes.remove();
         }
     }

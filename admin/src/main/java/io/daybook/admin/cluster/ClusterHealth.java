@@ -172,11 +172,12 @@ final class ClusterHealth {
                             .formatted(
                                     directory,
                                     id,
-                                    slow.measure() == SlowDisks.Measure.HALF ? "median" : "p99",
+                                    slow.measure() == SlowDisks.Measure.MEDIAN ? "median" : "p99",
                                     formatMillis(slow.millis()),
                                     slow.times(),
                                     formatMillis(slow.peersMillis()));
-            long since = slow.minutes() == 0 ? 0 : state.timeMillis() - TimeUnit.MINUTES.toMillis(slow.minutes());
+            long since =
+                    slow.minutesSlow() == 0 ? 0 : state.timeMillis() - TimeUnit.MINUTES.toMillis(slow.minutesSlow());
             findings.add(Finding.of(WARNING, "slow-disk", sentence)
                     .withLocation(id, directory)
                     .withAdvice(

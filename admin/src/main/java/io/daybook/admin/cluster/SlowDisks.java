@@ -21,11 +21,11 @@ final class SlowDisks {
     /** The percentiles that are compared. Each has a minimum ratio to the other bookies, and a minimum latency. */
     enum Measure {
         /** The median sync latency. */
-        HALF(SyncTimes::p50, 3, 1),
+        MEDIAN(SyncTimes::p50, 3, 1),
         /**
          * The 99th percentile. Its thresholds are higher, because occasional slow syncs are common on shared machines.
          */
-        TAIL(SyncTimes::p99, 5, 20);
+        P99(SyncTimes::p99, 5, 20);
 
         private final Function<SyncTimes, Latency> times;
         private final double factor;
@@ -51,9 +51,9 @@ final class SlowDisks {
      * @param measure the percentile that is slow
      * @param millis the journal's latency at that percentile
      * @param peersMillis the median of the same percentile over the journals of the other bookies
-     * @param minutes for how many whole minutes the journal has been slow; 0 if unknown
+     * @param minutesSlow for how many whole minutes the journal has been slow; 0 if unknown
      */
-    record Slow(Journal journal, Measure measure, double millis, double peersMillis, int minutes) {
+    record Slow(Journal journal, Measure measure, double millis, double peersMillis, int minutesSlow) {
 
         /** Returns the latency as a multiple of the other bookies' latency. */
         long times() {
@@ -76,7 +76,7 @@ final class SlowDisks {
                 Latency own = measure.times.apply(journal.times());
                 double others = median(peers, each -> measure.times.apply(each).now());
                 if (!peers.isEmpty() && measure.slow(own.now(), others)) {
-                    slow.add(new Slow(journal, measure, own.now(), others, minutes(measure, own, peers)));
+                    slow.add(new Slow(journal, measure, own.now(), others, minutesSlow(measure, own, peers)));
                     break;
                 }
             }
@@ -84,21 +84,21 @@ final class SlowDisks {
         return slow;
     }
 
-    private static int minutes(Measure measure, Latency own, List<SyncTimes> peers) {
-        int minutes = 0;
-        while (minutes < own.history().size()) {
-            int ago = minutes + 1;
-            if (!measure.slow(at(own, ago), median(peers, each -> at(measure.times.apply(each), ago)))) {
+    private static int minutesSlow(Measure measure, Latency own, List<SyncTimes> peers) {
+        int minutesSlow = 0;
+        while (minutesSlow < own.history().size()) {
+            int ago = minutesSlow + 1;
+            if (!measure.slow(latencyAt(own, ago), median(peers, each -> latencyAt(measure.times.apply(each), ago)))) {
                 break;
             }
-            minutes++;
+            minutesSlow++;
         }
-        return minutes;
+        return minutesSlow;
     }
 
-    private static double at(Latency times, int minutesAgo) {
-        int at = times.history().size() - minutesAgo;
-        return at < 0 ? 0 : times.history().get(at);
+    private static double latencyAt(Latency times, int minutesAgo) {
+        int latencyAt = times.history().size() - minutesAgo;
+        return latencyAt < 0 ? 0 : times.history().get(latencyAt);
     }
 
     /** For an even number of peers, returns the lower middle value, because one of two peers may be slow as well. */

@@ -101,10 +101,10 @@ final class BookieAdminTest {
     }
 
     @Test
-    void standsInTheRegistration() throws Exception {
+    void publishesItsAddressInTheRegistration() throws Exception {
         try (ClusterAccess access = new ClusterAccess(cluster.uri(), ClientConfig.DEFAULT)) {
             BookieId id = cluster.id(0);
-            RegisteredBookie found = access.ask(there -> there.loop()
+            RegisteredBookie found = access.call(there -> there.loop()
                             .completed(Objects.requireNonNull(
                                     there.access().registry().members().find(id))))
                     .get();
@@ -115,7 +115,7 @@ final class BookieAdminTest {
     }
 
     @Test
-    void saysHowTheBookieIs() throws Exception {
+    void reportsTheStatusOfTheBookie() throws Exception {
         String body = get("/api/v2/bookie").body();
 
         assertThat(body)
@@ -132,7 +132,7 @@ final class BookieAdminTest {
 
     /** The status must have every field that openapi.json describes. */
     @Test
-    void isAsDescribed() throws Exception {
+    void theStatusMatchesTheOpenApiDescription() throws Exception {
         String described = get("/api/v2/openapi.json").body();
         String status = get("/api/v2/bookie").body();
 
@@ -147,7 +147,7 @@ final class BookieAdminTest {
     }
 
     @Test
-    void showsMetersUnderBothNames() throws Exception {
+    void exposesMetricsUnderDaybookAndBookKeeperNames() throws Exception {
         String metrics = get("/metrics").body();
 
         assertThat(metrics.lines())
@@ -167,7 +167,7 @@ final class BookieAdminTest {
     }
 
     @Test
-    void showsTheMetersOfTheBookieThatIsThereNow(@TempDir Path other) throws Exception {
+    void exposesOnlyTheMetricsOfTheCurrentBookie(@TempDir Path other) throws Exception {
         ConfigTree tree = ConfigTree.of("test", Map.of("bookie.storage.directories", other));
         try (EmbeddedBookies others = EmbeddedBookies.start(1);
                 BookieAdmin second = BookieAdmin.listen(BookieConfig.from(tree))) {
@@ -215,7 +215,7 @@ final class BookieAdminTest {
                 "/api/v1/autorecovery/status|\"enabled\" : true",
                 "/api/v1/autorecovery/lost_bookie_recovery_delay|lostBookieRecoveryDelay value: 300"
             })
-    void answersAsBookKeeperDoes(String path, String expected) throws Exception {
+    void respondsInBookKeepersFormat(String path, String expected) throws Exception {
         HttpResponse<String> answer = get(filled(path));
 
         assertThat(answer.statusCode()).isEqualTo(200);
@@ -280,7 +280,7 @@ final class BookieAdminTest {
         "/api/v2/bookie/more,404",
         "/api/v1/ledger/read?ledger_id=0,401"
     })
-    void saysWhatIsWrongWithARequest(String path, int status) throws Exception {
+    void rejectsInvalidRequestsWithAProblem(String path, int status) throws Exception {
         HttpResponse<String> answer = get(path);
 
         assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
@@ -289,7 +289,7 @@ final class BookieAdminTest {
     }
 
     @Test
-    void showsEntriesToWhoHasTheToken() throws Exception {
+    void returnsEntriesToCallersWithTheToken() throws Exception {
         HttpResponse<String> answer =
                 send(request("/api/v1/ledger/read?ledger_id=%d&start_entry_id=3&end_entry_id=4".formatted(ledger)));
 
@@ -299,7 +299,7 @@ final class BookieAdminTest {
     }
 
     @Test
-    void becomesReadOnlyAndWritableAgainWhenTold() throws Exception {
+    void switchesReadOnlyModeOnRequest() throws Exception {
         HttpResponse<String> refused = put("/api/v1/bookie/state/readonly", "{\"readOnly\":1}");
         HttpResponse<String> on = put("/api/v1/bookie/state/readonly", "{ \"readOnly\" : true }");
         String during = until("\"READ_ONLY\"");
@@ -308,7 +308,7 @@ final class BookieAdminTest {
 
         assertThat(refused.statusCode()).isEqualTo(400);
         assertThat(on.body()).contains("\"readOnly\" : true");
-        assertThat(during).contains("an operator ordered it");
+        assertThat(during).contains("an operator has set it to read-only");
         assertThat(put("/api/v1/bookie/gc", "").body()).contains("Triggered GC on BookieServer: " + cluster.id(0));
     }
 
@@ -386,7 +386,7 @@ final class BookieAdminTest {
     }
 
     @Test
-    void goesOnWhereABookieIsOlderThanThatRule(@TempDir Path old) throws Exception {
+    void onlyWarnsIfTheBookiePredatesThePlaintextCheck(@TempDir Path old) throws Exception {
         // A loopback address that the bookie does not recognize as one.
         ConfigTree tree = ConfigTree.builder("test")
                 .value("bookie.folder", old.toString(), 1)

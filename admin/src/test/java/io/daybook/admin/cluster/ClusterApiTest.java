@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 final class ClusterApiTest {
 
     @Test
-    void theDescriptionNamesEveryPathAndNoOther() throws IOException {
+    void openApiListsExactlyTheServedPaths() throws IOException {
         SimNode server = new SimWorld(1).node("server");
         ClusterLayout cluster = new ClusterLayout("/ledgers", LedgerTree.HIERARCHICAL, null);
         ClusterApi api = new ClusterApi(

@@ -54,7 +54,7 @@ final class ClusterViewTest {
     }
 
     @Test
-    void aBookieThatDoesNotAnswerDelaysNobody() {
+    void anUnresponsiveBookieDoesNotDelayTheSnapshot() {
         bookie("b1", true);
         bookie("b2", true);
         reports.put("b1", CompletableFuture.completedFuture(Map.of("journals", List.of())));
@@ -71,7 +71,7 @@ final class ClusterViewTest {
     }
 
     @Test
-    void namesBookiesThatAreDownOrSilentAndSinceWhen() {
+    void reportsDownAndUnresponsiveBookiesWithTheStartTime() {
         bookie("b1", true);
         bookie("b2", false);
         bookie("b3", true);
@@ -97,7 +97,7 @@ final class ClusterViewTest {
     }
 
     @Test
-    void aBookieThatOnlyItsOwnMachineCanAskIsNotTakenForAnother() {
+    void aRemoteLoopbackAdminPortIsNotConfusedWithTheLocalBookie() {
         // Both bookies advertise this address, but only the local bookie b1 responds at it.
         HostPort home = new HostPort("127.0.0.1", 8080);
         bookie("b1", true, home);
@@ -116,7 +116,7 @@ final class ClusterViewTest {
     }
 
     @Test
-    void tellsOfADiskThatABookieGoesOnWithout() {
+    void reportsAFailedDisk() {
         bookie("b1", true);
         Map<String, Object> works = Map.of("path", "/disk1", "freeBytes", 50, "totalBytes", 100, "failed", false);
         Map<String, Object> failed = Map.of("path", "/disk2", "problem", "it cannot be read", "failed", true);
@@ -132,7 +132,7 @@ final class ClusterViewTest {
     }
 
     @Test
-    void showsTheLastPictureWhileTheMetadataStoreIsAway() {
+    void keepsTheLastStateDuringAMetadataOutage() {
         bookie("b1", true);
         reports.put("b1", CompletableFuture.completedFuture(Map.of("journals", List.of())));
         state();
@@ -147,7 +147,7 @@ final class ClusterViewTest {
     }
 
     @Test
-    void seesTheClusterAgainWhenItWasFirstAskedDuringAnOutage() {
+    void recoversIfTheFirstRequestCameDuringAnOutage() {
         bookie("b1", true);
         reports.put("b1", CompletableFuture.completedFuture(Map.of("journals", List.of())));
         world.metadata().outage(true);
@@ -166,7 +166,7 @@ final class ClusterViewTest {
     }
 
     @Test
-    void tellsWhatWasOrderedFromWhatIsWrong() {
+    void anOperatorsReadOnlyCommandIsOnlyANote() {
         bookie("b1", true);
         reports.put("b1", CompletableFuture.completedFuture(Map.of("journals", List.of())));
         OperatorCommandStore orders = new OperatorCommandStore(server.metaStore(), cluster);

@@ -18,29 +18,29 @@ final class SlowDisksTest {
 
         assertThat(slow).hasSize(1);
         assertThat(slow.get(0).journal().bookie()).isEqualTo(new BookieId("b2"));
-        assertThat(slow.get(0).measure()).isEqualTo(SlowDisks.Measure.HALF);
+        assertThat(slow.get(0).measure()).isEqualTo(SlowDisks.Measure.MEDIAN);
         assertThat(slow.get(0).times()).isEqualTo(35);
     }
 
     @Test
-    void findsOneThatOnlyStallsNowAndThen() {
+    void findsADiskWithOnlyAHighTailLatency() {
         List<SlowDisks.Slow> slow =
                 SlowDisks.among(List.of(journal("b1", 0.2, 1.5), journal("b2", 0.2, 1.4), journal("b3", 0.21, 80.0)));
 
         assertThat(slow).extracting(each -> each.journal().bookie().value()).containsExactly("b3");
-        assertThat(slow.get(0).measure()).isEqualTo(SlowDisks.Measure.TAIL);
+        assertThat(slow.get(0).measure()).isEqualTo(SlowDisks.Measure.P99);
         assertThat(slow.get(0).peersMillis()).isEqualTo(1.4);
     }
 
     @Test
-    void callsNobodySlowWhereAllAre() {
+    void reportsNothingIfAllDisksAreEquallySlow() {
         assertThat(SlowDisks.among(
                         List.of(journal("b1", 9.0, 40.0), journal("b2", 8.0, 60.0), journal("b3", 9.5, 50.0))))
                 .isEmpty();
     }
 
     @Test
-    void saysNothingOfFewSyncsOrOfABookieWithoutPeers() {
+    void ignoresIdleJournalsAndBookiesWithoutPeers() {
         Journal idle = new Journal(new BookieId("b2"), new SyncTimes("/j", 0.05, times(50), times(50)));
 
         assertThat(SlowDisks.among(List.of(journal("b1", 0.2, 1.5), idle))).isEmpty();
@@ -49,13 +49,13 @@ final class SlowDisksTest {
     }
 
     @Test
-    void tellsSinceWhen() {
+    void reportsHowLongADiskHasBeenSlow() {
         Journal slow = new Journal(
                 new BookieId("b2"), new SyncTimes("/j", 100, times(9, 0.2, 9.0, 0.2, 9.0, 8.0, 9.0), times(50)));
         Journal well = new Journal(new BookieId("b1"), new SyncTimes("/j", 100, times(0.2, 0.2, 0.2, 0.3), times(1)));
 
         assertThat(SlowDisks.among(List.of(slow, well)))
-                .extracting(SlowDisks.Slow::minutes)
+                .extracting(SlowDisks.Slow::minutesSlow)
                 .containsExactly(3);
     }
 

@@ -19,14 +19,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class AccessFile implements Supplier<AccessRules> {
     private static final Logger LOG = LoggerFactory.getLogger(AccessFile.class);
-    private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
+    private static final Duration RELOAD_INTERVAL = Duration.ofSeconds(2);
 
     private final Path file;
     private final Loop loop;
     private volatile AccessRules rules;
     // The text of the current rules. This field and the next are confined to the loop.
     private String text;
-    private @Nullable String complaint;
+    private @Nullable String lastLoggedProblem;
 
     private AccessFile(Path file, Loop loop, String text) {
         this.file = file;
@@ -44,11 +44,10 @@ public final class AccessFile implements Supplier<AccessRules> {
     public static AccessFile open(Path file, Loop loop) {
         try {
             AccessFile opened = new AccessFile(file, loop, Files.readString(file));
-            loop.execute(opened::watch);
+            loop.execute(opened::scheduleReload);
             return opened;
         } catch (IOException unreadable) {
-            throw new BookieException.Refused(
-                    "cannot read the access rules: " + FileReason.of(unreadable), unreadable);
+            throw new BookieException.Refused("cannot read the access rules: " + FileReason.of(unreadable), unreadable);
         }
     }
 
@@ -57,30 +56,30 @@ public final class AccessFile implements Supplier<AccessRules> {
         return rules;
     }
 
-    private void watch() {
-        loop.schedule(LOOK_EVERY.toNanos(), () -> {
-            look();
-            watch();
+    private void scheduleReload() {
+        loop.schedule(RELOAD_INTERVAL.toNanos(), () -> {
+            reload();
+            scheduleReload();
         });
     }
 
-    private void look() {
+    private void reload() {
         String problem = null;
         try {
-            String now = Files.readString(file);
-            if (!now.equals(text)) {
-                rules = AccessRules.parse(now, file.toString());
-                text = now;
+            String latest = Files.readString(file);
+            if (!latest.equals(text)) {
+                rules = AccessRules.parse(latest, file.toString());
+                text = latest;
                 LOG.info("reloaded the access rules from {}", file);
             }
         } catch (IOException unreadable) {
             problem = FileReason.of(unreadable);
-        } catch (BookieException.Refused wrong) {
-            problem = wrong.getMessage();
+        } catch (BookieException.Refused invalid) {
+            problem = invalid.getMessage();
         }
-        if (problem != null && !Objects.equals(problem, complaint)) {
+        if (problem != null && !Objects.equals(problem, lastLoggedProblem)) {
             LOG.error("cannot load the new access rules, so the previous ones stay in effect: {}", problem);
         }
-        complaint = problem;
+        lastLoggedProblem = problem;
     }
 }

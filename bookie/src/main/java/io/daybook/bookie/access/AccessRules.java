@@ -29,7 +29,7 @@ public final class AccessRules {
             client/admin  admin
             """, "the default rules");
 
-    private static final String IN = "in:";
+    private static final String NAMESPACE_PREFIX = "in:";
 
     private final List<Rule> rules;
 
@@ -40,8 +40,8 @@ public final class AccessRules {
             Set<Role> roles,
             @Nullable String namespace) {
 
-        boolean fits(String who) {
-            return prefix ? who.startsWith(identity) : who.equals(identity);
+        boolean matches(String candidate) {
+            return prefix ? candidate.startsWith(identity) : candidate.equals(identity);
         }
     }
 
@@ -61,31 +61,33 @@ public final class AccessRules {
         for (String line : text.lines().toList()) {
             number++;
             int comment = line.indexOf('#');
-            String said = (comment < 0 ? line : line.substring(0, comment)).strip();
-            if (said.isEmpty()) {
+            String content = (comment < 0 ? line : line.substring(0, comment)).strip();
+            if (content.isEmpty()) {
                 continue;
             }
-            String[] words = said.split("\\s+");
+            String[] words = content.split("\\s+");
             Set<Role> roles = EnumSet.noneOf(Role.class);
             String namespace = null;
             for (String word : Arrays.copyOfRange(words, 1, words.length)) {
-                if (word.startsWith(IN) && word.length() > IN.length() && namespace == null) {
-                    namespace = word.substring(IN.length());
+                if (word.startsWith(NAMESPACE_PREFIX)
+                        && word.length() > NAMESPACE_PREFIX.length()
+                        && namespace == null) {
+                    namespace = word.substring(NAMESPACE_PREFIX.length());
                     continue;
                 }
                 Role role = role(word);
                 if (role == null) {
-                    throw wrong(source, number, "'%s' is not a role".formatted(word));
+                    throw invalidLine(source, number, "'%s' is not a role".formatted(word));
                 }
                 roles.add(role);
             }
             if (roles.isEmpty()) {
-                throw wrong(source, number, "'%s' has no roles".formatted(words[0]));
+                throw invalidLine(source, number, "'%s' has no roles".formatted(words[0]));
             }
             boolean prefix = words[0].endsWith("*");
             String identity = prefix ? words[0].substring(0, words[0].length() - 1) : words[0];
             if (identity.indexOf('*') >= 0) {
-                throw wrong(source, number, "'%s' has a * that is not at its end".formatted(words[0]));
+                throw invalidLine(source, number, "'%s' has a * that is not at its end".formatted(words[0]));
             }
             rules.add(new Rule(identity, prefix, Collections.unmodifiableSet(roles), namespace));
         }
@@ -101,10 +103,10 @@ public final class AccessRules {
         return null;
     }
 
-    private static BookieException.Refused wrong(String source, int line, String what) {
+    private static BookieException.Refused invalidLine(String source, int line, String problem) {
         return new BookieException.Refused(
                 "%s, line %d: %s; a line has an identity such as client/app, then roles (write, read, recover, replicate, admin), and optionally in:NAMESPACE to limit them to one namespace"
-                        .formatted(source, line, what));
+                        .formatted(source, line, problem));
     }
 
     /** Returns the roles that {@code identity} has for all ledgers, which may be none. */
@@ -113,15 +115,15 @@ public final class AccessRules {
     }
 
     /** Returns whether any rule for {@code identity} is limited to a namespace. */
-    public boolean differ(String identity) {
-        return rules.stream().anyMatch(rule -> rule.namespace != null && rule.fits(identity));
+    public boolean hasNamespaceRules(String identity) {
+        return rules.stream().anyMatch(rule -> rule.namespace != null && rule.matches(identity));
     }
 
     /** Returns the roles that {@code identity} has for the ledgers of {@code namespace}, including its global roles. */
     public Set<Role> roles(String identity, @Nullable String namespace) {
         Set<Role> roles = EnumSet.noneOf(Role.class);
         for (Rule rule : rules) {
-            if (rule.fits(identity) && (rule.namespace == null || rule.namespace.equals(namespace))) {
+            if (rule.matches(identity) && (rule.namespace == null || rule.namespace.equals(namespace))) {
                 roles.addAll(rule.roles);
             }
         }

@@ -53,16 +53,16 @@ public final class EmbeddedBookies implements AutoCloseable {
     private final Path folder;
     private final EmbeddedZooKeeper zooKeeper;
     // The number of files that each bookie may have open.
-    private final long files;
+    private final long filesPerServer;
     private final List<Member> members = new ArrayList<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-    private EmbeddedBookies(Options options, Path folder, EmbeddedZooKeeper zooKeeper, long files) {
+    private EmbeddedBookies(Options options, Path folder, EmbeddedZooKeeper zooKeeper, long filesPerServer) {
         this.options = options;
         this.folder = folder;
         this.zooKeeper = zooKeeper;
-        this.files = files;
-        zooKeeper.ended().whenComplete((over, failure) -> {
+        this.filesPerServer = filesPerServer;
+        zooKeeper.ended().whenComplete((done, failure) -> {
             if (failure == null) {
                 ended.complete(null);
             } else {
@@ -93,7 +93,9 @@ public final class EmbeddedBookies implements AutoCloseable {
             IntFunction<UnaryOperator<BookieSeams>> standing) {
         public Options {
             Check.argument(
-                    bookies >= 0 && bookies <= 100, "the number of bookies must be between 0 and 100, but is %s", bookies);
+                    bookies >= 0 && bookies <= 100,
+                    "the number of bookies must be between 0 and 100, but is %s",
+                    bookies);
         }
 
         /**
@@ -117,8 +119,8 @@ public final class EmbeddedBookies implements AutoCloseable {
         }
 
         /** Returns options that store the data in the given directory, and keep it after the cluster is closed. */
-        public Options in(Path kept) {
-            return new Options(bookies, kept, zooKeeperPort, bookiePort, tune, standing);
+        public Options in(Path directory) {
+            return new Options(bookies, directory, zooKeeperPort, bookiePort, tune, standing);
         }
 
         /** Returns options with the given ports for ZooKeeper and for bookie 0. A port of 0 selects a free port. */
@@ -136,8 +138,8 @@ public final class EmbeddedBookies implements AutoCloseable {
          * Returns options that replace the disk, network or metadata store of bookie {@code k} by applying
          * {@code replacements.apply(k)} to the real ones.
          */
-        public Options standing(IntFunction<UnaryOperator<BookieSeams>> other) {
-            return new Options(bookies, folder, zooKeeperPort, bookiePort, tune, other);
+        public Options standing(IntFunction<UnaryOperator<BookieSeams>> replacements) {
+            return new Options(bookies, folder, zooKeeperPort, bookiePort, tune, replacements);
         }
     }
 
@@ -173,38 +175,38 @@ public final class EmbeddedBookies implements AutoCloseable {
      * @throws BookieException.Refused if a server cannot start; nothing is left running then
      */
     public static EmbeddedBookies start(Options options) {
-        Path folder = options.folder() == null ? temporary() : options.folder();
+        Path folder = options.folder() == null ? createTemporaryDirectory() : options.folder();
         for (int k = 0; k < options.bookies() && options.bookiePort() != 0; k++) {
             // Check all ports before any bookie starts, because a bookie that has started once must keep its port.
             EmbeddedZooKeeper.checkFree("bookie " + k, options.bookiePort() + k);
         }
         // ZooKeeper gets the same share of file descriptors as each bookie.
-        long files = JvmHost.filesLeft() / (options.bookies() + 1);
+        long filesPerServer = JvmHost.filesLeft() / (options.bookies() + 1);
         EmbeddedZooKeeper zooKeeper =
-                EmbeddedZooKeeper.start(folder.resolve("zookeeper"), zooKeeperPort(options, folder), files);
-        EmbeddedBookies cluster = new EmbeddedBookies(options, folder, zooKeeper, files);
+                EmbeddedZooKeeper.start(folder.resolve("zookeeper"), zooKeeperPort(options, folder), filesPerServer);
+        EmbeddedBookies cluster = new EmbeddedBookies(options, folder, zooKeeper, filesPerServer);
         try {
-            lastOfZooKeeper(folder).note(zooKeeper.address());
+            lastZooKeeperAddress(folder).note(zooKeeper.address());
             cluster.initialise();
             List<CompletableFuture<BookieProcess>> starting = new ArrayList<>();
             for (int k = 0; k < options.bookies(); k++) {
-                starting.add(cluster.begin(k, cluster.portOf(k)));
+                starting.add(cluster.startBookie(k, cluster.portOf(k)));
             }
-            cluster.join(starting);
+            cluster.awaitStarted(starting);
             return cluster;
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException onFatalError) {
             cluster.close();
-            throw failed;
+            throw onFatalError;
         }
     }
 
-    private void join(List<CompletableFuture<BookieProcess>> starting) {
+    private void awaitStarted(List<CompletableFuture<BookieProcess>> starting) {
         RuntimeException refused = null;
         for (int k = 0; k < starting.size(); k++) {
             try {
                 BookieProcess process = await(starting.get(k), "starting bookie " + k);
                 members.add(new Member(k, process));
-                last(k).note(process.address());
+                lastAddress(k).note(process.address());
             } catch (RuntimeException failure) {
                 refused = refused == null ? failure : refused;
             }
@@ -301,7 +303,7 @@ public final class EmbeddedBookies implements AutoCloseable {
     public void restart(int k) {
         Member member = members.get(k);
         Check.argument(member.process == null, "bookie %s is running; stop or crash it first", k);
-        member.process = await(begin(k, member.address.port()), "starting bookie " + k);
+        member.process = await(startBookie(k, member.address.port()), "starting bookie " + k);
     }
 
     /** Expires all ZooKeeper sessions, as if they had timed out. Clients and bookies then open new sessions. */
@@ -319,9 +321,9 @@ public final class EmbeddedBookies implements AutoCloseable {
     public int add() {
         int k = members.size();
         int port = options.bookiePort() == 0 ? 0 : options.bookiePort() + k;
-        BookieProcess process = await(begin(k, port), "starting bookie " + k);
+        BookieProcess process = await(startBookie(k, port), "starting bookie " + k);
         members.add(new Member(k, process));
-        last(k).note(process.address());
+        lastAddress(k).note(process.address());
         return k;
     }
 
@@ -347,16 +349,17 @@ public final class EmbeddedBookies implements AutoCloseable {
 
     // ---- internals
 
-    private CompletableFuture<BookieProcess> begin(int k, int port) {
+    private CompletableFuture<BookieProcess> startBookie(int k, int port) {
         BookieConfig config = options.tune()
-                .apply(BookieConfig.in(home(k), zooKeeper.uri(), port).withMemory(MEMORY));
+                .apply(BookieConfig.in(bookieDirectory(k), zooKeeper.uri(), port)
+                        .withMemory(MEMORY));
         Entropy entropy = new SecureEntropy();
-        JvmHost host = JvmHost.calling(entropy, files, status -> failed(k, status));
+        JvmHost host = JvmHost.calling(entropy, filesPerServer, status -> onFatalError(k, status));
         return BookieProcess.start(config, host, "b" + k, options.standing().apply(k));
     }
 
     /** Handles a fatal error that would terminate a standalone bookie's process, by stopping only that bookie. */
-    private void failed(int k, int status) {
+    private void onFatalError(int k, int status) {
         LOG.error("bookie {} exited with status {}", k, status);
         Member member = members.get(k);
         BookieProcess process = member.process;
@@ -374,26 +377,28 @@ public final class EmbeddedBookies implements AutoCloseable {
         }
     }
 
-    private Path home(int k) {
+    private Path bookieDirectory(int k) {
         return folder.resolve("bookie-" + k);
     }
 
-    private LastAddress last(int k) {
-        return new LastAddress(home(k).resolve("endpoint"));
+    private LastAddress lastAddress(int k) {
+        return new LastAddress(bookieDirectory(k).resolve("endpoint"));
     }
 
-    private static LastAddress lastOfZooKeeper(Path folder) {
+    private static LastAddress lastZooKeeperAddress(Path folder) {
         return new LastAddress(folder.resolve("zookeeper").resolve("endpoint"));
     }
 
     private static int zooKeeperPort(Options options, Path folder) {
         return options.zooKeeperPort() != 0
                 ? options.zooKeeperPort()
-                : lastOfZooKeeper(folder).freePort();
+                : lastZooKeeperAddress(folder).freePort();
     }
 
     private int portOf(int k) {
-        return options.bookiePort() != 0 ? options.bookiePort() + k : last(k).port();
+        return options.bookiePort() != 0
+                ? options.bookiePort() + k
+                : lastAddress(k).port();
     }
 
     private void initialise() {
@@ -407,22 +412,22 @@ public final class EmbeddedBookies implements AutoCloseable {
         }
     }
 
-    private static <T> T await(CompletableFuture<T> future, String what) {
+    private static <T> T await(CompletableFuture<T> future, String step) {
         try {
             return future.get(STEP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-        } catch (ExecutionException failed) {
-            Throwable cause = Futures.cause(failed);
+        } catch (ExecutionException onFatalError) {
+            Throwable cause = Futures.cause(onFatalError);
             throw cause instanceof DaybookException daybook
                     ? daybook
-                    : new BookieException.Refused("%s failed: %s".formatted(what, cause), cause);
-        } catch (TimeoutException late) {
-            throw new BookieException.Refused("%s took more than %s".formatted(what, STEP_TIMEOUT), late);
+                    : new BookieException.Refused("%s failed: %s".formatted(step, cause), cause);
+        } catch (TimeoutException timeout) {
+            throw new BookieException.Refused("%s took more than %s".formatted(step, STEP_TIMEOUT), timeout);
         } catch (InterruptedException interrupted) {
-            throw new BookieException.Refused(what + " was interrupted", interrupted);
+            throw new BookieException.Refused(step + " was interrupted", interrupted);
         }
     }
 
-    private static Path temporary() {
+    private static Path createTemporaryDirectory() {
         try {
             return Files.createTempDirectory("daybook-");
         } catch (IOException e) {

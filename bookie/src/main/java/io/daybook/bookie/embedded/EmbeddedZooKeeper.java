@@ -56,7 +56,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
     private static final int CONTAINER_CHECK_MILLIS = 60_000;
     private static final int CONTAINERS_PER_MINUTE = 10_000;
     // File descriptors that the server needs for its logs, snapshots and selectors.
-    private static final int FILES_OWN = 30;
+    private static final int FILES_RESERVED = 30;
     private static final int CONNECTIONS_MIN = 10;
     private static final int CONNECTIONS_MAX = 100_000;
 
@@ -66,7 +66,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
     private final NIOServerCnxnFactory connections;
     private final HostPort address;
     private final Server server;
-    private final OldSnapshots old;
+    private final SnapshotPurger purger;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     private volatile boolean closing;
@@ -80,7 +80,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
         connections.configure(new InetSocketAddress(LOOPBACK, port), clientsMax);
         this.address = new HostPort(LOOPBACK, connections.getLocalPort());
         this.server = new Server(files, connections::stop);
-        this.old = new OldSnapshots(files);
+        this.purger = new SnapshotPurger(files);
     }
 
     /**
@@ -101,25 +101,25 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
         // An embedded server must not terminate the JVM.
         ServiceUtils.setSystemExitProcedure(ServiceUtils.LOG_ONLY);
         FileTxnLog.setPreallocSize(LOG_STEP_BYTES);
-        EmbeddedZooKeeper made = null;
+        EmbeddedZooKeeper instance = null;
         try {
-            made = new EmbeddedZooKeeper(directory, lock, port, connections(files));
-            made.connections.startup(made.server);
-            made.server.startContainers();
-            made.old.start();
-            ThreadLoop end = ThreadLoop.start("db-zookeeper-end", SystemClock.INSTANCE);
-            EmbeddedZooKeeper running = made;
-            end.execute(() -> {
-                running.untilEnded();
-                end.close();
+            instance = new EmbeddedZooKeeper(directory, lock, port, connections(files));
+            instance.connections.startup(instance.server);
+            instance.server.startContainers();
+            instance.purger.start();
+            ThreadLoop monitor = ThreadLoop.start("db-zookeeper-end", SystemClock.INSTANCE);
+            EmbeddedZooKeeper running = instance;
+            monitor.execute(() -> {
+                running.awaitTermination();
+                monitor.close();
             });
-            return made;
+            return instance;
         } catch (Exception failure) {
             // ZooKeeper declares several checked exceptions.
-            if (made == null) {
+            if (instance == null) {
                 lock.close();
             } else {
-                made.shutDown();
+                instance.shutDown();
             }
             throw new BookieException.Refused(
                     "ZooKeeper cannot start on %s: %s".formatted(directory, Futures.cause(failure)), failure);
@@ -154,13 +154,13 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
     public void close() {
         closing = true;
         connections.stop();
-        ended.handle((over, failure) -> over).join();
+        ended.handle((done, failure) -> done).join();
     }
 
     /**
      * Waits until the connection threads end, because of a close or a failure, and then stops the rest of the server.
      */
-    private void untilEnded() {
+    private void awaitTermination() {
         try {
             connections.join();
             shutDown();
@@ -172,13 +172,13 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
             } else {
                 ended.completeExceptionally(new BookieException.Stopped(
                         "the ZooKeeper server at %s has stopped unexpectedly; see its log, check the disk of %s (free space: %s), and restart it"
-                                .formatted(address, directory, room())));
+                                .formatted(address, directory, freeSpace())));
             }
         }
     }
 
     private void shutDown() {
-        old.close();
+        purger.close();
         server.stopContainers();
         connections.shutdown();
         server.shutdown(true);
@@ -190,7 +190,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
         lock.close();
     }
 
-    private String room() {
+    private String freeSpace() {
         try {
             return DataSize.bytes(Files.getFileStore(directory).getUsableSpace())
                     .toString();
@@ -200,11 +200,11 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
     }
 
     /** Fails early if a port is in use. ZooKeeper's own startup would only time out. */
-    static void checkFree(String who, int port) {
+    static void checkFree(String serverName, int port) {
         if (!free(port)) {
             throw new BookieException.Refused(
                     "%s cannot listen on %s:%s: the port is in use; choose another one, or 0 for any free one"
-                            .formatted(who, LOOPBACK, port));
+                            .formatted(serverName, LOOPBACK, port));
         }
     }
 
@@ -224,17 +224,17 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
      * for its log and snapshots.
      */
     private static int connections(long files) {
-        return (int) Math.min(CONNECTIONS_MAX, Math.max(CONNECTIONS_MIN, files - FILES_OWN));
+        return (int) Math.min(CONNECTIONS_MAX, Math.max(CONNECTIONS_MIN, files - FILES_RESERVED));
     }
 
     /** A ZooKeeper server that reports fatal errors to a callback. */
     private static final class Server extends ZooKeeperServer {
-        private final Runnable broken;
+        private final Runnable onFatalError;
         private @Nullable ContainerManager containers;
 
-        Server(FileTxnSnapLog files, Runnable broken) {
+        Server(FileTxnSnapLog files, Runnable onFatalError) {
             super(files, TICK_MILLIS, SESSION_MILLIS_MIN, SESSION_MILLIS_MAX, -1, new ZKDatabase(files), "");
-            this.broken = broken;
+            this.onFatalError = onFatalError;
         }
 
         /** Starts the background task that deletes empty container nodes. */
@@ -255,7 +255,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
         protected void setState(State state) {
             super.setState(state);
             if (state == State.ERROR) {
-                broken.run();
+                onFatalError.run();
             }
         }
 

@@ -31,7 +31,7 @@ public final class LastAddress {
                     : 0;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        } catch (IllegalArgumentException torn) {
+        } catch (IllegalArgumentException malformed) {
             LOG.warn("{} does not contain a valid address; choosing a free port", file);
             return 0;
         }

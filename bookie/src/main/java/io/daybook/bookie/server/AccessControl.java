@@ -32,15 +32,16 @@ record AccessControl(
      * @return null for a plaintext bookie without authentication, whose requests then skip all checks
      * @throws io.daybook.bookie.BookieException.Refused if the rules or the provider cannot be loaded
      */
-    static @Nullable AccessControl of(SecurityConfig config, Loop files) {
+    static @Nullable AccessControl of(SecurityConfig config, Loop reloadLoop) {
         if (!config.provesClients()) {
             return config.tls().on()
                     ? new AccessControl(null, new LedgerNamespaces(), null, new UnauthenticatedLimit(), new AuditLog())
                     : null;
         }
         AuthProvider provider = config.accessProvider() == null ? null : AuthProvider.named(config.accessProvider());
-        Supplier<AccessRules> rules =
-                config.accessRules() == null ? () -> AccessRules.DEFAULT : AccessFile.open(config.accessRules(), files);
+        Supplier<AccessRules> rules = config.accessRules() == null
+                ? () -> AccessRules.DEFAULT
+                : AccessFile.open(config.accessRules(), reloadLoop);
         return new AccessControl(rules, new LedgerNamespaces(), provider, new UnauthenticatedLimit(), new AuditLog());
     }
 }

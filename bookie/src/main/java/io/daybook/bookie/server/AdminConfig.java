@@ -37,10 +37,10 @@ public record AdminConfig(boolean on, HostPort bind, List<String> names) {
                 .toList();
         boolean on = !OFF.contains(port);
         return new AdminConfig(
-                on, new HostPort(bind.isEmpty() ? LOOPBACK : bind, on ? number(section, port) : 0), names);
+                on, new HostPort(bind.isEmpty() ? LOOPBACK : bind, on ? parsePort(section, port) : 0), names);
     }
 
-    private static int number(ConfigSection section, String port) {
+    private static int parsePort(ConfigSection section, String port) {
         if (port.matches("[0-9]{1,5}") && Integer.parseInt(port) <= 65_535) {
             return Integer.parseInt(port);
         }

@@ -14,10 +14,10 @@ import io.netty.buffer.ByteBufUtil;
  */
 final class AppendHandler {
     // The ledger id and the LAC.
-    private static final int LAC_PACKET_MIN = 16;
+    private static final int LAC_PACKET_BYTES_MIN = 16;
     // An upper bound: a packet also has a digest, which is at most 20 bytes long.
-    private static final int LAC_PACKET_MAX = 64;
-    private static final int LAC_AT = 8;
+    private static final int LAC_PACKET_BYTES_MAX = 64;
+    private static final int LAC_OFFSET = 8;
 
     private AppendHandler() {}
 
@@ -29,7 +29,7 @@ final class AppendHandler {
     /** Returns the ledger id in the LAC packet, or -1 if the packet has an invalid size. */
     static long ledgerOf(Request.WriteLac write) {
         int size = write.body().readableBytes();
-        return size < LAC_PACKET_MIN || size > LAC_PACKET_MAX ? -1 : EntryHeader.ledgerId(write.body());
+        return size < LAC_PACKET_BYTES_MIN || size > LAC_PACKET_BYTES_MAX ? -1 : EntryHeader.ledgerId(write.body());
     }
 
     /** Passes an add to its ledger. The caller has checked that the entry has a ledger id. */
@@ -41,11 +41,11 @@ final class AppendHandler {
     static void writeLac(RequestContext context, Request.WriteLac write) {
         ByteBuf body = write.body();
         long ledgerId = EntryHeader.ledgerId(body);
-        long lac = body.getLong(body.readerIndex() + LAC_AT);
+        long lac = body.getLong(body.readerIndex() + LAC_OFFSET);
         byte[] packet = ByteBufUtil.getBytes(body);
         write.release();
         if (lac < -1) {
-            context.answer(new Response.WriteLac(write.tag(), Status.BAD_REQUEST, write.ledgerId()));
+            context.respond(new Response.WriteLac(write.tag(), Status.BAD_REQUEST, write.ledgerId()));
             return;
         }
         context.ledgers()
@@ -54,7 +54,7 @@ final class AppendHandler {
                         write.masterKey(),
                         lac,
                         packet,
-                        status -> context.answer(new Response.WriteLac(write.tag(), status, write.ledgerId())));
+                        status -> context.respond(new Response.WriteLac(write.tag(), status, write.ledgerId())));
     }
 
     /** Adapts a single add request to an {@link AddGroup} with one entry. */
@@ -79,7 +79,7 @@ final class AppendHandler {
 
         @Override
         protected void onResult(int from, int number, Status status) {
-            context.answer(new Response.Add(request.tag(), status, request.ledgerId(), request.entryId()));
+            context.respond(new Response.Add(request.tag(), status, request.ledgerId(), request.entryId()));
         }
     }
 }

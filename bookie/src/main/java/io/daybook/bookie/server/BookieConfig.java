@@ -405,11 +405,11 @@ public record BookieConfig(
      * the bookie. Each loop can exceed its limit by one request, and the journal record of a small entry can be twice
      * as large as the entry.
      */
-    JournalConfig journalForAll() {
-        long most =
+    JournalConfig journalWithSufficientQueue() {
+        long required =
                 limits().totalBytes().bytes() + 2L * loops * frameSizeTaken().bytes();
         return journal.withQueueSizeMax(
-                DataSize.bytes(Math.max(most, journal.queueSizeMax().bytes())));
+                DataSize.bytes(Math.max(required, journal.queueSizeMax().bytes())));
     }
 
     /** Returns the bookie's directories and the paths of the files in them. */
@@ -461,15 +461,15 @@ public record BookieConfig(
      * and the read-ahead is lowered if it no longer fits into the read cache.
      */
     public BookieConfig withMemory(DataSize other) {
-        StorageConfig divided = defaultStorage(storage.directories(), other);
+        StorageConfig defaults = defaultStorage(storage.directories(), other);
         StorageConfig resized = storage.toBuilder()
-                .writeCache(divided.writeCache())
-                .readCache(divided.readCache())
+                .writeCache(defaults.writeCache())
+                .readCache(defaults.readCache())
                 .readAhead(
-                        storage.readAhead().compareTo(divided.readCache()) < 0
+                        storage.readAhead().compareTo(defaults.readCache()) < 0
                                 ? storage.readAhead()
-                                : divided.readCache())
-                .indexCache(divided.indexCache())
+                                : defaults.readCache())
+                .indexCache(defaults.indexCache())
                 .build();
         return toBuilder().memory(other).storage(resized).build();
     }

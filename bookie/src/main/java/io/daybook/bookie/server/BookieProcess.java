@@ -62,7 +62,7 @@ public final class BookieProcess {
     private final List<ThreadLoop> files = new ArrayList<>();
     private final ThreadLoop flush;
     private final List<ThreadLoop> readers = new ArrayList<>();
-    private final OpenFiles openFiles;
+    private final FileDescriptorBudget openFiles;
     private final Metrics metrics = new Metrics();
     private final NettyTransport transport;
     private final UnaryOperator<BookieSeams> replacing;
@@ -93,7 +93,7 @@ public final class BookieProcess {
         for (int i = 0; i < READERS; i++) {
             readers.add(ThreadLoop.start(name + "-read-" + i, CLOCK, failures));
         }
-        openFiles = OpenFiles.of(host, config.loops());
+        openFiles = FileDescriptorBudget.of(host, config.loops());
         transport = NettyTransport.open(
                 serving,
                 config.frameSizeTaken(),
@@ -121,11 +121,11 @@ public final class BookieProcess {
     public static CompletableFuture<BookieProcess> start(
             BookieConfig config, Host host, String name, UnaryOperator<BookieSeams> replacing) {
         CompletableFuture<BookieProcess> started = new CompletableFuture<>();
-        long most = PlatformDependent.maxDirectMemory();
-        if (config.memory().bytes() > most) {
+        long directMemoryMax = PlatformDependent.maxDirectMemory();
+        if (config.memory().bytes() > directMemoryMax) {
             started.completeExceptionally(new BookieException.Refused(
                     "memory is %s, but this JVM allows only %s of direct memory; lower memory or raise -XX:MaxDirectMemorySize"
-                            .formatted(config.memory(), DataSize.bytes(most))));
+                            .formatted(config.memory(), DataSize.bytes(directMemoryMax))));
             return started;
         }
         try {
@@ -148,22 +148,22 @@ public final class BookieProcess {
         if (!config.security().tls().on()) {
             return config;
         }
-        PeerName certified =
+        PeerName certificateName =
                 TlsCredentials.load(config.security().tls().files()).name();
-        if (certified == null) {
+        if (certificateName == null) {
             return config;
         }
         BookieId id = config.id();
-        if (!certified.kind().equals(PeerName.BOOKIE)
-                || id != null && !id.value().equals(certified.name())) {
+        if (!certificateName.kind().equals(PeerName.BOOKIE)
+                || id != null && !id.value().equals(certificateName.name())) {
             throw new BookieException.Refused(
                     "the certificate in %s belongs to %s, not to %s; configure the right file, or create one with 'daybook tls init'"
                             .formatted(
                                     config.security().tls().files().certificate(),
-                                    certified,
+                                    certificateName,
                                     id == null ? "a bookie" : "bookie " + id));
         }
-        return config.withId(new BookieId(certified.name()));
+        return config.withId(new BookieId(certificateName.name()));
     }
 
     private void open(BookieConfig config, Host host, CompletableFuture<BookieProcess> started) {
@@ -172,17 +172,17 @@ public final class BookieProcess {
                 control,
                 (opened, failure) -> {
                     if (opened == null) {
-                        end(() -> started.completeExceptionally(unreachable(config, failure)));
+                        closeResources(() -> started.completeExceptionally(unreachable(config, failure)));
                         return;
                     }
                     metaStore = opened;
                     Futures.whenDone(
                             serve(config, replacing.apply(seams(config, host, opened))), control, (served, refused) -> {
                                 if (served == null) {
-                                    end(() -> started.completeExceptionally(refused));
+                                    closeResources(() -> started.completeExceptionally(refused));
                                 } else {
                                     server = served;
-                                    recovery = repairs(config, served, opened);
+                                    recovery = startAutoRecovery(config, served, opened);
                                     clusterClock = ClusterClock.startVoter(
                                             served.metadata(), config.metadata().root(), served.id(), control, metrics);
                                     started.complete(this);
@@ -192,15 +192,15 @@ public final class BookieProcess {
     }
 
     private Promise<BookieServer> serve(BookieConfig config, BookieSeams seams) {
-        PlaintextRule rule = new PlaintextRule(config, seams.disk(), control);
+        PlaintextCheck rule = new PlaintextCheck(config, seams.disk(), control);
         return rule.check()
                 .thenCompose(allowed ->
                         BookieServer.start(config, seams, AccessControl.of(config.security(), readers.get(0))))
-                .thenCompose(served -> rule.mark().thenApply(marked -> served));
+                .thenCompose(served -> rule.writeMarker().thenApply(marked -> served));
     }
 
     /** Starts auto-recovery, which re-replicates lost copies. It shares the last serving loop with client requests. */
-    private AutoRecovery repairs(BookieConfig config, BookieServer served, MetaStore opened) {
+    private AutoRecovery startAutoRecovery(BookieConfig config, BookieServer served, MetaStore opened) {
         List<Loop> loops = serving.loops().all();
         return AutoRecovery.start(
                 config.repair(),
@@ -282,7 +282,7 @@ public final class BookieProcess {
 
     /** Shuts the bookie down gracefully. Completes when its threads have ended and its files are closed. */
     public CompletableFuture<Void> stop() {
-        return ending(true);
+        return shutDown(true);
     }
 
     /**
@@ -290,7 +290,7 @@ public final class BookieProcess {
      * threads have ended and its files are closed.
      */
     public CompletableFuture<Void> crash() {
-        return ending(false);
+        return shutDown(false);
     }
 
     private BookieServer running() {
@@ -301,7 +301,7 @@ public final class BookieProcess {
         return started;
     }
 
-    private CompletableFuture<Void> ending(boolean inOrder) {
+    private CompletableFuture<Void> shutDown(boolean graceful) {
         stopping = true;
         CompletableFuture<Void> ended = new CompletableFuture<>();
         control.execute(() -> {
@@ -312,9 +312,9 @@ public final class BookieProcess {
                 clusterClock.close();
             }
             Futures.whenDone(
-                    inOrder ? running().stop() : running().crash(),
+                    graceful ? running().stop() : running().crash(),
                     control,
-                    (stopped, failure) -> end(() -> ended.complete(null)));
+                    (stopped, failure) -> closeResources(() -> ended.complete(null)));
         });
         return ended;
     }
@@ -322,9 +322,9 @@ public final class BookieProcess {
     /**
      * Closes all resources and then runs {@code then}. Uses a new thread, because a loop cannot wait for its own end.
      */
-    private void end(Runnable then) {
-        ThreadLoop last = ThreadLoop.start(control.name() + "-end", CLOCK);
-        last.execute(() -> {
+    private void closeResources(Runnable then) {
+        ThreadLoop closer = ThreadLoop.start(control.name() + "-end", CLOCK);
+        closer.execute(() -> {
             transport.close();
             if (metaStore != null) {
                 metaStore.close();
@@ -336,7 +336,7 @@ public final class BookieProcess {
             journals.forEach(ThreadLoop::close);
             control.close();
             then.run();
-            last.close();
+            closer.close();
         });
     }
 }

@@ -78,12 +78,12 @@ public final class BookieServer {
     private static final Logger LOG = LoggerFactory.getLogger(BookieServer.class);
 
     /** How long a shutdown waits for a metadata store that may be unavailable. */
-    private static final Duration FAREWELL = Duration.ofMillis(500);
+    private static final Duration UNREGISTER_TIMEOUT = Duration.ofMillis(500);
     /**
      * How long a shutdown waits for each of its last writes, such as the heartbeat and the identity renewal, if the
      * metadata store is available. It is longer because disks can be slow.
      */
-    private static final Duration LAST_RENEWAL = Duration.ofSeconds(5);
+    private static final Duration FINAL_WRITE_TIMEOUT = Duration.ofSeconds(5);
     /**
      * The features that the registration advertises to clients. The first three are guarantees: a fence is durable
      * before any response to it, even a negative one (R24); data loss raises the incarnation (R79); and deleted ledgers
@@ -97,7 +97,7 @@ public final class BookieServer {
     private final Loop control;
     private final @Nullable AccessControl access;
     private final DurableFiles directories;
-    private final OpenFiles openFiles;
+    private final FileDescriptorBudget openFiles;
     private final ConnectionGate connections = new ConnectionGate();
     private final WriteGate gate = new WriteGate();
     private final ReadOnlyReasons reasons = new ReadOnlyReasons(gate);
@@ -106,11 +106,11 @@ public final class BookieServer {
     private Transport.@Nullable Listener listener;
     private @Nullable SameClusterStore metadata;
     private @Nullable DiskWatch diskWatch;
-    private @Nullable Upkeep upkeep;
+    private @Nullable Upkeep backgroundTasks;
     private @Nullable RestoreWatch restoreWatch;
     private @Nullable IdentityRenewal renewal;
     // Whether the metadata store responded in time when the bookie unregistered.
-    private boolean tookLeave;
+    private boolean unregistered;
     private boolean exiting;
     private BookieSeams.@Nullable Lock lock;
     private @Nullable EntryIndex index;
@@ -118,7 +118,7 @@ public final class BookieServer {
     private @Nullable Journals journals;
     private @Nullable RequestDispatcher dispatcher;
     private @Nullable Registration registration;
-    private @Nullable Promise<Void> ending;
+    private @Nullable Promise<Void> shutdown;
 
     private volatile @Nullable HostPort address;
     private volatile @Nullable BookieId id;
@@ -128,8 +128,8 @@ public final class BookieServer {
         this.access = access;
         this.seams = seams;
         this.control = seams.loops().control();
-        this.openFiles =
-                OpenFiles.of(seams.host(), seams.loops().serving().all().size());
+        this.openFiles = FileDescriptorBudget.of(
+                seams.host(), seams.loops().serving().all().size());
         this.directories = new DurableFiles(seams.disk(), control);
     }
 
@@ -157,7 +157,7 @@ public final class BookieServer {
             }
             BookieException.Refused refused = server.refused(failure);
             Futures.whenDone(
-                    server.end(false).thenCompose(ended -> server.directories.unmake()),
+                    server.shutDown(false).thenCompose(ended -> server.directories.unmake()),
                     server.control,
                     (ended, ignored) -> started.completeExceptionally(refused));
         }));
@@ -179,7 +179,7 @@ public final class BookieServer {
      * control loop when the registration has been updated.
      */
     public Promise<Void> readOnly(boolean on) {
-        return readOnly(Reason.ASKED, on);
+        return readOnly(Reason.CONFIGURED, on);
     }
 
     /** Returns the cluster's metadata store. May be called from any thread once the bookie has started. */
@@ -189,7 +189,7 @@ public final class BookieServer {
 
     /** Returns the reasons why the bookie is read-only, or an empty list if it is writable. Thread-safe. */
     public List<String> whyReadOnly() {
-        return reasons.sentences();
+        return reasons.messages();
     }
 
     private Promise<Void> readOnly(Reason reason, boolean on) {
@@ -207,7 +207,7 @@ public final class BookieServer {
      */
     public Promise<Void> stop() {
         Promise<Void> ended = control.promise();
-        control.run(() -> Futures.whenDone(end(true), control, (done, failure) -> ended.complete(null)));
+        control.run(() -> Futures.whenDone(shutDown(true), control, (done, failure) -> ended.complete(null)));
         return ended;
     }
 
@@ -217,7 +217,7 @@ public final class BookieServer {
      */
     public Promise<Void> crash() {
         Promise<Void> ended = control.promise();
-        control.run(() -> Futures.whenDone(end(false), control, (done, failure) -> ended.complete(null)));
+        control.run(() -> Futures.whenDone(shutDown(false), control, (done, failure) -> ended.complete(null)));
         return ended;
     }
 
@@ -226,22 +226,24 @@ public final class BookieServer {
     private Promise<Void> steps() {
         return listen().thenCompose(
                         bound -> SameClusterStore.open(seams.metaStore(), config.metadata(), control, seams.metrics()))
-                .thenCompose(same -> {
-                    metadata = same;
-                    return identify(same);
+                .thenCompose(clusterStore -> {
+                    metadata = clusterStore;
+                    return identify(clusterStore);
                 })
                 .thenCompose(identity -> {
-                    SameClusterStore same = Objects.requireNonNull(metadata);
-                    DataLossHandling reaction = new DataLossHandling(
-                            identity, places(same), seams.loops().serving());
-                    BookieRegistry registry = new BookieRegistry(same, same.cluster());
-                    Promise<Void> prepared = Registration.prepare(id(), serviceInfo(identity), registry, same, control);
-                    return reaction.begin()
-                            .thenCompose(begun -> openStorage(reaction, identity.directories()))
-                            .thenCompose(replayed -> reaction.run(
+                    SameClusterStore clusterStore = Objects.requireNonNull(metadata);
+                    DataLossHandling dataLoss = new DataLossHandling(
+                            identity, places(clusterStore), seams.loops().serving());
+                    BookieRegistry registry = new BookieRegistry(clusterStore, clusterStore.cluster());
+                    Promise<Void> prepared =
+                            Registration.prepare(id(), serviceInfo(identity), registry, clusterStore, control);
+                    return dataLoss.begin()
+                            .thenCompose(begun -> openStorage(dataLoss, identity.directories()))
+                            .thenCompose(replayed -> dataLoss.run(
                                     Objects.requireNonNull(store),
                                     Objects.requireNonNull(journals).log()))
-                            .thenCompose(sure -> prepared.thenCompose(alone -> serve(same, registry, sure)));
+                            .thenCompose(verifiedIdentity ->
+                                    prepared.thenCompose(ready -> serve(clusterStore, registry, verifiedIdentity)));
                 });
     }
 
@@ -252,51 +254,52 @@ public final class BookieServer {
         });
     }
 
-    private Promise<Identity> identify(SameClusterStore same) {
+    private Promise<Identity> identify(SameClusterStore clusterStore) {
         DirectoryCheck check = new DirectoryCheck(config.layout(), seams.disk(), directories, control);
         return check.run().thenCompose(usable -> {
             lock = seams.lock().take(usable);
-            return Identity.establish(config.id(), usable, config.lossAccepted(), places(same))
+            return Identity.establish(config.id(), usable, config.lossAccepted(), places(clusterStore))
                     .handle((identity, failure) -> {
                         if (failure == null) {
-                            check.accepted();
+                            check.logUnusable();
                             return identity;
                         }
                         Throwable cause = Futures.cause(failure);
                         throw new CompletionException(
-                                cause instanceof BookieException.Refused refusal ? check.explained(refusal) : cause);
+                                cause instanceof BookieException.Refused refusal ? check.explain(refusal) : cause);
                     })
                     .thenCompose(identity -> {
                         id = identity.bookie();
-                        return new BookieAddresses(same, same.cluster())
+                        return new BookieAddresses(clusterStore, clusterStore.cluster())
                                 .publish(identity.bookie(), address(), control)
                                 .thenApply(noted -> identity);
                     });
         });
     }
 
-    private Identity.Places places(SameClusterStore same) {
-        return new Identity.Places(same.cluster(), same, seams.disk(), seams.entropy(), control, address());
+    private Identity.Places places(SameClusterStore clusterStore) {
+        return new Identity.Places(
+                clusterStore.cluster(), clusterStore, seams.disk(), seams.entropy(), control, address());
     }
 
-    private Promise<Void> openStorage(DataLossHandling reaction, Layout directories) {
+    private Promise<Void> openStorage(DataLossHandling dataLoss, Layout directories) {
         Promise<EntryIndex> opened = control.promise();
         Loop flush = seams.loops().flush();
         flush.execute(() -> {
             try {
-                EntryIndex made = seams.index().apply(directories.index());
+                EntryIndex created = seams.index().apply(directories.index());
                 control.execute(() -> {
-                    index = made;
-                    opened.complete(made);
+                    index = created;
+                    opened.complete(created);
                 });
             } catch (RuntimeException unusable) {
                 opened.completeExceptionally(unusable);
             }
         });
-        return opened.thenCompose(made -> openStore(directories, made, reaction));
+        return opened.thenCompose(created -> openStore(directories, created, dataLoss));
     }
 
-    private Promise<Void> openStore(Layout directories, EntryIndex opening, DataLossHandling reaction) {
+    private Promise<Void> openStore(Layout directories, EntryIndex entryIndex, DataLossHandling dataLoss) {
         StorageConfig storage = config.storage().with(directories.allData());
         BookieLoops loops = seams.loops();
         StoreLoops storeLoops = new StoreLoops(loops.serving(), loops.flush(), loops.readers());
@@ -304,32 +307,33 @@ public final class BookieServer {
                         storage.withOpenFiles(openFiles.entryLogs()),
                         seams.disk(),
                         storeLoops,
-                        opening,
+                        entryIndex,
                         seams.allocator(),
                         this::storageFailed,
                         control,
                         seams.metrics())
                 .thenCompose(opened -> {
                     store = opened;
-                    JournalConfig where = config.journalForAll().with(directories.allJournals());
-                    Journals made = new Journals(where, seams, opened, this::storageFailed);
-                    journals = made;
-                    return reaction.note(opened).thenCompose(noted -> made.open(control));
+                    JournalConfig journalConfig =
+                            config.journalWithSufficientQueue().with(directories.allJournals());
+                    Journals created = new Journals(journalConfig, seams, opened, this::storageFailed);
+                    journals = created;
+                    return dataLoss.note(opened).thenCompose(noted -> created.open(control));
                 });
     }
 
-    private Promise<Void> serve(SameClusterStore same, BookieRegistry registry, Identity identity) {
-        ClusterLayout layout = same.cluster();
+    private Promise<Void> serve(SameClusterStore clusterStore, BookieRegistry registry, Identity identity) {
+        ClusterLayout layout = clusterStore.cluster();
         TieredEntryStore opened = Objects.requireNonNull(store);
         DurableLog log = Objects.requireNonNull(journals).log();
-        reasons.set(Reason.ASKED, config.readOnly());
-        LedgerMetadataStore records = new LedgerMetadataStore(same, layout, seams.entropy());
+        reasons.set(Reason.CONFIGURED, config.readOnly());
+        LedgerMetadataStore ledgerMetadata = new LedgerMetadataStore(clusterStore, layout, seams.entropy());
         if (access != null) {
-            access.namespaces().ask(LedgerNamespaces.in(records));
+            access.namespaces().setSource(LedgerNamespaces.in(ledgerMetadata));
         }
-        LedgerLookup lookup = config.firstTouchCheck() ? LedgerLookup.in(records, id()) : LedgerLookup.OFF;
-        RestoreWatch restores =
-                new RestoreWatch(identity, places(same), opened, seams.loops().serving(), records, seams.metrics());
+        LedgerLookup lookup = config.firstTouchCheck() ? LedgerLookup.in(ledgerMetadata, id()) : LedgerLookup.OFF;
+        RestoreWatch restores = new RestoreWatch(
+                identity, places(clusterStore), opened, seams.loops().serving(), ledgerMetadata, seams.metrics());
         restoreWatch = restores;
         RequestDispatcher requests = new RequestDispatcher(
                 seams.loops().serving(),
@@ -344,54 +348,54 @@ public final class BookieServer {
                 config.gc(),
                 id(),
                 identity.incarnation(),
-                same,
+                clusterStore,
                 opened,
-                records,
+                ledgerMetadata,
                 requests,
                 seams,
-                on -> readOnly(Reason.ORDERED, on));
+                on -> readOnly(Reason.OPERATOR, on));
         tasks.obey(restores);
-        upkeep = tasks;
+        backgroundTasks = tasks;
         countFailedDirectories();
         // Determine the read-only state before registering, because clients may choose the bookie for new ledgers
         // immediately.
         return restores.start(requests)
                 .thenCompose(verified -> tasks.followOrders())
-                .thenCompose(told -> config.readOnly() ? control.<Void>completed(null) : watchSpace())
-                .thenCompose(looked -> {
+                .thenCompose(commandsApplied -> config.readOnly() ? control.<Void>completed(null) : watchSpace())
+                .thenCompose(spaceChecked -> {
                     connections.open(requests);
                     return Registration.start(
                             id(),
                             serviceInfo(identity),
                             reasons.any(),
                             registry,
-                            same,
-                            same.sessionTimeout(config.sessionTimeout()),
+                            clusterStore,
+                            clusterStore.sessionTimeout(config.sessionTimeout()),
                             restores::verified,
                             control);
                 })
-                .thenCompose(entered -> {
-                    registration = entered;
-                    Futures.whenDone(entered.replaced(), control, (by, never) -> {
-                        if (by != null) {
-                            exit(EXIT_REPLACED, by);
+                .thenCompose(registered -> {
+                    registration = registered;
+                    Futures.whenDone(registered.replaced(), control, (replacement, ignoredFailure) -> {
+                        if (replacement != null) {
+                            exit(EXIT_REPLACED, replacement);
                         }
                     });
-                    IdentityRenewal begun = new IdentityRenewal(identity, places(same));
+                    IdentityRenewal begun = new IdentityRenewal(identity, places(clusterStore));
                     renewal = begun;
-                    if (ending != null) {
+                    if (shutdown != null) {
                         return control.completed(null);
                     }
                     tasks.start();
-                    return entered.readOnly() == reasons.any()
+                    return registered.readOnly() == reasons.any()
                             ? begun.start()
-                            : entered.readOnly(reasons.any()).thenCompose(moved -> begun.start());
+                            : registered.readOnly(reasons.any()).thenCompose(moved -> begun.start());
                 });
     }
 
     /** Starts to monitor free space. The bookie is read-only while its disks are nearly full. */
     private Promise<Void> watchSpace() {
-        DiskWatch.Listener ofSpace = new DiskWatch.Listener() {
+        DiskWatch.Listener spaceListener = new DiskWatch.Listener() {
             @Override
             public void onChange(boolean readOnly, String reason) {
                 onSpace(readOnly, reason);
@@ -406,10 +410,17 @@ public final class BookieServer {
                                 .equals(Objects.requireNonNull(journals).directories());
             }
         };
-        var room = new RoomLimits(config.storage().writeCache(), Objects.requireNonNull(store)::directories);
-        return DiskWatch.start(seams.disk(), this::writtenDirectories, room, RoomLimits.EVERY, control, ofSpace)
+        var freeSpaceLimits =
+                new FreeSpaceLimits(config.storage().writeCache(), Objects.requireNonNull(store)::directories);
+        return DiskWatch.start(
+                        seams.disk(),
+                        this::writtenDirectories,
+                        freeSpaceLimits,
+                        FreeSpaceLimits.CHECK_INTERVAL,
+                        control,
+                        spaceListener)
                 .thenAccept(started -> {
-                    if (ending == null) {
+                    if (shutdown == null) {
                         diskWatch = started;
                     } else {
                         started.close();
@@ -437,13 +448,13 @@ public final class BookieServer {
 
     private void onSpace(boolean nearlyFull, String reason) {
         LOG.warn("bookie {}: {}", id(), reason);
-        if (upkeep != null) {
-            upkeep.roomIsShort(nearlyFull);
+        if (backgroundTasks != null) {
+            backgroundTasks.roomIsShort(nearlyFull);
         }
         Objects.requireNonNull(journals).roomIsShort(nearlyFull);
         // A disk that has failed also reports no free space, so probe the disks.
         Objects.requireNonNull(store).tryDisks();
-        Futures.whenDone(readOnly(Reason.SPACE, nearlyFull), control, (moved, failure) -> {
+        Futures.whenDone(readOnly(Reason.DISK_FULL, nearlyFull), control, (moved, failure) -> {
             if (failure != null) {
                 LOG.warn("bookie {}: cannot update its registration: {}", id(), failure.getMessage());
             }
@@ -494,13 +505,13 @@ public final class BookieServer {
     private void storageFailed(BookieException.Stopped failure) {
         LOG.error("{}", failure.getMessage());
         control.execute(
-                () -> Futures.whenDone(leaveList(), control, (left, problem) -> exit(EXIT_STORAGE_FAILED, failure)));
+                () -> Futures.whenDone(unregister(), control, (left, problem) -> exit(EXIT_STORAGE_FAILED, failure)));
     }
 
-    private void exit(int status, BookieException why) {
+    private void exit(int status, BookieException cause) {
         if (!exiting) {
             exiting = true;
-            seams.host().exit(status, String.valueOf(why.getMessage()));
+            seams.host().exit(status, String.valueOf(cause.getMessage()));
         }
     }
 
@@ -508,47 +519,50 @@ public final class BookieServer {
      * Removes the bookie's registration, but waits only briefly for the metadata store. Otherwise the registration
      * disappears when the session expires.
      */
-    private Promise<Void> leaveList() {
+    private Promise<Void> unregister() {
         Promise<Void> left = control.promise();
         if (registration == null) {
             left.complete(null);
             return left;
         }
-        Loop.Timer patience = control.schedule(FAREWELL.toNanos(), () -> {
+        Loop.Timer timeout = control.schedule(UNREGISTER_TIMEOUT.toNanos(), () -> {
             if (left.complete(null)) {
-                LOG.warn("bookie {} stays registered until its session expires, because the metadata store does not respond", id);
+                LOG.warn(
+                        "bookie {} stays registered until its session expires, because the metadata store does not respond",
+                        id);
             }
         });
         Futures.whenDone(registration.stop(), control, (off, failure) -> {
-            patience.cancel();
-            tookLeave = !left.isDone();
+            timeout.cancel();
+            unregistered = !left.isDone();
             left.complete(null);
         });
         return left;
     }
 
-    private Promise<Void> end(boolean inOrder) {
-        if (ending != null) {
-            return ending;
+    private Promise<Void> shutDown(boolean graceful) {
+        if (shutdown != null) {
+            return shutdown;
         }
         Promise<Void> ended = control.promise();
-        ending = ended;
+        shutdown = ended;
         Promise<Void> steps = control.completed(null);
-        if (inOrder) {
-            steps = then(steps, this::leaveList);
-            steps = then(steps, this::writeLastHeartbeat);
+        if (graceful) {
+            steps = thenAlways(steps, this::unregister);
+            steps = thenAlways(steps, this::writeLastHeartbeat);
         }
-        steps = then(
+        steps = thenAlways(
                 steps,
                 () -> restoreWatch == null
                         ? control.completed(null)
-                        : Async.withTimeout(control, LAST_RENEWAL, "saving the heartbeat", restoreWatch.close()));
-        steps = then(steps, () -> {
+                        : Async.withTimeout(
+                                control, FINAL_WRITE_TIMEOUT, "saving the heartbeat", restoreWatch.close()));
+        steps = thenAlways(steps, () -> {
             if (diskWatch != null) {
                 diskWatch.close();
             }
-            if (upkeep != null) {
-                upkeep.close();
+            if (backgroundTasks != null) {
+                backgroundTasks.close();
             }
             if (renewal != null) {
                 renewal.close();
@@ -562,15 +576,15 @@ public final class BookieServer {
             }
             return control.completed(null);
         });
-        steps = then(
+        steps = thenAlways(
                 steps,
                 () -> store == null
                         ? control.completed(null)
-                        : inOrder ? store.close(control) : store.abandon(control));
-        steps = then(steps, () -> journals == null ? control.completed(null) : journals.close(control));
-        steps = then(steps, () -> endRenewal(inOrder && tookLeave));
-        steps = then(steps, this::closeIndexAndLock);
-        steps = then(steps, () -> {
+                        : graceful ? store.close(control) : store.abandon(control));
+        steps = thenAlways(steps, () -> journals == null ? control.completed(null) : journals.close(control));
+        steps = thenAlways(steps, () -> stopRenewal(graceful && unregistered));
+        steps = thenAlways(steps, this::closeIndexAndLock);
+        steps = thenAlways(steps, () -> {
             if (metadata != null) {
                 metadata.close();
             }
@@ -581,23 +595,23 @@ public final class BookieServer {
     }
 
     private Promise<Void> writeLastHeartbeat() {
-        return restoreWatch == null || !tookLeave
+        return restoreWatch == null || !unregistered
                 ? control.completed(null)
-                : Async.withTimeout(control, LAST_RENEWAL, "writing the last heartbeat", restoreWatch.finish());
+                : Async.withTimeout(control, FINAL_WRITE_TIMEOUT, "writing the last heartbeat", restoreWatch.finish());
     }
 
     /**
      * Waits for an identity renewal in flight, and runs a last one if {@code renewOnceMore} is set. The wait is
      * limited, because the metadata store can become unavailable at any time.
      */
-    private Promise<Void> endRenewal(boolean oneMore) {
+    private Promise<Void> stopRenewal(boolean renewOnceMore) {
         if (renewal == null) {
             return control.completed(null);
         }
         Promise<Void> waited = control.promise();
-        Duration patience = oneMore ? LAST_RENEWAL : FAREWELL;
-        Loop.Timer timer = control.schedule(patience.toNanos(), () -> waited.complete(null));
-        Futures.whenDone(oneMore ? renewal.finish() : renewal.close(), control, (ended, never) -> {
+        Duration timeout = renewOnceMore ? FINAL_WRITE_TIMEOUT : UNREGISTER_TIMEOUT;
+        Loop.Timer timer = control.schedule(timeout.toNanos(), () -> waited.complete(null));
+        Futures.whenDone(renewOnceMore ? renewal.finish() : renewal.close(), control, (ended, ignoredFailure) -> {
             timer.cancel();
             waited.complete(null);
         });
@@ -626,7 +640,7 @@ public final class BookieServer {
     }
 
     /** Chains a shutdown step that runs even if the previous step has failed. The failure is logged. */
-    private Promise<Void> then(Promise<Void> before, Supplier<Promise<Void>> step) {
+    private Promise<Void> thenAlways(Promise<Void> before, Supplier<Promise<Void>> step) {
         return before.handle((done, failure) -> {
                     if (failure != null) {
                         LOG.warn("a component of bookie {} did not shut down cleanly", id, failure);

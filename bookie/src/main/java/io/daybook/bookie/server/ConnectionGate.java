@@ -21,43 +21,43 @@ import org.jspecify.annotations.Nullable;
 final class ConnectionGate implements Transport.Acceptor {
     private final Set<Conn> open = ConcurrentHashMap.newKeySet();
     // Null while the gate is closed.
-    private volatile @Nullable RequestDispatcher inside;
+    private volatile @Nullable RequestDispatcher target;
 
     /** Passes new connections to {@code dispatcher} from now on. */
     void open(RequestDispatcher dispatcher) {
-        inside = dispatcher;
+        target = dispatcher;
     }
 
     /** Closes all open connections, and rejects new ones. */
     void close() {
-        inside = null;
+        target = null;
         open.forEach(Conn::close);
     }
 
     @Override
     public ConnHandler accept(Conn conn) {
         open.add(conn);
-        RequestDispatcher dispatcher = inside;
+        RequestDispatcher dispatcher = target;
         if (dispatcher == null) {
             conn.close();
-            return new Tracked(new Turned());
+            return new TrackingHandler(new DiscardingHandler());
         }
-        return new Tracked(dispatcher.accept(conn));
+        return new TrackingHandler(dispatcher.accept(conn));
     }
 
     @Override
-    public void onRefused(HostPort peer, TransportException why) {
-        RequestDispatcher dispatcher = inside;
+    public void onRefused(HostPort peer, TransportException cause) {
+        RequestDispatcher dispatcher = target;
         if (dispatcher != null) {
-            dispatcher.onRefused(peer, why);
+            dispatcher.onRefused(peer, cause);
         }
     }
 
     /** Wraps a handler in order to remove the connection from the set when it closes. */
-    private final class Tracked implements ConnHandler {
+    private final class TrackingHandler implements ConnHandler {
         private final ConnHandler handler;
 
-        Tracked(ConnHandler handler) {
+        TrackingHandler(ConnHandler handler) {
             this.handler = handler;
         }
 
@@ -84,7 +84,7 @@ final class ConnectionGate implements Transport.Acceptor {
     }
 
     /** The handler of a rejected connection, which discards all frames. */
-    private static final class Turned implements ConnHandler {
+    private static final class DiscardingHandler implements ConnHandler {
         @Override
         public void onFrame(Conn conn, ByteBuf frame) {
             frame.release();

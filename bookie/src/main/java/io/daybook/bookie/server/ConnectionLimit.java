@@ -31,7 +31,7 @@ final class ConnectionLimit {
      *
      * @return false if the connection must be closed
      */
-    boolean enter(ServerLoop home) {
+    boolean enter(ServerLoop serverLoop) {
         if (open.incrementAndGet() <= max) {
             return true;
         }
@@ -41,7 +41,7 @@ final class ConnectionLimit {
                             + " the limit follows from the number of files that the process may open (ulimit -n)",
                     max);
         }
-        Session idle = home.takeLongestIdle();
+        Session idle = serverLoop.takeLongestIdle();
         if (idle != null) {
             idle.close();
         }

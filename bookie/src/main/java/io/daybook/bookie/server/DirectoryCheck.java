@@ -59,8 +59,8 @@ final class DirectoryCheck {
         });
     }
 
-    private List<Path> usable(List<Path> some) {
-        return some.stream()
+    private List<Path> usable(List<Path> candidates) {
+        return candidates.stream()
                 .filter(directory -> !unusable.containsKey(directory))
                 .toList();
     }
@@ -69,20 +69,18 @@ final class DirectoryCheck {
      * Improves the message of a failed identity check: if a directory was left out, that is reported as the reason.
      * Otherwise returns {@code refusal} unchanged.
      */
-    BookieException.Refused explained(BookieException.Refused refusal) {
+    BookieException.Refused explain(BookieException.Refused refusal) {
         return unusable.isEmpty()
                 ? refusal
-                : refused(
-                        "repair or mount its disk; if its data is lost, have the bookie rejoin without it",
-                        refusal);
+                : refused("repair or mount its disk; if its data is lost, have the bookie rejoin without it", refusal);
     }
 
     /** Logs the unusable directories, once it is certain that the bookie starts without them. */
-    void accepted() {
-        unusable.forEach((directory, why) -> LOG.error(
+    void logUnusable() {
+        unusable.forEach((directory, cause) -> LOG.error(
                 "directory {} cannot be used and is left out: {}. Replace its disk, or remove it from the configuration",
                 directory,
-                FileReason.of(why)));
+                FileReason.of(cause)));
     }
 
     private BookieException.Refused refused(String advice, BookieException.@Nullable Refused refusal) {
@@ -95,12 +93,12 @@ final class DirectoryCheck {
     }
 
     private CompletionStage<Void> check(Path directory) {
-        CompletionStage<Void> made = directories.createDirectories(directory);
+        CompletionStage<Void> created = directories.createDirectories(directory);
         if (configured.allJournals().equals(List.of(directory))
                 || configured.allData().equals(List.of(directory))) {
-            return made;
+            return created;
         }
-        return made.thenCompose(there -> use(directory)).exceptionally(failure -> {
+        return created.thenCompose(done -> probe(directory)).exceptionally(failure -> {
             if (!(Futures.cause(failure) instanceof IOException io)) {
                 throw new CompletionException(Futures.cause(failure));
             }
@@ -113,7 +111,7 @@ final class DirectoryCheck {
      * Lists the subdirectories, and opens a file for writing, because a disk with errors may have been remounted
      * read-only.
      */
-    private CompletionStage<Void> use(Path directory) {
+    private CompletionStage<Void> probe(Path directory) {
         Path identity = Layout.identity(directory);
         return disk.list(directory, loop)
                 .thenCompose(names -> disk.list(new Layout(directory, directory).entries(), loop))

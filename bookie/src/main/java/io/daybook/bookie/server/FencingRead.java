@@ -20,24 +20,26 @@ import org.jspecify.annotations.Nullable;
  */
 final class FencingRead<T> implements FenceCallback, ReadCallback<T> {
     private final RequestContext context;
-    private final BiConsumer<HostedLedger, ReadCallback<T>> look;
-    private final Function<T, Response> response;
+    private final BiConsumer<HostedLedger, ReadCallback<T>> startRead;
+    private final Function<T, Response> toResponse;
 
     // Null until the read has completed.
-    private @Nullable Response answer;
+    private @Nullable Response pendingResponse;
     // Null until the journal write of the fence has completed or failed.
-    private @Nullable Status fence;
+    private @Nullable Status fenceStatus;
 
     FencingRead(
-            RequestContext context, BiConsumer<HostedLedger, ReadCallback<T>> look, Function<T, Response> response) {
+            RequestContext context,
+            BiConsumer<HostedLedger, ReadCallback<T>> startRead,
+            Function<T, Response> toResponse) {
         this.context = context;
-        this.look = look;
-        this.response = response;
+        this.startRead = startRead;
+        this.toResponse = toResponse;
     }
 
     void begin(long ledgerId, byte @Nullable [] key) {
         if (key == null) {
-            context.refuse(Status.UNAUTHORIZED);
+            context.respondWithStatus(Status.UNAUTHORIZED);
         } else {
             context.ledgers().ledger(ledgerId).fence(key, this);
         }
@@ -50,42 +52,42 @@ final class FencingRead<T> implements FenceCallback, ReadCallback<T> {
 
     @Override
     public void refused(Status status) {
-        context.refuse(status);
+        context.respondWithStatus(status);
     }
 
     @Override
     public void set(HostedLedger ledger) {
-        look.accept(ledger, this);
+        startRead.accept(ledger, this);
     }
 
     @Override
     public void found(HostedLedger ledger, T found) {
-        answer = response.apply(found);
-        answerIfDurable();
+        pendingResponse = toResponse.apply(found);
+        respondIfDurable();
     }
 
     @Override
     public void failed(HostedLedger ledger, Status status) {
-        answer = StatusResponses.refusal(context.request(), status);
-        answerIfDurable();
+        pendingResponse = StatusResponses.forRequest(context.request(), status);
+        respondIfDurable();
     }
 
     @Override
     public void durable(Status status) {
-        fence = status;
-        answerIfDurable();
+        fenceStatus = status;
+        respondIfDurable();
     }
 
-    private void answerIfDurable() {
-        Response looked = answer;
-        if (looked == null || fence == null) {
+    private void respondIfDurable() {
+        Response ready = pendingResponse;
+        if (ready == null || fenceStatus == null) {
             return;
         }
-        if (fence == Status.OK) {
-            context.answer(looked);
+        if (fenceStatus == Status.OK) {
+            context.respond(ready);
         } else {
-            looked.release();
-            context.refuse(fence);
+            ready.release();
+            context.respondWithStatus(fenceStatus);
         }
     }
 }

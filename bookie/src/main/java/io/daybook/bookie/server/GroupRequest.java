@@ -25,25 +25,25 @@ final class GroupRequest {
     private final Session session;
     private final Request.GroupAdd request;
     private final RequestDispatcher dispatcher;
-    private final long begunNanos;
+    private final long startNanos;
     // The bytes that are still charged to the session, for the entries that have not been responded to.
     private int charge;
     // The number of entries that have not been responded to.
     private int unanswered;
     // The number of entries whose outcome is not known yet.
-    private int open;
+    private int incomplete;
     // The outcomes that are known but not sent yet, by entry index; null if there are none.
-    private @Nullable Status @Nullable [] known;
-    private boolean answerScheduled;
+    private @Nullable Status @Nullable [] unsent;
+    private boolean responseScheduled;
 
     GroupRequest(Session session, Request.GroupAdd request, int charge, RequestDispatcher dispatcher) {
         this.session = session;
         this.request = request;
         this.charge = charge;
         this.dispatcher = dispatcher;
-        this.begunNanos = session.home().now();
-        this.open = request.count();
-        this.unanswered = open;
+        this.startNanos = session.serverLoop().now();
+        this.incomplete = request.count();
+        this.unanswered = incomplete;
     }
 
     /**
@@ -52,10 +52,10 @@ final class GroupRequest {
     void begin() {
         ByteBuf entries = request.entries();
         if (!EntryGroup.wellFormed(entries, request.count(), EntryHeader.IDS_SIZE)) {
-            complete(StatusResponses.refusal(request, Status.BAD_REQUEST), charge);
+            complete(StatusResponses.forRequest(request, Status.BAD_REQUEST), charge);
             return;
         }
-        FrameAppend shared = session.home().ledgers().share(entries);
+        FrameAppend shared = session.serverLoop().ledgers().share(entries);
         Runs run = new Runs(entries);
         while (run.next()) {
             add(run.ledgerId, run.first, run.count, entries, shared);
@@ -72,23 +72,23 @@ final class GroupRequest {
      */
     private void add(long ledgerId, int first, int count, ByteBuf entries, FrameAppend shared) {
         if (ledgerId < 0) {
-            ended(first, count, Status.BAD_REQUEST);
+            onOutcome(first, count, Status.BAD_REQUEST);
             return;
         }
         if (!session.mayAppend(request, ledgerId)) {
-            ended(first, count, Status.UNAUTHORIZED);
+            onOutcome(first, count, Status.UNAUTHORIZED);
             return;
         }
-        ServerLoop home = session.home();
+        ServerLoop connectionLoop = session.serverLoop();
         ServerLoop owner = dispatcher.ownerOf(ledgerId);
-        if (owner == home) {
+        if (owner == connectionLoop) {
             Part part = new Part(owner, first, count, entries, shared);
             owner.ledgers().add(ledgerId, part);
             part.retainEntries();
             return;
         }
         Part part = new Part(owner, first, count, entries.retainedSlice(), null);
-        home.queueTo(owner).add(new CrossLoopQueue.Task() {
+        connectionLoop.queueTo(owner).add(new CrossLoopQueue.Task() {
             @Override
             public void run() {
                 owner.ledgers().add(ledgerId, part);
@@ -102,50 +102,50 @@ final class GroupRequest {
     }
 
     /** Records the outcome of {@code number} entries, starting at the index {@code first}. */
-    private void ended(int first, int number, Status status) {
-        open -= number;
+    private void onOutcome(int first, int number, Status status) {
+        incomplete -= number;
         if (number == request.count()) {
-            complete(answer(AddOutcomes.all(status, number)), charge);
+            complete(toResponse(AddOutcomes.all(status, number)), charge);
             return;
         }
-        @Nullable Status[] each = known;
-        if (each == null) {
-            each = new @Nullable Status[request.count()];
-            known = each;
+        @Nullable Status[] outcomes = unsent;
+        if (outcomes == null) {
+            outcomes = new @Nullable Status[request.count()];
+            unsent = outcomes;
         }
-        Arrays.fill(each, first, first + number, status);
-        if (open == 0) {
-            answerKnown();
-        } else if (!answerScheduled) {
-            answerScheduled = true;
-            session.home().loop().afterPass(() -> {
-                answerScheduled = false;
-                answerKnown();
+        Arrays.fill(outcomes, first, first + number, status);
+        if (incomplete == 0) {
+            sendOutcomes();
+        } else if (!responseScheduled) {
+            responseScheduled = true;
+            session.serverLoop().loop().afterPass(() -> {
+                responseScheduled = false;
+                sendOutcomes();
             });
         }
     }
 
-    private void answerKnown() {
-        @Nullable Status[] each = known;
-        if (each == null) {
+    private void sendOutcomes() {
+        @Nullable Status[] outcomes = unsent;
+        if (outcomes == null) {
             // Everything was already sent when the last outcome arrived.
             return;
         }
-        known = null;
+        unsent = null;
         // Release a proportional share of the charge. The last response releases all that remains.
-        int given = (int) ((long) charge * (unanswered - open) / unanswered);
-        charge -= given;
-        unanswered = open;
-        complete(answer(AddOutcomes.of(each)), given);
+        int released = (int) ((long) charge * (unanswered - incomplete) / unanswered);
+        charge -= released;
+        unanswered = incomplete;
+        complete(toResponse(AddOutcomes.of(outcomes)), released);
     }
 
-    private void complete(Response response, int given) {
-        ServerLoop home = session.home();
-        home.metrics().answered(request, response, home.now() - begunNanos);
-        session.complete(request, response, given);
+    private void complete(Response response, int released) {
+        ServerLoop connectionLoop = session.serverLoop();
+        connectionLoop.metrics().onResponse(request, response, connectionLoop.now() - startNanos);
+        session.complete(request, response, released);
     }
 
-    private Response answer(AddOutcomes outcomes) {
+    private Response toResponse(AddOutcomes outcomes) {
         return new Response.GroupAdd(request.tag(), Status.OK, outcomes);
     }
 
@@ -212,14 +212,14 @@ final class GroupRequest {
 
         @Override
         protected void onResult(int from, int number, Status status) {
-            if (owner == session.home()) {
-                ended(first + from, number, status);
+            if (owner == session.serverLoop()) {
+                onOutcome(first + from, number, status);
                 return;
             }
-            owner.queueTo(session.home()).add(new CrossLoopQueue.Task() {
+            owner.queueTo(session.serverLoop()).add(new CrossLoopQueue.Task() {
                 @Override
                 public void run() {
-                    ended(first + from, number, status);
+                    onOutcome(first + from, number, status);
                 }
 
                 @Override

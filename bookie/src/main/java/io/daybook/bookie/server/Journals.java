@@ -47,11 +47,11 @@ final class Journals implements DurableLog {
     private final TieredEntryStore store;
     private final Consumer<BookieException.Stopped> onFailure;
     // The loop of the first journal, which opens and closes all journals.
-    private final Loop first;
+    private final Loop firstJournalLoop;
     // Filled during startup, before the first append.
-    private final List<Journal> all = new CopyOnWriteArrayList<>();
+    private final List<Journal> journals = new CopyOnWriteArrayList<>();
     // The serving loops; empty until all journals are open.
-    private volatile List<Loop> owners = List.of();
+    private volatile List<Loop> servingLoops = List.of();
 
     /**
      * @param onFailure called when no journal can acknowledge writes any more
@@ -65,7 +65,7 @@ final class Journals implements DurableLog {
         this.seams = seams;
         this.store = store;
         this.onFailure = onFailure;
-        this.first = seams.loops().journal();
+        this.firstJournalLoop = seams.loops().journal();
     }
 
     // ---- startup
@@ -76,30 +76,31 @@ final class Journals implements DurableLog {
      */
     Promise<Void> open(Loop caller) {
         Promise<Void> done = caller.promise();
-        first.execute(() -> {
-            StoreReplay feed = store.replay(first);
+        firstJournalLoop.execute(() -> {
+            StoreReplay storeReplay = store.replay(firstJournalLoop);
             List<Replayed> replayed = new ArrayList<>();
-            CompletionStage<Void> steps = replay(feed, replayed)
-                    .thenCompose(read -> noteLoss(replayed))
+            CompletionStage<Void> steps = replay(storeReplay, replayed)
+                    .thenCompose(read -> recordLoss(replayed))
                     .thenCompose(noted -> openFrom(0, replayed))
-                    .thenCompose(opened -> feed.finish(this::checkpoint));
+                    .thenCompose(opened -> storeReplay.finish(this::checkpoint));
             done.follow(steps);
         });
         return done;
     }
 
-    private CompletionStage<Void> replay(StoreReplay feed, List<Replayed> replayed) {
+    private CompletionStage<Void> replay(StoreReplay storeReplay, List<Replayed> replayed) {
         if (replayed.size() == configs.size()) {
-            return first.completed(null);
+            return firstJournalLoop.completed(null);
         }
         return JournalReplay.run(
                         configs.get(replayed.size()),
                         seams.disk(),
-                        first,
-                        (group, kind, ledgerId, entryId, payload) -> feed.record(kind, ledgerId, entryId, payload))
+                        firstJournalLoop,
+                        (group, kind, ledgerId, entryId, payload) ->
+                                storeReplay.record(kind, ledgerId, entryId, payload))
                 .thenCompose(found -> {
                     replayed.add(found);
-                    return replay(feed, replayed);
+                    return replay(storeReplay, replayed);
                 });
     }
 
@@ -107,7 +108,7 @@ final class Journals implements DurableLog {
      * Marks the store as suspect if a journal has lost records. This must be durable before the journal is reopened, or
      * a crash would erase the evidence of the loss (R79).
      */
-    private CompletionStage<Void> noteLoss(List<Replayed> replayed) {
+    private CompletionStage<Void> recordLoss(List<Replayed> replayed) {
         boolean loss = false;
         for (Replayed each : replayed) {
             if (each instanceof Replayed.Corrupt corrupt) {
@@ -118,15 +119,15 @@ final class Journals implements DurableLog {
                 loss = true;
             }
         }
-        return loss ? store.markSuspect(first) : first.completed(null);
+        return loss ? store.markSuspect(firstJournalLoop) : firstJournalLoop.completed(null);
     }
 
     private CompletionStage<Void> openFrom(int index, List<Replayed> replayed) {
         if (index == configs.size()) {
-            owners = seams.loops().serving().all();
-            return first.completed(null);
+            servingLoops = seams.loops().serving().all();
+            return firstJournalLoop.completed(null);
         }
-        Promise<Journal> opened = first.promise();
+        Promise<Journal> opened = firstJournalLoop.promise();
         opened.follow(Journal.open(
                 configs.get(index),
                 seams.disk(),
@@ -134,21 +135,21 @@ final class Journals implements DurableLog {
                 seams.loops().journals().all().get(index),
                 seams.loops().journalFiles().all().get(index),
                 replayed.get(index),
-                failure -> stopped(configs.get(index).directory(), failure),
+                failure -> onJournalFailed(configs.get(index).directory(), failure),
                 seams.metrics()));
         return opened.thenCompose(journal -> {
-            all.add(journal);
+            journals.add(journal);
             return openFrom(index + 1, replayed);
         });
     }
 
     private CheckpointedLog.Checkpoint checkpoint() {
         List<JournalPosition> written =
-                all.stream().map(Journal::writtenPosition).toList();
+                journals.stream().map(Journal::writtenPosition).toList();
         return caller -> {
             CompletableFuture<?>[] released = new CompletableFuture<?>[written.size()];
             for (int i = 0; i < released.length; i++) {
-                released[i] = release(all.get(i), written.get(i), caller);
+                released[i] = release(journals.get(i), written.get(i), caller);
             }
             return CompletableFuture.allOf(released);
         };
@@ -159,11 +160,11 @@ final class Journals implements DurableLog {
      * necessary.
      */
     private CompletableFuture<Void> release(Journal journal, JournalPosition written, Loop caller) {
-        if (all.size() > 1 && !journal.takesEntries(caller)) {
+        if (journals.size() > 1 && !journal.takesEntries(caller)) {
             return caller.completed(null);
         }
         return journal.release(written, caller).exceptionally(failure -> {
-            if (all.size() == 1) {
+            if (journals.size() == 1) {
                 throw new CompletionException(Futures.cause(failure));
             }
             // The same failure stops the journal, which reports it.
@@ -173,9 +174,10 @@ final class Journals implements DurableLog {
 
     // ---- failure and shutdown
 
-    private void stopped(Path directory, BookieException.Stopped failure) {
-        boolean others = !owners.isEmpty() && all.stream().anyMatch(each -> each.takesEntries(first));
-        if (!others) {
+    private void onJournalFailed(Path directory, BookieException.Stopped failure) {
+        boolean othersWork =
+                !servingLoops.isEmpty() && journals.stream().anyMatch(each -> each.takesEntries(firstJournalLoop));
+        if (!othersWork) {
             onFailure.accept(failure);
             return;
         }
@@ -184,27 +186,28 @@ final class Journals implements DurableLog {
                 directory,
                 String.valueOf(failure.getCause()));
         // The acknowledged entries are still in the write cache. The store itself reports a failed flush.
-        store.flush(first);
+        store.flush(firstJournalLoop);
     }
 
     /** Makes the queued records durable and closes all journals. Completes on {@code caller}. */
     Promise<Void> close(Loop caller) {
         Promise<Void> closed = caller.promise();
-        first.execute(() -> closed.follow(CompletableFuture.allOf(
-                all.stream().map(journal -> journal.close(first)).toArray(CompletableFuture<?>[]::new))));
+        firstJournalLoop.execute(() -> closed.follow(CompletableFuture.allOf(journals.stream()
+                .map(journal -> journal.close(firstJournalLoop))
+                .toArray(CompletableFuture<?>[]::new))));
         return closed;
     }
 
     /** Tells the journals whether a disk is nearly full. */
     void roomIsShort(boolean on) {
-        all.forEach(journal -> journal.setLowOnSpace(on));
+        journals.forEach(journal -> journal.setLowOnSpace(on));
     }
 
     /** Returns the directories of the journals that have not failed. */
     List<Path> directories() {
         List<Path> working = new ArrayList<>();
-        for (int i = 0; i < all.size(); i++) {
-            if (all.get(i).takesEntries(first)) {
+        for (int i = 0; i < journals.size(); i++) {
+            if (journals.get(i).takesEntries(firstJournalLoop)) {
                 working.add(configs.get(i).directory());
             }
         }
@@ -215,14 +218,14 @@ final class Journals implements DurableLog {
 
     /** Returns the log that ledgers write to. A single journal is returned directly, which avoids the dispatch. */
     DurableLog log() {
-        return all.size() == 1 ? all.get(0) : this;
+        return journals.size() == 1 ? journals.get(0) : this;
     }
 
-    private Journal of(Loop owner) {
-        List<Loop> loops = owners;
+    private Journal journalOf(Loop owner) {
+        List<Loop> loops = servingLoops;
         for (int i = 0; i < loops.size(); i++) {
             if (loops.get(i) == owner) {
-                return all.get(i % all.size());
+                return journals.get(i % journals.size());
             }
         }
         throw new IllegalArgumentException("loop %s owns no ledgers".formatted(owner.name()));
@@ -230,13 +233,13 @@ final class Journals implements DurableLog {
 
     @Override
     public boolean takesEntries(Loop owner) {
-        return of(owner).takesEntries(owner);
+        return journalOf(owner).takesEntries(owner);
     }
 
     @Override
     public void append(
             Kind kind, long ledgerId, long entryId, @Nullable ByteBuf payload, Loop caller, Completion completion) {
-        Journal journal = of(caller);
+        Journal journal = journalOf(caller);
         if (journal.takesEntries(caller) || kind == Kind.ENTRY || kind == Kind.LAC) {
             journal.append(kind, ledgerId, entryId, payload, caller, completion);
             return;
@@ -260,11 +263,11 @@ final class Journals implements DurableLog {
 
     @Override
     public void appendAll(ByteBuf entries, int count, Loop caller, Completion completion) {
-        of(caller).appendAll(entries, count, caller, completion);
+        journalOf(caller).appendAll(entries, count, caller, completion);
     }
 
     @Override
     public void barrier(Loop caller, Completion completion) {
-        of(caller).barrier(caller, completion);
+        journalOf(caller).barrier(caller, completion);
     }
 }

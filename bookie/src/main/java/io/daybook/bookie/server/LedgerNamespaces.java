@@ -1,5 +1,7 @@
 package io.daybook.bookie.server;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import io.daybook.base.cache.Caches;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -7,7 +9,6 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import java.nio.charset.StandardCharsets;
-import com.github.benmanes.caffeine.cache.Cache; import io.daybook.base.cache.Caches;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -18,9 +19,10 @@ import org.jspecify.annotations.Nullable;
  * ledger's custom metadata and never changes, so it is cached without expiry. Thread-safe.
  */
 final class LedgerNamespaces {
-    private static final int KEPT_MAX = 100_000;
+    private static final int CACHE_SIZE_MAX = 100_000;
 
-    private final Cache<Long, String> kept = Caches.builder().maximumSize(KEPT_MAX).build();
+    private final Cache<Long, String> cache =
+            Caches.builder().maximumSize(CACHE_SIZE_MAX).build();
     private volatile @Nullable Source source;
 
     /** Reads the namespace of a ledger. */
@@ -43,7 +45,7 @@ final class LedgerNamespaces {
     }
 
     /** Sets the source. Must be called before the first {@link #find}. */
-    void ask(Source metadata) {
+    void setSource(Source metadata) {
         source = metadata;
     }
 
@@ -51,36 +53,38 @@ final class LedgerNamespaces {
      * Returns the cached namespace of a ledger, or null if it must be looked up. An empty result is never cached,
      * because the ledger may be created later.
      */
-    @Nullable String of(long ledger) { return kept.getIfPresent(ledger);
+    @Nullable
+    String cached(long ledger) {
+        return cache.getIfPresent(ledger);
     }
 
     /**
      * Looks up one or more ledgers, and calls {@code callback} on {@code loop}. The callback receives their namespaces,
      * with an empty string for a ledger without one, or null if any lookup has failed.
      */
-    void find(long[] ledgers, Loop loop, Consumer<@Nullable Map<Long, String>> then) {
-        Source from = source;
-        if (from == null) {
+    void find(long[] ledgers, Loop loop, Consumer<@Nullable Map<Long, String>> callback) {
+        Source current = source;
+        if (current == null) {
             throw new IllegalStateException("the bookie has not started yet");
         }
         Map<Long, String> found = new TreeMap<>();
-        int[] answers = {0};
+        int[] completed = {0};
         for (long ledger : ledgers) {
-            Futures.whenDone(from.namespace(ledger, loop), loop, (name, failure) -> {
+            Futures.whenDone(current.namespace(ledger, loop), loop, (name, failure) -> {
                 if (name != null) {
                     found.put(ledger, name);
-                    keep(ledger, name);
+                    remember(ledger, name);
                 }
-                if (++answers[0] == ledgers.length) {
-                    then.accept(found.size() == ledgers.length ? found : null);
+                if (++completed[0] == ledgers.length) {
+                    callback.accept(found.size() == ledgers.length ? found : null);
                 }
             });
         }
     }
 
-    private void keep(long ledger, String name) {
+    private void remember(long ledger, String name) {
         if (!name.isEmpty()) {
-            kept.put(ledger, name);
+            cache.put(ledger, name);
         }
     }
 }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * StartTLS are rejected. Once established, the identity never changes, but its roles follow changes of the rules.
  */
 final class PeerAccess {
-    private static final Duration PROOF_WAIT_MAX = Duration.ofSeconds(10);
+    private static final Duration AUTHENTICATION_TIMEOUT = Duration.ofSeconds(10);
     private static final int UNPROVEN_FRAME_BYTES_MAX = 16 << 10;
 
     private final AccessControl control;
@@ -41,20 +41,20 @@ final class PeerAccess {
     private @Nullable String identity;
     // Whether this connection counts towards the limit of unauthenticated connections.
     private boolean counted;
-    private Loop.@Nullable Timer patience;
+    private Loop.@Nullable Timer authenticationTimer;
     private AuthProvider.@Nullable Exchange exchange;
     // The rules from which the next two fields were computed.
-    private @Nullable AccessRules seen;
+    private @Nullable AccessRules appliedRules;
     // The roles that apply to all ledgers, as a bit mask.
     private int roles;
     // Whether the client has additional roles in some namespaces.
-    private boolean differ;
+    private boolean hasNamespaceRoles;
     // Whether a namespace lookup is in flight.
-    private boolean looking;
+    private boolean lookupInFlight;
     // Whether the last lookup has failed. The request that waits for it then gets an I/O error.
-    private boolean unreadable;
+    private boolean lookupFailed;
     // The results of the last lookup, for the request that waits for it.
-    private Map<Long, String> found = Map.of();
+    private Map<Long, String> lookupResults = Map.of();
 
     PeerAccess(AccessControl control, Session session, Conn conn) {
         this.control = control;
@@ -75,24 +75,25 @@ final class PeerAccess {
         }
         counted = true;
         conn.frameBytesMax(UNPROVEN_FRAME_BYTES_MAX);
-        patience = conn.loop()
+        authenticationTimer = conn.loop()
                 .schedule(
-                        PROOF_WAIT_MAX.toNanos(),
-                        () -> session.close("the client did not authenticate within " + Durations.format(PROOF_WAIT_MAX)));
+                        AUTHENTICATION_TIMEOUT.toNanos(),
+                        () -> session.close(
+                                "the client did not authenticate within " + Durations.format(AUTHENTICATION_TIMEOUT)));
     }
 
     /** Called when the TLS handshake has completed. A client certificate authenticates the connection. */
-    void secured() {
-        String shown = conn.identity();
-        if (identity == null && shown != null) {
-            proved(shown);
+    void onSecured() {
+        String certificateIdentity = conn.identity();
+        if (identity == null && certificateIdentity != null) {
+            onAuthenticated(certificateIdentity);
         }
     }
 
-    private void proved(String who) {
-        identity = who;
+    private void onAuthenticated(String client) {
+        identity = client;
         conn.frameBytesMax(Integer.MAX_VALUE);
-        endProof();
+        endAuthentication();
     }
 
     /**
@@ -100,7 +101,7 @@ final class PeerAccess {
      *
      * @return true if the request was handled and released; false if the session should process it
      */
-    boolean takes(Request request) {
+    boolean intercept(Request request) {
         if (request instanceof Request.StartTls start) {
             session.startTls(start);
             return true;
@@ -109,67 +110,70 @@ final class PeerAccess {
         if (current == null) {
             return false;
         }
-        String who = identity;
-        if (who == null) {
-            prove(request);
+        String client = identity;
+        if (client == null) {
+            handleUnauthenticated(request);
             return true;
         }
-        if (unreadable) {
-            unreadable = false;
-            session.reply(StatusResponses.refusal(request, Status.IO_ERROR));
+        if (lookupFailed) {
+            lookupFailed = false;
+            session.reply(StatusResponses.forRequest(request, Status.IO_ERROR));
             return true;
         }
-        if (request instanceof Request.Auth || may(request, who, follow(current, who))) {
+        if (request instanceof Request.Auth || isAllowed(request, client, currentRules(current, client))) {
             return false;
         }
-        denied(request);
-        session.reply(StatusResponses.refusal(request, Status.UNAUTHORIZED));
+        logDenial(request);
+        session.reply(StatusResponses.forRequest(request, Status.UNAUTHORIZED));
         return true;
     }
 
     /** Returns the current rules, and recomputes the client's roles if the rules have changed. */
-    private AccessRules follow(Supplier<AccessRules> current, String who) {
-        AccessRules now = current.get();
-        if (now != seen) {
-            seen = now;
-            roles = NeededRoles.bits(now.roles(who));
-            differ = now.differ(who);
+    private AccessRules currentRules(Supplier<AccessRules> current, String client) {
+        AccessRules latest = current.get();
+        if (latest != appliedRules) {
+            appliedRules = latest;
+            roles = RequiredRoles.bits(latest.roles(client));
+            hasNamespaceRoles = latest.hasNamespaceRules(client);
         }
-        return now;
+        return latest;
     }
 
-    private boolean may(Request request, String who, AccessRules now) {
-        Set<Role> needed = NeededRoles.of(request);
-        if ((roles & NeededRoles.bits(needed)) != 0) {
+    private boolean isAllowed(Request request, String client, AccessRules latest) {
+        Set<Role> needed = RequiredRoles.of(request);
+        if ((roles & RequiredRoles.bits(needed)) != 0) {
             return true;
         }
         if (request instanceof Request.BookieInfo || request instanceof Request.GroupAdd) {
             // Any role allows a bookie info request, which concerns no ledger. A group add is checked per ledger by
             // mayAppend.
-            return differ;
+            return hasNamespaceRoles;
         }
-        return differ && may(needed, RequestDispatcher.ledgerOf(request), who, now);
+        return hasNamespaceRoles && isAllowed(needed, RequestDispatcher.ledgerOf(request), client, latest);
     }
 
-    private boolean may(Set<Role> needed, long ledger, String who, AccessRules now) {
-        return !Collections.disjoint(needed, now.roles(who, namespace(ledger)));
+    private boolean isAllowed(Set<Role> needed, long ledger, String client, AccessRules latest) {
+        return !Collections.disjoint(needed, latest.roles(client, namespace(ledger)));
     }
 
     /** Returns whether the client may add entries to one of the ledgers in a group add, and logs a denial. */
     boolean mayAppend(Request.GroupAdd request, long ledger) {
-        String who = identity;
-        AccessRules now = seen;
-        Set<Role> needed = NeededRoles.of(request);
-        if (who == null || now == null || (roles & NeededRoles.bits(needed)) != 0 || may(needed, ledger, who, now)) {
+        String client = identity;
+        AccessRules latest = appliedRules;
+        Set<Role> needed = RequiredRoles.of(request);
+        if (client == null
+                || latest == null
+                || (roles & RequiredRoles.bits(needed)) != 0
+                || isAllowed(needed, ledger, client, latest)) {
             return true;
         }
-        denied(request, ledger);
+        logDenial(request, ledger);
         return false;
     }
 
     private @Nullable String namespace(long ledger) {
-        String known = control.namespaces().of(ledger);
-        return known == null ? found.get(ledger) : known;
+        String known = control.namespaces().cached(ledger);
+        return known == null ? lookupResults.get(ledger) : known;
     }
 
     /**
@@ -177,14 +181,14 @@ final class PeerAccess {
      *
      * @return true if the request must wait; the session is resumed after the lookup, and then calls this method again
      */
-    boolean looksUp(Request request) {
-        String who = identity;
+    boolean awaitsLookup(Request request) {
+        String client = identity;
         Supplier<AccessRules> current = rules;
-        if (looking || who == null || current == null) {
-            return looking;
+        if (lookupInFlight || client == null || current == null) {
+            return lookupInFlight;
         }
-        follow(current, who);
-        if (!differ || unreadable || (roles & NeededRoles.bits(NeededRoles.of(request))) != 0) {
+        currentRules(current, client);
+        if (!hasNamespaceRoles || lookupFailed || (roles & RequiredRoles.bits(RequiredRoles.of(request))) != 0) {
             return false;
         }
         long[] unknown = ledgers(request)
@@ -192,20 +196,20 @@ final class PeerAccess {
                 .distinct()
                 .toArray();
         if (unknown.length > 0) {
-            looking = true;
+            lookupInFlight = true;
             control.namespaces().find(unknown, conn.loop(), names -> {
-                looking = false;
-                unreadable = names == null;
-                found = names == null ? Map.of() : names;
+                lookupInFlight = false;
+                lookupFailed = names == null;
+                lookupResults = names == null ? Map.of() : names;
                 session.resumeSoon();
             });
         }
-        return looking;
+        return lookupInFlight;
     }
 
     /** Discards the results of the last lookup, after the request that needed them has been started or denied. */
-    void forget() {
-        found = Map.of();
+    void clearLookup() {
+        lookupResults = Map.of();
     }
 
     private static LongStream ledgers(Request request) {
@@ -216,8 +220,8 @@ final class PeerAccess {
         EntryGroup entries = new EntryGroup(group.entries());
         try {
             while (entries.next()) {
-                boolean whole = group.entries().readableBytes() >= EntryHeader.IDS_SIZE;
-                all.add(whole ? EntryHeader.ledgerId(group.entries()) : -1);
+                boolean complete = group.entries().readableBytes() >= EntryHeader.IDS_SIZE;
+                all.add(complete ? EntryHeader.ledgerId(group.entries()) : -1);
             }
         } catch (MalformedFrameException malformed) {
             // A malformed group is in no namespace. Only a client that may append everywhere is told that it is
@@ -229,33 +233,34 @@ final class PeerAccess {
         return all.build();
     }
 
-    private void denied(Request request) {
-        denied(request, RequestDispatcher.ledgerOf(request));
+    private void logDenial(Request request) {
+        logDenial(request, RequestDispatcher.ledgerOf(request));
     }
 
-    private void denied(Request request, long ledger) {
+    private void logDenial(Request request, long ledger) {
         control.audit()
                 .denied(
                         identity,
                         conn.peer().toString(),
-                        "%s ledger=%d needs=%s".formatted(request.operation(), ledger, NeededRoles.of(request)),
+                        "%s ledger=%d needs=%s".formatted(request.operation(), ledger, RequiredRoles.of(request)),
                         conn.loop().clock().nanos());
     }
 
     // ---- authentication
 
-    private void prove(Request request) {
+    private void handleUnauthenticated(Request request) {
         if (request instanceof Request.Auth message) {
             exchange(message);
             return;
         }
-        denied(request);
-        boolean ours = request.operation() == Operation.GROUP_ADD || request.operation() == Operation.STRIDED_READ;
-        if (request.tag().v3() && !ours) {
+        logDenial(request);
+        boolean daybookExtension =
+                request.operation() == Operation.GROUP_ADD || request.operation() == Operation.STRIDED_READ;
+        if (request.tag().v3() && !daybookExtension) {
             request.release();
             session.reply(new Response.Plain(request.tag(), request.operation(), Status.UNAUTHORIZED));
-        } else if (ours || request.operation() == Operation.ADD || request.operation() == Operation.READ) {
-            session.reply(StatusResponses.refusal(request, Status.UNAUTHORIZED));
+        } else if (daybookExtension || request.operation() == Operation.ADD || request.operation() == Operation.READ) {
+            session.reply(StatusResponses.forRequest(request, Status.UNAUTHORIZED));
         } else {
             request.release();
             // Protocol v2 has no error response for this request.
@@ -271,17 +276,17 @@ final class PeerAccess {
                     "the client requested the unknown authentication plug-in '%s'".formatted(message.pluginName()));
             return;
         }
-        AuthProvider.Exchange with = exchange;
-        if (with == null) {
-            with = provider.begin(conn.peer());
-            exchange = with;
+        AuthProvider.Exchange active = exchange;
+        if (active == null) {
+            active = provider.begin(conn.peer());
+            exchange = active;
         }
-        AuthProvider.Step step = with.next(message.payload());
+        AuthProvider.Step step = active.next(message.payload());
         if (step instanceof AuthProvider.Step.Ask ask) {
             session.reply(new Response.Auth(message.tag(), Status.OK, provider.name(), ask.answer()));
         } else if (step instanceof AuthProvider.Step.Accept accept) {
             session.reply(new Response.Auth(message.tag(), Status.OK, provider.name(), accept.answer()));
-            proved(accept.identity());
+            onAuthenticated(accept.identity());
         } else if (step instanceof AuthProvider.Step.Refuse refused) {
             if (message.tag().v3()) {
                 session.reply(new Response.Plain(message.tag(), Operation.AUTH, Status.UNAUTHORIZED));
@@ -293,18 +298,18 @@ final class PeerAccess {
     /**
      * Rejects an unknown plug-in. With protocol v3 the connection stays open, so that the client can try another one.
      */
-    private void refuse(Request.Auth message, String why) {
+    private void refuse(Request.Auth message, String reason) {
         if (message.tag().v3()) {
             session.reply(new Response.Plain(message.tag(), Operation.AUTH, Status.UNAUTHORIZED));
         } else {
-            session.close(why);
+            session.close(reason);
         }
     }
 
-    private void endProof() {
-        if (patience != null) {
-            patience.cancel();
-            patience = null;
+    private void endAuthentication() {
+        if (authenticationTimer != null) {
+            authenticationTimer.cancel();
+            authenticationTimer = null;
         }
         if (exchange != null) {
             exchange.close();
@@ -317,7 +322,7 @@ final class PeerAccess {
     }
 
     /** Called when the connection has closed. */
-    void ended() {
-        endProof();
+    void onClosed() {
+        endAuthentication();
     }
 }

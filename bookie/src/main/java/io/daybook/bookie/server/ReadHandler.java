@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadHandler {
     // An upper bound for the bytes of a response besides its records or its list.
-    private static final int OVERHEAD = 128;
+    private static final int RESPONSE_OVERHEAD_BYTES = 128;
 
-    private final long answerBytesMax;
+    private final long responseBytesMax;
 
-    ReadHandler(long answerBytesMax) {
-        this.answerBytesMax = answerBytesMax;
+    ReadHandler(long responseBytesMax) {
+        this.responseBytesMax = responseBytesMax;
     }
 
     // ---- one entry
@@ -36,7 +36,7 @@ final class ReadHandler {
         if (read.fence()) {
             new FencingRead<ByteBuf>(
                             context,
-                            (ledger, answer) -> ledger.read(read.entryId(), true, answer),
+                            (ledger, callback) -> ledger.read(read.entryId(), true, callback),
                             body -> new Response.Read(
                                     read.tag(),
                                     Status.OK,
@@ -48,9 +48,9 @@ final class ReadHandler {
                                     Response.Read.ABSENT))
                     .begin(ledgerId, read.masterKey());
         } else if (!read.longPoll()) {
-            context.ledgers().ledger(ledgerId).read(read.entryId(), false, new Plain(context, read));
+            context.ledgers().ledger(ledgerId).read(read.entryId(), false, new EntryCallback(context, read));
         } else if (read.piggyback() && read.entryId() != -1) {
-            context.refuse(Status.BAD_REQUEST);
+            context.respondWithStatus(Status.BAD_REQUEST);
         } else {
             context.ledgers()
                     .poll(
@@ -58,15 +58,15 @@ final class ReadHandler {
                             read.previousLac(),
                             read.timeoutMillis(),
                             context.session(),
-                            new Poll(context, read));
+                            new LongPollCallback(context, read));
         }
     }
 
     /** Responds to a read of one entry. */
-    private record Plain(RequestContext context, Request.Read read) implements ReadCallback<ByteBuf> {
+    private record EntryCallback(RequestContext context, Request.Read read) implements ReadCallback<ByteBuf> {
         @Override
         public void found(HostedLedger ledger, ByteBuf body) {
-            context.answer(new Response.Read(
+            context.respond(new Response.Read(
                     read.tag(),
                     Status.OK,
                     read.ledgerId(),
@@ -78,12 +78,12 @@ final class ReadHandler {
 
         @Override
         public void failed(HostedLedger ledger, Status status) {
-            context.refuse(status);
+            context.respondWithStatus(status);
         }
     }
 
     /** Continues a long poll when the LAC has advanced or the poll has timed out. */
-    private record Poll(RequestContext context, Request.Read read) implements PollCallback {
+    private record LongPollCallback(RequestContext context, Request.Read read) implements PollCallback {
         @Override
         public boolean wanted() {
             return !context.session().closed();
@@ -92,23 +92,23 @@ final class ReadHandler {
         @Override
         public void completed(HostedLedger ledger, long updateMillis) {
             if (!read.piggyback()) {
-                ledger.read(read.entryId(), false, new Plain(context, read));
+                ledger.read(read.entryId(), false, new EntryCallback(context, read));
             } else if (ledger.maxLac() > read.previousLac()
                     && !context.session().congested()) {
-                ledger.read(read.previousLac() + 1, false, new Piggyback(context, read, updateMillis));
+                ledger.read(read.previousLac() + 1, false, new PiggybackCallback(context, read, updateMillis));
             } else {
-                nothing(ledger);
+                respondWithoutEntry(ledger);
             }
         }
 
         @Override
         public void refused(Status status) {
-            context.refuse(status);
+            context.respondWithStatus(status);
         }
 
         /** Responds successfully with the current LAC, but without an entry. */
-        private void nothing(HostedLedger ledger) {
-            context.answer(new Response.Read(
+        private void respondWithoutEntry(HostedLedger ledger) {
+            context.respond(new Response.Read(
                     read.tag(), Status.OK, read.ledgerId(), -1, null, ledger.maxLac(), Response.Read.ABSENT));
         }
     }
@@ -117,11 +117,11 @@ final class ReadHandler {
      * Responds to a long poll with the next entry, if this bookie has it. In a striped ledger, only other bookies may
      * have it.
      */
-    private record Piggyback(RequestContext context, Request.Read read, long updateMillis)
+    private record PiggybackCallback(RequestContext context, Request.Read read, long updateMillis)
             implements ReadCallback<ByteBuf> {
         @Override
         public void found(HostedLedger ledger, ByteBuf body) {
-            context.answer(new Response.Read(
+            context.respond(new Response.Read(
                     read.tag(),
                     Status.OK,
                     read.ledgerId(),
@@ -134,9 +134,9 @@ final class ReadHandler {
         @Override
         public void failed(HostedLedger ledger, Status status) {
             if (status == Status.NO_SUCH_ENTRY || status == Status.UNKNOWN_STATE) {
-                new Poll(context, read).nothing(ledger);
+                new LongPollCallback(context, read).respondWithoutEntry(ledger);
             } else {
-                context.refuse(status);
+                context.respondWithStatus(status);
             }
         }
     }
@@ -147,13 +147,14 @@ final class ReadHandler {
         Function<List<ByteBuf>, Response> response = entries -> new Response.BatchRead(
                 batch.tag(), Status.OK, batch.ledgerId(), batch.firstEntry(), batch.requestId(), entries);
         if (batch.fence()) {
-            new FencingRead<List<ByteBuf>>(context, (ledger, answer) -> look(ledger, batch, answer), response)
+            new FencingRead<List<ByteBuf>>(
+                            context, (ledger, callback) -> readEntries(ledger, batch, callback), response)
                     .begin(batch.ledgerId(), batch.masterKey());
         } else {
-            look(
+            readEntries(
                     context.ledgers().ledger(batch.ledgerId()),
                     batch,
-                    answering(context, (ledger, entries) -> response.apply(entries)));
+                    responding(context, (ledger, entries) -> response.apply(entries)));
         }
     }
 
@@ -161,32 +162,32 @@ final class ReadHandler {
      * Reads the entries of a batch. If the first entry id is -1, the batch has the ledger's last entry, followed by the
      * entries from 0 on.
      */
-    private void look(HostedLedger ledger, Request.BatchRead batch, ReadCallback<List<ByteBuf>> answer) {
+    private void readEntries(HostedLedger ledger, Request.BatchRead batch, ReadCallback<List<ByteBuf>> callback) {
         int count = batch.countMax() <= 0 ? Integer.MAX_VALUE : batch.countMax();
-        BatchSize size = new BatchSize(Math.min(answerBytesMax, batch.bytesMax()));
+        BatchSize size = new BatchSize(Math.min(responseBytesMax, batch.bytesMax()));
         if (batch.firstEntry() >= 0) {
-            ledger.readBatch(batch.firstEntry(), count, size.left(), new Trimmed(size, List.of(), answer));
+            ledger.readBatch(batch.firstEntry(), count, size.left(), new TrimmingCallback(size, List.of(), callback));
             return;
         }
         ledger.read(batch.firstEntry(), false, new ReadCallback<>() {
             @Override
-            public void found(HostedLedger there, ByteBuf last) {
+            public void found(HostedLedger hosted, ByteBuf last) {
                 if (count == 1 || !size.fits(last) || size.left() <= 0) {
-                    answer.found(there, List.of(last));
+                    callback.found(hosted, List.of(last));
                     return;
                 }
-                there.readBatch(0, count - 1, size.left(), new Trimmed(size, List.of(last), answer));
+                hosted.readBatch(0, count - 1, size.left(), new TrimmingCallback(size, List.of(last), callback));
             }
 
             @Override
-            public void failed(HostedLedger there, Status status) {
-                answer.failed(there, status);
+            public void failed(HostedLedger hosted, Status status) {
+                callback.failed(hosted, status);
             }
         });
     }
 
     void strided(RequestContext context, Request.StridedRead strided) {
-        long bytes = Math.min(answerBytesMax - OVERHEAD, strided.bytesMax());
+        long bytes = Math.min(responseBytesMax - RESPONSE_OVERHEAD_BYTES, strided.bytesMax());
         context.ledgers()
                 .ledger(strided.ledgerId())
                 .readRecords(
@@ -194,7 +195,7 @@ final class ReadHandler {
                         strided.stride(),
                         strided.countMax(),
                         bytes,
-                        answering(
+                        responding(
                                 context,
                                 (ledger, records) -> new Response.StridedRead(
                                         strided.tag(),
@@ -206,27 +207,27 @@ final class ReadHandler {
     }
 
     /** Returns a callback that responds with the mapped result, or with only a status after a failure. */
-    private static <T> ReadCallback<T> answering(
+    private static <T> ReadCallback<T> responding(
             RequestContext context, BiFunction<HostedLedger, T, Response> response) {
         return new ReadCallback<>() {
             @Override
             public void found(HostedLedger ledger, T found) {
-                context.answer(response.apply(ledger, found));
+                context.respond(response.apply(ledger, found));
             }
 
             @Override
             public void failed(HostedLedger ledger, Status status) {
-                context.refuse(status);
+                context.respondWithStatus(status);
             }
         };
     }
 
     /** Trims a batch to the size limit of the response. The first entry is always included. */
-    private record Trimmed(BatchSize size, List<ByteBuf> before, ReadCallback<List<ByteBuf>> answer)
+    private record TrimmingCallback(BatchSize size, List<ByteBuf> prefix, ReadCallback<List<ByteBuf>> callback)
             implements ReadCallback<List<ByteBuf>> {
         @Override
         public void found(HostedLedger ledger, List<ByteBuf> entries) {
-            List<ByteBuf> kept = new ArrayList<>(before);
+            List<ByteBuf> kept = new ArrayList<>(prefix);
             boolean full = false;
             for (ByteBuf entry : entries) {
                 full |= !size.fits(entry) && !kept.isEmpty();
@@ -236,26 +237,26 @@ final class ReadHandler {
                     kept.add(entry);
                 }
             }
-            answer.found(ledger, kept);
+            callback.found(ledger, kept);
         }
 
         @Override
         public void failed(HostedLedger ledger, Status status) {
-            if (before.isEmpty()) {
-                answer.failed(ledger, status);
+            if (prefix.isEmpty()) {
+                callback.failed(ledger, status);
             } else {
-                answer.found(ledger, before);
+                callback.found(ledger, prefix);
             }
         }
     }
 
     /** Computes the size of a batch response as BookKeeper does: 36 bytes, plus each entry with 4 bytes of overhead. */
     private static final class BatchSize {
-        private static final int ANSWER_BYTES = 36;
+        private static final int HEADER_BYTES = 36;
         private static final int ENTRY_BYTES = 4;
 
         private final long max;
-        private long bytes = ANSWER_BYTES;
+        private long bytes = HEADER_BYTES;
 
         BatchSize(long max) {
             this.max = max;
@@ -279,16 +280,16 @@ final class ReadHandler {
         context.ledgers().ledger(read.ledgerId()).read(-1, false, new ReadCallback<>() {
             @Override
             public void found(HostedLedger ledger, ByteBuf body) {
-                context.answer(new Response.ReadLac(read.tag(), Status.OK, read.ledgerId(), packet(ledger), body));
+                context.respond(new Response.ReadLac(read.tag(), Status.OK, read.ledgerId(), packet(ledger), body));
             }
 
             @Override
             public void failed(HostedLedger ledger, Status status) {
                 ByteBuf packet = packet(ledger);
                 if (packet != null && status != Status.IO_ERROR) {
-                    context.answer(new Response.ReadLac(read.tag(), Status.OK, read.ledgerId(), packet, null));
+                    context.respond(new Response.ReadLac(read.tag(), Status.OK, read.ledgerId(), packet, null));
                 } else {
-                    context.refuse(status == Status.NO_SUCH_LEDGER ? Status.NO_SUCH_ENTRY : status);
+                    context.respondWithStatus(status == Status.NO_SUCH_LEDGER ? Status.NO_SUCH_ENTRY : status);
                 }
             }
         });
@@ -302,13 +303,15 @@ final class ReadHandler {
     // ---- lists of entry ids
 
     void list(RequestContext context, Request.ListEntries list) {
-        HostedLedger asked = context.ledgers().ledger(list.ledgerId());
-        asked.list(list.firstEntry(), list.lastEntry(), new ReadCallback<>() {
+        HostedLedger hostedLedger = context.ledgers().ledger(list.ledgerId());
+        hostedLedger.list(list.firstEntry(), list.lastEntry(), new ReadCallback<>() {
             @Override
             public void found(HostedLedger ledger, long[] ids) {
                 // For a whole ledger, prefer ungrouped runs of ids, which BookKeeper's auditor handles best.
                 byte[] runs = encoded(ids, !list.whole());
-                byte[] payload = fits(runs) ? runs : encoded(ids, true); if (fits(payload)) { context.answer(new Response.ListEntries(list.tag(), Status.OK, list.ledgerId(), payload));
+                byte[] payload = fits(runs) ? runs : encoded(ids, true);
+                if (fits(payload)) {
+                    context.respond(new Response.ListEntries(list.tag(), Status.OK, list.ledgerId(), payload));
                 } else {
                     failed(ledger, Status.UNKNOWN_STATE);
                 }
@@ -316,13 +319,13 @@ final class ReadHandler {
 
             @Override
             public void failed(HostedLedger ledger, Status status) {
-                context.refuse(status);
+                context.respondWithStatus(status);
             }
         });
     }
 
     private boolean fits(byte[] list) {
-        return list.length <= answerBytesMax - OVERHEAD;
+        return list.length <= responseBytesMax - RESPONSE_OVERHEAD_BYTES;
     }
 
     private static byte[] encoded(long[] ids, boolean grouping) {

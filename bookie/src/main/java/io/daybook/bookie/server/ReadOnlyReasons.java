@@ -8,7 +8,7 @@ import java.util.List;
 final class ReadOnlyReasons {
     private final WriteGate gate;
     private final EnumSet<Reason> reasons = EnumSet.noneOf(Reason.class);
-    private volatile List<String> sentences = List.of();
+    private volatile List<String> messages = List.of();
 
     /**
      * @param gate set to read-only while there is at least one reason
@@ -19,16 +19,16 @@ final class ReadOnlyReasons {
 
     enum Reason {
         /** Requested locally, by the configuration or through the Java API. */
-        ASKED("it was started in read-only mode: see bookie.read-only"),
+        CONFIGURED("it was started in read-only mode: see bookie.read-only"),
         /** Requested by an operator through the metadata store. */
-        ORDERED("an operator has set it to read-only: undo that with 'daybook bookie readonly --off'"),
+        OPERATOR("an operator has set it to read-only: undo that with 'daybook bookie readonly --off'"),
         /** A disk is nearly full. */
-        SPACE("a disk is nearly full: check the free space of its directories");
+        DISK_FULL("a disk is nearly full: check the free space of its directories");
 
-        private final String sentence;
+        private final String message;
 
-        Reason(String sentence) {
-            this.sentence = sentence;
+        Reason(String message) {
+            this.message = message;
         }
     }
 
@@ -39,7 +39,7 @@ final class ReadOnlyReasons {
             reasons.remove(reason);
         }
         gate.readOnly(any());
-        sentences = reasons.stream().map(each -> each.sentence).toList();
+        messages = reasons.stream().map(each -> each.message).toList();
     }
 
     boolean any() {
@@ -47,7 +47,7 @@ final class ReadOnlyReasons {
     }
 
     /** Returns a message for each current reason, or an empty list if the bookie is writable. Thread-safe. */
-    List<String> sentences() {
-        return sentences;
+    List<String> messages() {
+        return messages;
     }
 }

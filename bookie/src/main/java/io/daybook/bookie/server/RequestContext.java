@@ -15,7 +15,7 @@ import io.daybook.ledger.protocol.Status;
  * @param owner the loop that owns the ledger
  * @param startNanos when processing began
  */
-record RequestContext(Session session, Request request, int charge, ServerLoop owner, long begunNanos) {
+record RequestContext(Session session, Request request, int charge, ServerLoop owner, long startNanos) {
 
     /** Returns the ledgers of the owning loop. */
     LedgerRegistry ledgers() {
@@ -23,13 +23,13 @@ record RequestContext(Session session, Request request, int charge, ServerLoop o
     }
 
     /** Sends the response, and takes ownership of it. Must be called on the ledger's loop. */
-    void answer(Response response) {
-        owner.metrics().answered(request, response, owner.now() - begunNanos);
-        session.answer(owner, request, response, charge);
+    void respond(Response response) {
+        owner.metrics().onResponse(request, response, owner.now() - startNanos);
+        session.respond(owner, request, response, charge);
     }
 
     /** Responds with only a status, and releases the request's buffers. */
-    void refuse(Status status) {
-        answer(StatusResponses.refusal(request, status));
+    void respondWithStatus(Status status) {
+        respond(StatusResponses.forRequest(request, status));
     }
 }

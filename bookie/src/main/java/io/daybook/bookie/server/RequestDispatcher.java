@@ -38,7 +38,7 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
     private final List<ServerLoop> serverLoops = new ArrayList<>();
     private final ReadHandler reads;
     private final ConnectionLimit connections;
-    private final ClosingLog closings = new ClosingLog();
+    private final ClosedConnectionLog closings = new ClosedConnectionLog();
     private final @Nullable AccessControl access;
 
     /**
@@ -118,23 +118,23 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
 
     /** The connection of {@code session} has ended. On its loop. */
     void closed(Session session) {
-        session.home().closed(session);
+        session.serverLoop().closed(session);
         connections.leave();
     }
 
     /** Where connections that this side closes are noted. */
-    ClosingLog closings() {
+    ClosedConnectionLog closings() {
         return closings;
     }
 
     /** Begins a request on the loop of its ledger, or of its ledgers. On the connection's loop. */
     void dispatch(Session session, Request request, int charge) {
-        session.home().metrics().begun(request);
+        session.serverLoop().metrics().onRequest(request);
         if (request instanceof Request.GroupAdd group) {
             new GroupRequest(session, group, charge, this).begin();
             return;
         }
-        ServerLoop home = session.home();
+        ServerLoop home = session.serverLoop();
         long ledgerId = ledgerOf(request);
         ServerLoop owner = ledgerId < 0 ? home : ownerOf(ledgerId);
         RequestContext context = new RequestContext(session, request, charge, owner, home.now());
@@ -158,10 +158,10 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
     /** Forgets what a closed connection waits for. On its loop. */
     void abandon(Session session) {
         for (ServerLoop owner : serverLoops) {
-            if (owner == session.home()) {
+            if (owner == session.serverLoop()) {
                 owner.ledgers().abandon(session);
             } else {
-                session.home().queueTo(owner).add(new CrossLoopQueue.Task() {
+                session.serverLoop().queueTo(owner).add(new CrossLoopQueue.Task() {
                     @Override
                     public void run() {
                         owner.ledgers().abandon(session);
@@ -252,28 +252,29 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
         Request request = context.request();
         if (request instanceof Request.Add add) {
             if (ledgerId < 0) {
-                context.refuse(Status.BAD_REQUEST);
+                context.respondWithStatus(Status.BAD_REQUEST);
             } else {
                 AppendHandler.add(context, add);
             }
         } else if (request instanceof Request.WriteLac write) {
             if (ledgerId < 0) {
-                context.refuse(Status.BAD_REQUEST);
+                context.respondWithStatus(Status.BAD_REQUEST);
             } else {
                 AppendHandler.writeLac(context, write);
             }
         } else if (request instanceof Request.Force) {
-            context.ledgers().force(context::refuse); // stock: for any ledger, known or not
+            context.ledgers().force(context::respondWithStatus); // stock: for any ledger, known or not
         } else if (request instanceof Request.BookieInfo info) {
             info(context, info);
         } else if (request instanceof Request.Auth auth) {
-            context.answer(new Response.Auth(auth.tag(), Status.OK, StatusResponses.AUTH_DISABLED, new byte[0]));
+            context.respond(new Response.Auth(auth.tag(), Status.OK, StatusResponses.AUTH_DISABLED, new byte[0]));
         } else if (request instanceof Request.StartTls) {
-            context.refuse(Status.BAD_REQUEST); // this bookie has no TLS
+            context.respondWithStatus(Status.BAD_REQUEST); // this bookie has no TLS
         } else if (request instanceof Request.Refused refused) {
-            context.refuse(refused.status());
+            context.respondWithStatus(refused.status());
         } else if (ledgerId < 0) {
-            context.refuse(request instanceof Request.ReadLac ? Status.NO_SUCH_ENTRY : Status.NO_SUCH_LEDGER);
+            context.respondWithStatus(
+                    request instanceof Request.ReadLac ? Status.NO_SUCH_ENTRY : Status.NO_SUCH_LEDGER);
         } else {
             look(context, request);
         }
@@ -291,7 +292,7 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
         } else if (request instanceof Request.ListEntries list) {
             reads.list(context, list);
         } else {
-            context.refuse(Status.BAD_REQUEST);
+            context.respondWithStatus(Status.BAD_REQUEST);
         }
     }
 
@@ -299,7 +300,7 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
         boolean total = (info.requested() & Request.BookieInfo.TOTAL) != 0;
         boolean free = (info.requested() & Request.BookieInfo.FREE) != 0;
         if (!total && !free) {
-            context.answer(new Response.BookieInfo(info.tag(), Status.OK, -1, -1));
+            context.respond(new Response.BookieInfo(info.tag(), Status.OK, -1, -1));
             return;
         }
         Loop loop = context.owner().loop();
@@ -309,9 +310,9 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
     private static void answerInfo(
             RequestContext context, Request.BookieInfo info, Disk.@Nullable Space room, boolean total, boolean free) {
         if (room == null) {
-            context.refuse(Status.IO_ERROR);
+            context.respondWithStatus(Status.IO_ERROR);
         } else {
-            context.answer(new Response.BookieInfo(
+            context.respond(new Response.BookieInfo(
                     info.tag(), Status.OK, total ? room.total() : -1, free ? room.usable() : -1));
         }
     }

@@ -36,7 +36,8 @@ public record ServerLimits(
                 connectionBytes,
                 totalBytes);
         Check.argument(
-                connections > 0 && pollsPerConnection > 0 && residentLedgers > 0, "the limits on connections, polls and resident ledgers must be positive");
+                connections > 0 && pollsPerConnection > 0 && residentLedgers > 0,
+                "the limits on connections, polls and resident ledgers must be positive");
     }
 
     /** Returns a copy that allows at most {@code max} connections. */

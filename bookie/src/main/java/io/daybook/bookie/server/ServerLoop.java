@@ -29,14 +29,14 @@ final class ServerLoop {
     // The sessions that wait for the byte budget.
     private final LinkedHashSet<Session> waiting = new LinkedHashSet<>();
     private final Set<Session> sessions = new LinkedHashSet<>();
-    private final Runnable forgetNow = () -> nowKnown = false;
+    private final Runnable invalidateNow = () -> nowCached = false;
     private final int number;
 
     private long bytes;
     // The number of waiting long polls. Their charges are included in the bytes in flight.
     private int polls;
     private long nowNanos;
-    private boolean nowKnown;
+    private boolean nowCached;
 
     ServerLoop(int number, Loop loop, LedgerRegistry ledgers, long bytesMax, ServerMetrics metrics) {
         this.number = number;
@@ -88,18 +88,18 @@ final class ServerLoop {
         polls += change;
     }
 
-    void took(long charge) {
+    void charge(long charge) {
         bytes += charge;
         metrics.pending.set(bytes);
     }
 
-    void gave(long charge) {
+    void release(long charge) {
         bytes -= charge;
         metrics.pending.set(bytes);
         if (bytes < bytesMax && !waiting.isEmpty()) {
-            List<Session> again = List.copyOf(waiting);
+            List<Session> resumable = List.copyOf(waiting);
             waiting.clear();
-            again.forEach(Session::resumeSoon);
+            resumable.forEach(Session::resumeSoon);
         }
     }
 
@@ -124,8 +124,8 @@ final class ServerLoop {
         Session longest = null;
         for (Session session : sessions) {
             if (session.idle()
-                    && now() - session.heardNanos() >= IDLE_NANOS_MIN
-                    && (longest == null || session.heardNanos() - longest.heardNanos() < 0)) {
+                    && now() - session.lastActivityNanos() >= IDLE_NANOS_MIN
+                    && (longest == null || session.lastActivityNanos() - longest.lastActivityNanos() < 0)) {
                 longest = session;
             }
         }
@@ -137,10 +137,10 @@ final class ServerLoop {
 
     /** Returns the time in nanoseconds. The clock is read only once per pass of the loop. */
     long now() {
-        if (!nowKnown) {
+        if (!nowCached) {
             nowNanos = loop.clock().nanos();
-            nowKnown = true;
-            loop.afterPass(forgetNow);
+            nowCached = true;
+            loop.afterPass(invalidateNow);
         }
         return nowNanos;
     }

@@ -41,7 +41,7 @@ final class ServerMetrics {
     }
 
     /** Counts the entries of a request when it starts. Its buffers are passed on afterwards. */
-    void begun(Request request) {
+    void onRequest(Request request) {
         if (request instanceof Request.GroupAdd group) {
             entriesIn.add(group.count());
             bytesIn.add(group.entries().readableBytes());
@@ -52,7 +52,7 @@ final class ServerMetrics {
     }
 
     /** Records a response that was sent {@code nanos} after its request started. */
-    void answered(Request request, Response response, long nanos) {
+    void onResponse(Request request, Response response, long nanos) {
         Status status = response.status();
         if (status == Status.OK) {
             if (response instanceof Response.Read read && read.body() != null) {
@@ -93,13 +93,13 @@ final class ServerMetrics {
     }
 
     private Timer timer(int kind, Status status) {
-        String name = kind == POLL ? "poll" : word(Operation.values()[kind]);
-        Timer made = metrics.timer("daybook.request.seconds", "kind", name, "status", word(status));
-        requests[kind * STATUSES + status.ordinal()] = made;
-        return made;
+        String name = kind == POLL ? "poll" : tagValue(Operation.values()[kind]);
+        Timer created = metrics.timer("daybook.request.seconds", "kind", name, "status", tagValue(status));
+        requests[kind * STATUSES + status.ordinal()] = created;
+        return created;
     }
 
-    private static String word(Enum<?> constant) {
+    private static String tagValue(Enum<?> constant) {
         return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

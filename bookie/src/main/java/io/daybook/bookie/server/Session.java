@@ -31,15 +31,15 @@ final class Session implements ConnHandler {
     // The estimated memory per entry of a group add, assuming that each entry belongs to a different ledger.
     private static final int GROUP_ENTRY_BYTES = 192;
     private static final int READ_BYTES_MIN = 4 << 10;
-    private static final int READ_BYTES_FIRST = 64 << 10;
+    private static final int READ_BYTES_INITIAL = 64 << 10;
     // An entry below this size is copied into the response, which is cheaper than sending it by reference.
-    private static final int SHARED_BODY_MIN = 1 << 10;
+    private static final int ZERO_COPY_BYTES_MIN = 1 << 10;
 
     /** Identifies this connection to ledgers, which may keep it after the connection has closed. */
     final Object token = new Object();
 
     private final Conn conn;
-    private final ServerLoop home;
+    private final ServerLoop serverLoop;
     private final RequestDispatcher dispatcher;
     private final ServerLimits limits;
     private final RequestDecoder decoder = new RequestDecoder();
@@ -49,32 +49,32 @@ final class Session implements ConnHandler {
     private final ArrayDeque<Request> parked = new ArrayDeque<>();
 
     // When the client last sent a frame, or resumed reading responses.
-    private long heardNanos;
+    private long lastActivityNanos;
     // The bytes charged for the requests in flight.
     private long bytes;
     // The bytes charged for a read, whose size is not known in advance: a decaying maximum of recent entry sizes.
-    private int readBytes = READ_BYTES_FIRST;
+    private int readBytes = READ_BYTES_INITIAL;
     // The number of long polls in flight.
     private int polls;
     // Whether the connection has ever sent a long poll. If so, closing it must cancel polls on all loops.
-    private boolean polled;
+    private boolean hasPolled;
     private boolean reading = true;
-    private boolean resuming;
+    private boolean resumeScheduled;
     private volatile boolean closed;
     // Whether the client is not reading its responses.
     private volatile boolean congested;
 
     Session(
             Conn conn,
-            ServerLoop home,
+            ServerLoop serverLoop,
             RequestDispatcher dispatcher,
             ServerLimits limits,
             @Nullable AccessControl control) {
         this.conn = conn;
-        this.home = home;
+        this.serverLoop = serverLoop;
         this.dispatcher = dispatcher;
         this.limits = limits;
-        this.heardNanos = home.now();
+        this.lastActivityNanos = serverLoop.now();
         this.access = control == null ? null : new PeerAccess(control, this, conn);
     }
 
@@ -90,13 +90,13 @@ final class Session implements ConnHandler {
         return bytes == 0;
     }
 
-    long heardNanos() {
-        return heardNanos;
+    long lastActivityNanos() {
+        return lastActivityNanos;
     }
 
     /** Returns the connection's loop. */
-    ServerLoop home() {
-        return home;
+    ServerLoop serverLoop() {
+        return serverLoop;
     }
 
     /**
@@ -119,29 +119,29 @@ final class Session implements ConnHandler {
             frame.release();
             return;
         }
-        heardNanos = home.now();
+        lastActivityNanos = serverLoop.now();
         Request request;
         try {
             request = decoder.decode(frame);
         } catch (MalformedFrameException malformed) {
-            dispatcher.closings().add(conn.peer(), malformed, heardNanos);
+            dispatcher.closings().add(conn.peer(), malformed, lastActivityNanos);
             conn.close();
             return;
         }
-        if (!parked.isEmpty() || !begins(request)) {
+        if (!parked.isEmpty() || !tryStart(request)) {
             parked.add(request);
-            readOn(false);
+            setReading(false);
         }
     }
 
     /** Starts a request or responds to it immediately. Returns false if the request has to wait. */
-    private boolean begins(Request request) {
+    private boolean tryStart(Request request) {
         if (access != null) {
-            if (access.looksUp(request)) {
+            if (access.awaitsLookup(request)) {
                 return false;
             }
-            if (access.takes(request)) {
-                access.forget();
+            if (access.intercept(request)) {
+                access.clearLookup();
                 return true;
             }
         }
@@ -150,7 +150,7 @@ final class Session implements ConnHandler {
         }
         begin(request);
         if (access != null) {
-            access.forget();
+            access.clearLookup();
         }
         return true;
     }
@@ -163,22 +163,22 @@ final class Session implements ConnHandler {
     }
 
     private boolean admits() {
-        return bytes < limits.connectionBytes().bytes() && conn.writable() && home.admits(this);
+        return bytes < limits.connectionBytes().bytes() && conn.writable() && serverLoop.admits(this);
     }
 
     private void begin(Request request) {
         int charge = charge(request);
         if (isPoll(request)) {
-            if (polls >= limits.pollsPerConnection() || !home.admitsPoll()) {
-                send(StatusResponses.refusal(request, Status.BUSY));
+            if (polls >= limits.pollsPerConnection() || !serverLoop.admitsPoll()) {
+                send(StatusResponses.forRequest(request, Status.BUSY));
                 return;
             }
             polls++;
-            home.polls(1);
-            polled = true;
+            serverLoop.polls(1);
+            hasPolled = true;
         }
         bytes += charge;
-        home.took(charge);
+        serverLoop.charge(charge);
         dispatcher.dispatch(this, request, charge);
     }
 
@@ -212,7 +212,7 @@ final class Session implements ConnHandler {
     @Override
     public void onSecured(Conn from) {
         if (access != null) {
-            access.secured();
+            access.onSecured();
         }
     }
 
@@ -220,7 +220,7 @@ final class Session implements ConnHandler {
     void startTls(Request.StartTls request) {
         Response accepted = new Response.Plain(request.tag(), request.operation(), Status.OK);
         if (!conn.secureAfter(WireV3.encode(accepted, dispatcher.allocator()))) {
-            reply(StatusResponses.refusal(request, Status.BAD_REQUEST));
+            reply(StatusResponses.forRequest(request, Status.BAD_REQUEST));
         }
     }
 
@@ -235,11 +235,11 @@ final class Session implements ConnHandler {
      * Passes a response from the loop {@code from} to the connection's loop, which then calls {@link #complete}. Takes
      * ownership of the response.
      */
-    void answer(ServerLoop from, Request request, Response response, int charge) {
-        if (from == home) {
+    void respond(ServerLoop from, Request request, Response response, int charge) {
+        if (from == serverLoop) {
             complete(request, response, charge);
         } else {
-            from.queueTo(home).add(new CrossLoopQueue.Task() {
+            from.queueTo(serverLoop).add(new CrossLoopQueue.Task() {
                 @Override
                 public void run() {
                     complete(request, response, charge);
@@ -258,10 +258,10 @@ final class Session implements ConnHandler {
         bytes -= charge;
         if (isPoll(request)) {
             polls--;
-            home.polls(-1);
+            serverLoop.polls(-1);
         }
         send(response);
-        home.gave(charge);
+        serverLoop.release(charge);
         if (!parked.isEmpty() || !reading) {
             resumeSoon();
         }
@@ -289,7 +289,7 @@ final class Session implements ConnHandler {
         readBytes = Math.max(Math.max(size, READ_BYTES_MIN), readBytes - readBytes / 16);
         ByteBufAllocator allocator = dispatcher.allocator();
         boolean v3 = read.tag().v3();
-        if (size < SHARED_BODY_MIN) {
+        if (size < ZERO_COPY_BYTES_MIN) {
             conn.send(v3 ? WireV3.encode(read, allocator) : WireV2.encode(read, allocator));
             return;
         }
@@ -305,19 +305,19 @@ final class Session implements ConnHandler {
     public void onWritable(Conn from, boolean writable) {
         congested = !writable;
         if (writable) {
-            heardNanos = home.now();
+            lastActivityNanos = serverLoop.now();
             resumeSoon();
         } else {
-            readOn(false);
+            setReading(false);
         }
     }
 
     /** Retries the waiting requests. This runs as a separate task, so that responses and requests do not recurse. */
     void resumeSoon() {
-        if (!resuming && !closed) {
-            resuming = true;
+        if (!resumeScheduled && !closed) {
+            resumeScheduled = true;
             conn.loop().execute(() -> {
-                resuming = false;
+                resumeScheduled = false;
                 resume();
             });
         }
@@ -326,17 +326,17 @@ final class Session implements ConnHandler {
     private void resume() {
         while (!closed && !parked.isEmpty()) {
             Request next = parked.remove();
-            if (!begins(next)) {
+            if (!tryStart(next)) {
                 parked.addFirst(next);
                 return;
             }
         }
         if (!closed && conn.writable()) {
-            readOn(true);
+            setReading(true);
         }
     }
 
-    private void readOn(boolean on) {
+    private void setReading(boolean on) {
         if (reading != on) {
             reading = on;
             conn.reading(on);
@@ -349,16 +349,16 @@ final class Session implements ConnHandler {
     public void onClosed(Conn from, @Nullable Throwable cause) {
         closed = true;
         if (access != null) {
-            access.ended();
+            access.onClosed();
         }
         parked.forEach(Request::release);
         parked.clear();
         dispatcher.closed(this);
         if (cause instanceof DaybookException refused) {
             // Log only closes that this bookie has caused. Network errors are routine.
-            dispatcher.closings().add(conn.peer(), refused, home.now());
+            dispatcher.closings().add(conn.peer(), refused, serverLoop.now());
         }
-        if (polled) {
+        if (hasPolled) {
             dispatcher.abandon(this);
         }
     }
@@ -369,8 +369,8 @@ final class Session implements ConnHandler {
     }
 
     /** Closes the connection and logs the reason. */
-    void close(String why) {
-        dispatcher.closings().add(conn.peer(), new TransportException(why, null), home.now());
+    void close(String reason) {
+        dispatcher.closings().add(conn.peer(), new TransportException(reason, null), serverLoop.now());
         conn.close();
     }
 }

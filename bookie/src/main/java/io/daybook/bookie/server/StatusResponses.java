@@ -14,7 +14,7 @@ final class StatusResponses {
     private StatusResponses() {}
 
     /** Returns the response with the given status, and releases the request's buffers. */
-    static Response refusal(Request request, Status status) {
+    static Response forRequest(Request request, Status status) {
         request.release();
         if (request instanceof Request.Add add) {
             return new Response.Add(add.tag(), status, add.ledgerId(), add.entryId());
@@ -48,12 +48,12 @@ final class StatusResponses {
             return new Response.ListEntries(list.tag(), status, list.ledgerId(), null);
         }
         if (request instanceof Request.Refused refused) {
-            return ofForm(refused, status);
+            return forRefusedRequest(refused, status);
         }
         return new Response.Plain(request.tag(), request.operation(), status);
     }
 
-    private static Response ofForm(Request.Refused refused, Status status) {
+    private static Response forRefusedRequest(Request.Refused refused, Status status) {
         return switch (refused.operation()) {
             case ADD -> new Response.Add(refused.tag(), status, refused.ledgerId(), refused.entryId());
             case READ -> Response.Read.failed(refused.tag(), status, refused.ledgerId(), refused.entryId());

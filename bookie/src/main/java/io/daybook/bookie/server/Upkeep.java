@@ -35,9 +35,9 @@ final class Upkeep {
     private final GarbageCollection garbage;
     private final MovedCopies moved;
     private final SuspectReview suspects;
-    private final DamageHandling damage;
+    private final DamageHandler damage;
     private final RequestedScrub scrub;
-    private final OrderFollower orders;
+    private final OperatorCommandWatcher orders;
     private final Function<Boolean, Promise<Void>> readOnly;
     private final Loop control;
 
@@ -70,10 +70,10 @@ final class Upkeep {
         RepairRequests repairs = new RepairRequests(self, incarnation, metadata, seams.metrics(), control);
         this.suspects =
                 new SuspectReview(store, records, self, seams.loops().serving(), requests::trust, repairs, control);
-        this.damage = new DamageHandling(self, records, requests, suspects, control);
+        this.damage = new DamageHandler(self, records, requests, suspects, control);
         this.scrub = new RequestedScrub(
-                self, store, ScrubState.in(metadata, metadata.cluster()), suspects, damage::found, control);
-        this.orders = new OrderFollower(
+                self, store, ScrubState.in(metadata, metadata.cluster()), suspects, damage::onDamage, control);
+        this.orders = new OperatorCommandWatcher(
                 new OperatorCommandStore(metadata, metadata.cluster()), self, this::onOrders, control);
     }
 
@@ -84,7 +84,7 @@ final class Upkeep {
                     LOG.warn("bookie {} cannot read its scrub request yet: {}", self, failure.getMessage());
                     return List.of();
                 }))
-                .thenAccept(damaged -> damaged.forEach(ledger -> damage.suspect(ledger.value())));
+                .thenAccept(damaged -> damaged.forEach(ledger -> damage.markSuspect(ledger.value())));
     }
 
     /** Deletes ledgers only while {@code restores} permits it. */
@@ -98,7 +98,7 @@ final class Upkeep {
         moved.start();
         suspects.start();
         scrub.start();
-        store.scrub(ledger -> control.execute(() -> damage.found(ledger)));
+        store.scrub(ledger -> control.execute(() -> damage.onDamage(ledger)));
     }
 
     void close() {

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class AccessRulesTest {
 
     @Test
-    void addUpAndGiveNothingToWhoIsNotNamed() {
+    void rolesOfMatchingLinesAreCombinedAndOtherIdentitiesHaveNone() {
         AccessRules rules = AccessRules.parse("""
                 # who may what
                 client/app     write      # its own ledgers
@@ -27,18 +27,18 @@ final class AccessRulesTest {
     }
 
     @Test
-    void holdInOneNamespaceIfTheySaySo() {
+    void aRuleCanBeLimitedToOneNamespace() {
         AccessRules rules = AccessRules.parse("client/* read\nclient/billing write recover in:billing", "rules");
 
         assertThat(rules.roles("client/billing")).containsExactly(Role.READ);
         assertThat(rules.roles("client/billing", "billing")).containsExactly(Role.WRITE, Role.READ, Role.RECOVER);
         assertThat(rules.roles("client/billing", "orders")).containsExactly(Role.READ);
-        assertThat(rules.differ("client/billing")).isTrue();
-        assertThat(rules.differ("client/orders")).isFalse();
+        assertThat(rules.hasNamespaceRules("client/billing")).isTrue();
+        assertThat(rules.hasNamespaceRules("client/orders")).isFalse();
     }
 
     @Test
-    void byDefaultEachKindMayDoWhatItNeeds() {
+    void theDefaultRulesGiveEachKindOfPeerTheRolesItNeeds() {
         assertThat(AccessRules.DEFAULT.roles("client/admin")).contains(Role.ADMIN);
         assertThat(AccessRules.DEFAULT.roles("client/app")).doesNotContain(Role.ADMIN, Role.REPLICATE);
         assertThat(AccessRules.DEFAULT.roles("bookie/b1")).doesNotContain(Role.ADMIN, Role.WRITE);
@@ -54,7 +54,7 @@ final class AccessRulesTest {
                 "client/app in:a",
                 "client/app read in:a in:b"
             })
-    void sayWhichLineIsWrong(String line) {
+    void anErrorNamesTheInvalidLine(String line) {
         assertThatThrownBy(() -> AccessRules.parse("client/a read\n" + line, "rules.txt"))
                 .isInstanceOf(BookieException.Refused.class)
                 .hasMessageContaining("rules.txt, line 2");

@@ -49,7 +49,7 @@ final class AbuseTest {
     }
 
     @Test
-    void nonsenseClosesItsOwnConnectionOnly() throws IOException {
+    void garbageClosesOnlyItsOwnConnection() throws IOException {
         Random random = new Random(42);
         try (RawPeer steady = new RawPeer(cluster.address(0))) {
             for (int i = 0; i < 200; i++) {
@@ -67,7 +67,7 @@ final class AbuseTest {
     }
 
     @Test
-    void announcedSizesCostNothingUntilTheBytesCome() throws IOException {
+    void aFrameLengthAllocatesNothingUntilTheBytesArrive() throws IOException {
         long before = Buffers.POOL.pinnedDirectMemory();
         List<RawPeer> peers = new ArrayList<>();
         try (RawPeer steady = new RawPeer(cluster.address(0))) {
@@ -89,7 +89,7 @@ final class AbuseTest {
     }
 
     @Test
-    void peersThatNeverFinishTheirFramesGiveWayToThoseThatDo() throws IOException {
+    void incompleteFramesDoNotBlockOtherClients() throws IOException {
         long before = Buffers.POOL.pinnedDirectMemory();
         byte[] half =
                 ByteBuffer.allocate(1 << 20).putInt(0, 5 * 1024 * 1024 - 4).array();
@@ -115,7 +115,7 @@ final class AbuseTest {
     }
 
     @Test
-    void anOversizedFrameClosesAtItsLength() throws IOException {
+    void anOversizedFrameIsRejectedByItsLengthPrefix() throws IOException {
         try (RawPeer peer = new RawPeer(cluster.address(0))) {
             peer.send(ByteBuffer.allocate(4).putInt(5 * 1024 * 1024 - 3).array());
 
@@ -124,7 +124,7 @@ final class AbuseTest {
     }
 
     @Test
-    void aConnectionCutInTheMiddleOfAFrameLeavesNothing() throws IOException {
+    void aConnectionThatClosesMidFrameLeaksNothing() throws IOException {
         for (int i = 0; i < 20; i++) {
             try (RawPeer peer = new RawPeer(cluster.address(0))) {
                 peer.send(ByteBuffer.allocate(60_000).putInt(0, 70_000).array());
@@ -142,7 +142,7 @@ final class AbuseTest {
     @Test
     @org.junit.jupiter.api.Tag("benchmark")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
-    void aCrowdOfThemStaysWithinTheBudget() throws Exception {
+    void manyAbusiveClientsStayWithinTheMemoryBudget() throws Exception {
         // Use the production level, because this test measures memory.
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
         long ledger;

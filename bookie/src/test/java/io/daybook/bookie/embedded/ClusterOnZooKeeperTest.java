@@ -45,7 +45,7 @@ final class ClusterOnZooKeeperTest {
     Path directory;
 
     @Test
-    void aClusterIsMadeABookieJoinsAndLedgersComeAndGo() {
+    void initializesAClusterRegistersABookieAndCreatesAndDeletesLedgers() {
         try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory.resolve("zk"), 0);
                 ThreadLoop loop = ThreadLoop.start("db-test", SystemClock.INSTANCE);
                 MetaStore store = Awaiting.real(ZooKeeperMetaStore.open(server.uri(), SESSION, loop));

@@ -116,10 +116,10 @@ final class CrowdTest {
      * attack.
      */
     @Test
-    void whoDawdlesHoldsNobodyUp() throws Exception {
+    void slowHandshakesDoNotDelayOtherClients() throws Exception {
         HostPort bookie = cluster.address(0);
         List<String> arguments = List.of(bookie.host(), "" + bookie.port(), "" + CROWD);
-        try (JvmProcess crowd = JvmProcess.startNice(folder, Dawdlers.class, arguments)) {
+        try (JvmProcess crowd = JvmProcess.startNice(folder, SlowHandshakeClients.class, arguments)) {
             for (int i = 0; i < WARM_UP_VISITS; i++) {
                 slowedBy(crowd);
             }
@@ -155,7 +155,7 @@ final class CrowdTest {
      * Neither unauthorized nor authorized clients can fill the bookie's memory with requests for nonexistent ledgers.
      */
     @Test
-    void ledgersThatDoNotExistLeaveNothing() throws Exception {
+    void requestsForNonexistentLedgersLeaveNoState() throws Exception {
         long written = written();
         ask("subject/stranger", Status.UNAUTHORIZED);
         ask("client/app", Status.NO_SUCH_LEDGER);

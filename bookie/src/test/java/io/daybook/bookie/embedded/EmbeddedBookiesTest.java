@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 final class EmbeddedBookiesTest {
     @Test
-    void bookiesStopCrashAndComeBackWhereTheyWere() {
+    void bookiesRestartAtTheSameAddressAfterAStopOrCrash() {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(2)) {
             var first = cluster.address(0);
             cluster.stop(0);
@@ -23,7 +23,7 @@ final class EmbeddedBookiesTest {
     }
 
     @Test
-    void tellsThatZooKeeperHasEnded() throws Exception {
+    void reportsThatZooKeeperHasStopped() throws Exception {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(1)) {
             EmbeddedZooKeeperTest.endAcceptor(cluster.uri().servers().get(0));
 

@@ -31,7 +31,7 @@ final class EmbeddedZooKeeperTest {
     Path directory;
 
     @Test
-    void remembersAcrossARestartOnTheSamePort() throws Exception {
+    void keepsItsDataAcrossARestartOnTheSamePort() throws Exception {
         int port;
         try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory, 0);
                 ThreadLoop loop = ThreadLoop.start("db-test", SystemClock.INSTANCE);
@@ -80,7 +80,7 @@ final class EmbeddedZooKeeperTest {
     }
 
     @Test
-    void saysThatItsPortIsInUse(@TempDir Path other) {
+    void reportsThatItsPortIsInUse(@TempDir Path other) {
         try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory, 0)) {
             int port = server.address().port();
 
@@ -92,7 +92,7 @@ final class EmbeddedZooKeeperTest {
     }
 
     @Test
-    void saysThatItEndedWhenItsDiskFailed(@TempDir Path elsewhere) throws Exception {
+    void reportsThatItStoppedWhenItsDiskFails(@TempDir Path elsewhere) throws Exception {
         EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory, 0);
         int port = server.address().port();
         Files.move(directory.resolve("data/version-2"), elsewhere.resolve("lost"));
@@ -100,8 +100,7 @@ final class EmbeddedZooKeeperTest {
 
         try (ThreadLoop loop = ThreadLoop.start("db-test", SystemClock.INSTANCE)) {
             // Creating the session is the server's first write.
-            ZooKeeperMetaStore.open(
-                    server.uri(), Duration.ofSeconds(1), loop);
+            ZooKeeperMetaStore.open(server.uri(), Duration.ofSeconds(1), loop);
 
             assertThatThrownBy(() -> Awaiting.real(server.ended()))
                     .isInstanceOf(BookieException.Stopped.class)
@@ -114,7 +113,7 @@ final class EmbeddedZooKeeperTest {
     }
 
     @Test
-    void saysThatItEndedWhenItTakesNoConnectionsAnyMore() throws Exception {
+    void reportsThatItStoppedWhenItsAcceptorDies() throws Exception {
         try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory, 0)) {
             endAcceptor(server.address());
 

@@ -141,9 +141,7 @@ final class ServerBehaviourTest {
         }
         String actual = meaning(answer.frame());
         if (deviation != null) {
-            assertThat(actual)
-                    .as("%s, deviating: %s", name, deviation.ordered())
-                    .contains(deviation.expected());
+            assertThat(actual).as("%s, deviating: %s", name, deviation.rule()).contains(deviation.expected());
         } else if (step.get("responseFrameHex") == null) {
             // The recording has no frames from inside a TLS connection.
             assertThat(actual).as(name).contains("NO_SUCH_LEDGER");
@@ -272,7 +270,7 @@ final class ServerBehaviourTest {
      * @param expected text that Daybook's response contains
      * @param rule the protocol rule that requires the difference
      */
-    private record Deviation(int[] scenarios, String step, String expected, String ordered) {
+    private record Deviation(int[] scenarios, String step, String expected, String rule) {
         private static final String MISSING = "wire protocol 6.10: a request without its sub-message may be EBADREQ";
         private static final String STORAGES = "where the storages differ, SortedLedgerStorage decides";
         private static final String FIRST_COPY =
@@ -305,8 +303,8 @@ final class ServerBehaviourTest {
                 both(6, 6, "read entry 1 after overwrite", "READ OK 1200000/1 body " + FIRST_COPY, STORAGES),
                 both(11, 11, "list entries", "LIST_ENTRIES OK 1200050 " + ENTRIES_0_1_3, STORAGES));
 
-        private static Deviation both(int sorted, int db, String step, String expected, String ordered) {
-            return new Deviation(new int[] {sorted, db}, step, expected, ordered);
+        private static Deviation both(int sorted, int db, String step, String expected, String rule) {
+            return new Deviation(new int[] {sorted, db}, step, expected, rule);
         }
 
         static @Nullable Deviation of(int scenario, String step) {

@@ -121,14 +121,14 @@ final class StockBookiesTest {
 
     @ParameterizedTest
     @CsvSource({"V2, CRC32C", "V3, HMAC"})
-    void ourClientDoesAllItsWorkOnStockBookies(ClientConfig.Wire wire, DigestType digest) throws Exception {
+    void allClientOperationsWorkOnStockBookies(ClientConfig.Wire wire, DigestType digest) throws Exception {
         work(wire, digest, 1_000);
     }
 
     @ParameterizedTest
     @Tag("long")
     @CsvSource({"V2, CRC32", "V2, DUMMY", "V2, HMAC", "V3, CRC32", "V3, CRC32C", "V3, DUMMY"})
-    void soItDoesWithTheOtherDigests(ClientConfig.Wire wire, DigestType digest) throws Exception {
+    void allClientOperationsWorkWithTheOtherDigests(ClientConfig.Wire wire, DigestType digest) throws Exception {
         work(wire, digest, 10_000);
     }
 
@@ -224,7 +224,7 @@ final class StockBookiesTest {
     }
 
     @Test
-    void r111ALedgerWithEntriesNobodyForcedIsTakenOverFromStockBookies() throws Exception {
+    void r111ALedgerWithUnforcedEntriesIsRecoveredFromStockBookies() throws Exception {
         try (Session session = Session.open(ClientConfig.Wire.V2)) {
             LedgerOptions options =
                     options(new Replication(3, 3, 2), DigestType.CRC32C).withDeferredSync(true);

@@ -41,14 +41,14 @@ final class StockInteropTest {
 
     @ParameterizedTest
     @CsvSource({"v3, CRC32C", "v2, CRC32"})
-    void theStockClientDoesAllItsWorkOnOurBookies(String wire, String digest) throws IOException {
+    void allStockClientOperationsWorkOnDaybookBookies(String wire, String digest) throws IOException {
         work(wire, digest);
     }
 
     @ParameterizedTest
     @Tag("long")
     @CsvSource({"v3, CRC32", "v3, DUMMY", "v3, MAC", "v2, MAC", "v2, CRC32C", "v2, DUMMY"})
-    void soItDoesWithTheOtherDigests(String wire, String digest) throws IOException {
+    void allStockClientOperationsWorkWithTheOtherDigests(String wire, String digest) throws IOException {
         work(wire, digest);
     }
 

@@ -67,7 +67,7 @@ final class StockTlsTest {
     }
 
     @Test
-    void itIsRefusedWithACertificateOfAnotherAuthority() throws IOException {
+    void theStockClientIsRejectedWithACertificateOfAnotherCa() throws IOException {
         assertThat(say("client", foreign.issueForMachine("stock"), authority.file(), "v3"))
                 .isEqualTo("REFUSED");
         assertThat(say("client", authority.issueForMachine("stranger"), authority.file(), "v3"))
@@ -76,7 +76,7 @@ final class StockTlsTest {
     }
 
     @Test
-    void ourClientSpeaksTlsToAStockBookie() throws Exception {
+    void theDaybookClientUsesTlsWithAStockBookie() throws Exception {
         try (EmbeddedBookies metadata = EmbeddedBookies.start(0);
                 StockProcess other = StockProcess.start(
                         folder, "StockTls", List.of(metadata.uri().toString(), folder.toString()))) {

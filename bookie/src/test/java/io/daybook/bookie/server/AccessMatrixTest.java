@@ -118,7 +118,7 @@ final class AccessMatrixTest {
     }
 
     /** An authentication plug-in that accepts whatever identity a client claims. */
-    private static final class Credulous implements AuthProvider {
+    private static final class TrustingProvider implements AuthProvider {
         @Override
         public String name() {
             return "credulous";
@@ -171,7 +171,7 @@ final class AccessMatrixTest {
     /** Ledgers with odd ids are in the namespace "ours", and the others in a different one. */
     @BeforeEach
     void listen() {
-        namespaces.ask((ledger, loop) -> loop.completed(ledger % 2 == 1 ? "ours" : "theirs"));
+        namespaces.setSource((ledger, loop) -> loop.completed(ledger % 2 == 1 ? "ours" : "theirs"));
         var log = new MemoryDurableLog(new MemoryDurableLog.Platter(), node.loop("journal"), 100_000);
         RequestDispatcher dispatcher = new RequestDispatcher(
                 loops,
@@ -183,7 +183,7 @@ final class AccessMatrixTest {
                 new AccessControl(
                         () -> rules,
                         namespaces,
-                        new Credulous(),
+                        new TrustingProvider(),
                         new UnauthenticatedLimit(loops.all().get(0).clock()),
                         new AuditLog(denials::add)));
         Transport transport = node.transport(5 << 20, loops);
@@ -228,7 +228,7 @@ final class AccessMatrixTest {
     }
 
     @Test
-    void noOperationIsForgotten() {
+    void theMatrixCoversEveryOperation() {
         Set<Operation> known = EnumSet.copyOf(OTHERS);
         ROWS.forEach(row -> known.add(row.operation));
 
@@ -300,7 +300,7 @@ final class AccessMatrixTest {
     }
 
     @Test
-    void whoStealsAWritersIdentityStopsNobody() {
+    void aStolenWriteRoleCannotStopOtherWriters() {
         connectAs("user/write");
         assertThat(peer.ask(add(70, false))).isEqualTo(Status.OK);
         SimPeer thief = new SimPeer(world, world.node("thief"));
@@ -320,7 +320,7 @@ final class AccessMatrixTest {
     }
 
     @Test
-    void whoProvesNothingIsCutOffAndCannotTakeAllPlaces() {
+    void unauthenticatedClientsTimeOutAndCannotUseUpAllConnections() {
         List<SimPeer> idlers = new ArrayList<>();
         for (int i = 0; i < 65; i++) {
             idlers.add(new SimPeer(world, world.node("idler")));

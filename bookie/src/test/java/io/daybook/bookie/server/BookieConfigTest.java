@@ -50,7 +50,7 @@ final class BookieConfigTest {
     }
 
     @Test
-    void takesEveryKey() {
+    void readsEveryKey() {
         ConfigTree tree = tree(Map.ofEntries(
                 Map.entry("memory", "1GiB"),
                 Map.entry("bookie.folder", "/d"),
@@ -118,7 +118,7 @@ final class BookieConfigTest {
         "bookie.tls.key, /k.pem",
         "bookie.access.rules, /rules",
     })
-    void refusesWhatIsOutOfBounds(String key, String value) {
+    void rejectsValuesOutOfRange(String key, String value) {
         ConfigTree tree = tree(Map.of(key, value));
 
         BookieConfig.from(tree);

@@ -112,7 +112,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void whatWasAcknowledgedIsThereAfterACrash() {
+    void acknowledgedEntriesSurviveACrash() {
         initialise();
         BookieServer server = start();
         peer.connect(server.address());
@@ -140,7 +140,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void outOfAnotherClusterItStaysAndServesWhatItHolds() {
+    void doesNotJoinAnotherClusterButKeepsServingItsEntries() {
         initialise();
         BookieServer server = start();
         peer.connect(server.address());
@@ -165,7 +165,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void anOrderlyStopLeavesNothingToReplayAndNobodyRegistered() {
+    void aGracefulStopUnregistersAndLeavesNothingToReplay() {
         initialise();
         BookieServer server = start();
         peer.connect(server.address());
@@ -181,7 +181,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void announcesTheLargestFrameThatItTakes() {
+    void advertisesItsMaximumFrameSize() {
         initialise();
         BookieServer server = start();
 
@@ -193,7 +193,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void aNearlyFullDiskMakesItReadOnlyUntilThereIsRoomAgain() {
+    void isReadOnlyWhileADiskIsNearlyFull() {
         initialise();
         BookieServer server = start();
         peer.connect(server.address());
@@ -217,7 +217,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void aStallOfTheJournalsDiskMakesAddsWaitAndRefusesNone() {
+    void aStalledJournalDelaysAddsButRejectsNone() {
         initialise();
         JournalConfig journal = config().journal().withQueueSizeMax(DataSize.mebibytes(1));
         BookieServer server = world.await(BookieServer.start(config().withJournal(journal), seams(node)));
@@ -238,7 +238,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void whileAnOperatorWantsItReadOnlyARestartOffersItForNoNewLedger() {
+    void neverRegistersAsWritableIfAnOperatorMadeItReadOnly() {
         initialise();
         BookieServer server = start();
         SimNode admin = world.node("admin");
@@ -263,7 +263,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void aStartOnANearlyFullDiskOffersItForNoNewLedger() {
+    void neverRegistersAsWritableIfItStartsOnANearlyFullDisk() {
         initialise();
         world.await(start().stop());
         node.disk().budget(node.disk().usedBytes() + (100 << 20));
@@ -287,7 +287,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void aTombstoneBuriesTheLedgerItIsOfAndNotALaterOneWithItsNumber() {
+    void aTombstoneDoesNotDeleteALaterLedgerWithTheSameId() {
         initialise();
         SimNode admin = world.node("admin");
         Loop loop = admin.loop("admin");
@@ -336,7 +336,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void aFullDiskKeepsItNeitherFromStartingNorFromServingAndFencing() {
+    void startsServesReadsAndFencesOnAFullDisk() {
         initialise();
         BookieServer server = start();
         peer.connect(server.address());
@@ -389,7 +389,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void aFailedSyncEndsTheProcessAlsoWhileTheMetadataStoreDoesNotAnswer() {
+    void aFailedSyncEndsTheProcessEvenDuringAMetadataOutage() {
         initialise();
         BookieServer server = start();
         peer.connect(server.address());
@@ -406,7 +406,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void anOrderlyStopDoesNotWaitForAMetadataStoreThatIsGoneToo() {
+    void aGracefulStopDoesNotWaitForAnUnavailableMetadataStore() {
         initialise();
         BookieServer server = start();
         peer.connect(server.address());
@@ -457,7 +457,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void endsWhenAnotherProcessHasTakenItsPlace() {
+    void exitsWhenAnotherProcessRegistersUnderItsId() {
         initialise();
         BookieServer server = start();
         world.network().cutBoth("b1", SimWorld.METADATA);
@@ -486,7 +486,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void requestsOfManyLedgersOverOneConnectionComeBackFromAllLoops() {
+    void oneConnectionGetsResponsesForLedgersOnAllLoops() {
         initialise();
         BookieServer server = start();
         peer.connect(server.address());

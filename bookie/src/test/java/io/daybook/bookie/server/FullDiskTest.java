@@ -110,7 +110,7 @@ final class FullDiskTest {
                 22_000_000,
                 30_000_000
             })
-    void nothingIsLostAndReadsAndFencesGoOnUntilThereIsRoom(int room) {
+    void nothingIsLostAndReadsAndFencesWorkWhileTheDiskIsFull(int room) {
         begin(room);
         long next = 1;
         while (next <= 5) {
@@ -173,7 +173,7 @@ final class FullDiskTest {
     }
 
     @Test
-    void aSmallDiskOfAJournalTakesEntriesAgainAfterABurst() {
+    void aSmallJournalDiskAcceptsEntriesAgainAfterABurst() {
         settings.put("bookie.journal.file-size-max", "512MiB");
         settings.put("bookie.storage.flush-interval", "60s");
         settings.put("bookie.storage.write-cache", "400MiB");

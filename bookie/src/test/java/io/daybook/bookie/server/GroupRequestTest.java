@@ -94,7 +94,7 @@ final class GroupRequestTest {
     }
 
     @AfterEach
-    void allIsGivenBack() {
+    void allResourcesAreReleased() {
         peer.release();
         for (Loop loop : loops.all()) {
             assertThat(dispatcher.bytesUnderWay(loop)).isZero();
@@ -117,7 +117,7 @@ final class GroupRequestTest {
     }
 
     /** Returns the status received so far for each entry, and checks that none was reported twice. */
-    private List<@Nullable Status> told(int count) {
+    private List<@Nullable Status> statuses(int count) {
         @Nullable Status[] all = new @Nullable Status[count];
         for (Response answer : peer.answers()) {
             AddOutcomes outcomes = ((Response.GroupAdd) answer).outcomes();
@@ -136,9 +136,9 @@ final class GroupRequestTest {
     }
 
     private List<@Nullable Status> awaitAll(int count) {
-        boolean came = world.runUntil(() -> !told(count).contains(null), Duration.ofSeconds(30));
+        boolean came = world.runUntil(() -> !statuses(count).contains(null), Duration.ofSeconds(30));
         assertThat(came).isTrue();
-        return told(count);
+        return statuses(count);
     }
 
     private static List<Status> all(int count, Status status) {
@@ -146,7 +146,7 @@ final class GroupRequestTest {
     }
 
     @Test
-    void entriesOfManyLedgersOnAllLoopsAreStoredAndAnsweredInTheirPlaces() {
+    void entriesOfLedgersOnAllLoopsAreStoredAndGetTheirOwnStatus() {
         List<ByteBuf> entries = new ArrayList<>();
         for (long ledger = 1; ledger <= 20; ledger++) {
             entries.add(entry(ledger, 0));
@@ -164,7 +164,7 @@ final class GroupRequestTest {
     }
 
     @Test
-    void entriesOfALedgerComeInOrderAlsoWithOthersBetweenThem() {
+    void interleavedEntriesOfALedgerKeepTheirOrder() {
         send(KEY, entry(1, 0), entry(2, 0), entry(1, 1), entry(2, 1), entry(1, 2));
 
         assertThat(awaitAll(5)).isEqualTo(all(5, Status.OK));
@@ -194,19 +194,19 @@ final class GroupRequestTest {
     }
 
     @Test
-    void anEntryOfNoLedgerIsRefusedByItself() {
+    void anInvalidLedgerIdFailsOnlyItsOwnEntry() {
         send(KEY, entry(1, 0), entry(-4, 0), entry(3, 0));
 
         assertThat(awaitAll(3)).containsExactly(Status.OK, Status.BAD_REQUEST, Status.OK);
     }
 
     @Test
-    void aLedgerThatWaitsHoldsBackNoOther() {
+    void aWaitingLedgerDoesNotDelayOthers() {
         slow = 2;
         send(KEY, entry(1, 0), entry(2, 0), entry(2, 1), entry(3, 0));
         world.runFor(Duration.ofSeconds(1));
 
-        assertThat(told(4)).containsExactly(Status.OK, null, null, Status.OK);
+        assertThat(statuses(4)).containsExactly(Status.OK, null, null, Status.OK);
         long underWay =
                 loops.all().stream().mapToLong(dispatcher::bytesUnderWay).sum();
         // The whole request was charged 1,256 bytes.
@@ -229,7 +229,7 @@ final class GroupRequestTest {
     }
 
     @Test
-    void aConnectionThatIsGoneTakesNothingAlong() {
+    void aClosedConnectionLeaksNothing() {
         slow = 2;
         send(KEY, entry(1, 0), entry(2, 0), entry(3, 0));
         world.runFor(Duration.ofMillis(100));

@@ -54,7 +54,7 @@ final class IllegalOrderTest {
     private static final byte[] OTHER_KEY = LedgerKeys.masterKey(Password.of("q"));
 
     @Test
-    void aBookieAnswersOrHangsUpAndGoesOnServing() {
+    void aBookieRespondsOrDisconnectsAndKeepsServing() {
         for (int seed = 0; seed < 50; seed++) {
             new Sequence(seed).run();
         }
@@ -62,7 +62,7 @@ final class IllegalOrderTest {
 
     @Test
     @org.junit.jupiter.api.Tag("long")
-    void aBookieAnswersOrHangsUpAndGoesOnServingHoweverLongItGoes() {
+    void aBookieRespondsOrDisconnectsAndKeepsServingInLongRuns() {
         for (int seed = 0; seed < 5_000; seed++) {
             new Sequence(seed).run();
         }

@@ -84,7 +84,7 @@ final class RequestDispatcherTest {
     }
 
     @AfterEach
-    void allIsGivenBack() {
+    void allResourcesAreReleased() {
         peer.release();
         for (Loop loop : loops.all()) {
             assertThat(dispatcher.bytesUnderWay(loop)).isZero();
@@ -103,7 +103,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void aPeerThatTakesNoAnswersGetsNoFurtherOnesIntoMemory() {
+    void aClientThatDoesNotReadCannotPileUpResponses() {
         listen();
         peer.send(add(1, 0, 100_000));
         peer.await(1);
@@ -143,7 +143,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void aConnectionParksAsManyPollsAsItMay() {
+    void longPollsPerConnectionAreLimited() {
         listen();
         peer.send(add(1, 0, 10));
         peer.await(1);
@@ -163,7 +163,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void aFrameThatMakesNoSenseClosesItsConnectionAndNoOther() {
+    void aMalformedFrameClosesOnlyItsOwnConnection() {
         listen();
         SimPeer other = new SimPeer(world, world.node("other"));
         other.connect(ADDRESS);
@@ -185,7 +185,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void aNewcomerTakesThePlaceOfAConnectionThatIsIdleAndOfNoneThatWaitsForSomething() {
+    void aNewConnectionEvictsOnlyAnIdleOne() {
         listen();
         peer.send(add(1, 0, 10));
         peer.await(1);
@@ -204,7 +204,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void pollsLeaveRoomForThoseWhoHaveSomethingToDo() {
+    void longPollsCannotStarveOtherRequests() {
         RequestDispatcher narrow = dispatcher(new ServerLimits(
                 DataSize.kibibytes(8), DataSize.kibibytes(16), DataSize.mebibytes(5), 8, 1_000, 1_000));
         HostPort there = new HostPort("b1", 3182);
@@ -261,7 +261,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void tellsTheSpaceThatWasAskedFor() {
+    void reportsTheRequestedDiskSpace() {
         listen();
         peer.send(new Request.BookieInfo(tag(1), Request.BookieInfo.FREE));
         peer.send(new Request.BookieInfo(tag(2), 3));
@@ -272,7 +272,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void aStridedReadBringsWhatIsHereAndNoMoreThanWasAskedFor() {
+    void aStridedReadReturnsStoredEntriesWithinItsLimits() {
         listen();
         for (int i = 0; i < 30; i++) {
             if (i != 21) {
@@ -348,7 +348,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void aListOfEntriesFitsIntoAnAnswer() {
+    void aListOfEntriesFitsIntoOneResponse() {
         HostPort there = new HostPort("b1", 3182);
         RequestDispatcher narrow = dispatcher(
                 new ServerLimits(DataSize.mebibytes(1), DataSize.mebibytes(4), DataSize.kibibytes(1), 8, 1_000, 1_000));
@@ -401,7 +401,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void everyRequestIsAnswered() {
+    void everyRequestGetsAResponse() {
         listen();
         log.failNextSync("gone");
         peer.send(add(1, 0, 10));

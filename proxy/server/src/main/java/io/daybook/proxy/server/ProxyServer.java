@@ -7,7 +7,7 @@ import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServerPort;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.daybook.admin.HeadLimit;
+import io.daybook.admin.HeaderTimeout;
 import io.daybook.admin.cluster.ClusterApi;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
@@ -115,7 +115,7 @@ public final class ProxyServer implements AutoCloseable {
                 .decorator(EventSourceRetry::decorate)
                 .decorator(new OriginFilter(config))
                 .decorator(this::measure);
-        HeadLimit.set(builder, HEADER_TIMEOUT);
+        HeaderTimeout.install(builder, HEADER_TIMEOUT);
         InetSocketAddress where = new InetSocketAddress(bind.host(), bind.port());
         if (tls == null) {
             builder.http(where);

@@ -6,7 +6,7 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /** Maps each request to the roles that allow it. A client needs only one of these roles. */
-final class NeededRoles {
+final class RequiredRoles {
     private static final Set<Role> WRITING = EnumSet.of(Role.WRITE, Role.ADMIN);
     private static final Set<Role> READING = EnumSet.of(Role.READ, Role.ADMIN);
     private static final Set<Role> FENCING = EnumSet.of(Role.RECOVER, Role.ADMIN);
@@ -14,7 +14,7 @@ final class NeededRoles {
     private static final Set<Role> SYNCING = EnumSet.of(Role.WRITE, Role.RECOVER, Role.REPLICATE, Role.ADMIN);
     private static final Set<Role> ANY = EnumSet.allOf(Role.class);
 
-    private NeededRoles() {}
+    private RequiredRoles() {}
 
     /**
      * Returns the roles that allow a request. The role {@code WRITE} allows neither fencing nor recovery adds, so a

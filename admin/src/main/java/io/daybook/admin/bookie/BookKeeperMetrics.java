@@ -13,7 +13,7 @@ import java.util.Map;
  * Exports the metrics that BookKeeper also has under BookKeeper's names, so that its dashboards and alerts work.
  * Durations are in milliseconds, and quantiles cover the last minute. Thread-safe.
  */
-final class StockMetrics {
+final class BookKeeperMetrics {
     private static final double[] QUANTILES = {0.5, 0.75, 0.95, 0.99, 0.999, 0.9999, 1.0};
     private static final String REQUEST = "daybook.request.seconds";
 
@@ -25,21 +25,21 @@ final class StockMetrics {
      * @param daybookName the metric whose series are summed
      * @param tag a tag value that the series must have; empty to include all series
      */
-    private record Alias(String stock, String type, String ours, String tag) {
-        static Alias counter(String stock, String ours) {
-            return new Alias(stock, "counter", ours, "");
+    private record Alias(String bookKeeperName, String type, String daybookName, String tag) {
+        static Alias counter(String bookKeeperName, String daybookName) {
+            return new Alias(bookKeeperName, "counter", daybookName, "");
         }
 
-        static Alias gauge(String stock, String ours) {
-            return new Alias(stock, "gauge", ours, "");
+        static Alias gauge(String bookKeeperName, String daybookName) {
+            return new Alias(bookKeeperName, "gauge", daybookName, "");
         }
 
-        static Alias summary(String stock, String ours) {
-            return new Alias(stock, "summary", ours, "");
+        static Alias summary(String bookKeeperName, String daybookName) {
+            return new Alias(bookKeeperName, "summary", daybookName, "");
         }
 
-        Alias of(String value) {
-            return new Alias(stock, type, ours, value);
+        Alias withTag(String value) {
+            return new Alias(bookKeeperName, type, daybookName, value);
         }
     }
 
@@ -47,19 +47,19 @@ final class StockMetrics {
     private static final List<Alias> ALIASES = List.of(
             Alias.counter("bookie_WRITE_BYTES", "daybook.received.bytes"),
             Alias.counter("bookie_READ_BYTES", "daybook.sent.bytes"),
-            Alias.summary("bookkeeper_server_ADD_ENTRY_REQUEST", REQUEST).of("add"),
-            Alias.summary("bookkeeper_server_ADD_ENTRY_REQUEST", REQUEST).of("group-add"),
-            Alias.summary("bookkeeper_server_READ_ENTRY_REQUEST", REQUEST).of("read"),
-            Alias.summary("bookkeeper_server_READ_ENTRY_REQUEST", REQUEST).of("batch-read"),
-            Alias.summary("bookkeeper_server_READ_ENTRY_REQUEST", REQUEST).of("strided-read"),
+            Alias.summary("bookkeeper_server_ADD_ENTRY_REQUEST", REQUEST).withTag("add"),
+            Alias.summary("bookkeeper_server_ADD_ENTRY_REQUEST", REQUEST).withTag("group-add"),
+            Alias.summary("bookkeeper_server_READ_ENTRY_REQUEST", REQUEST).withTag("read"),
+            Alias.summary("bookkeeper_server_READ_ENTRY_REQUEST", REQUEST).withTag("batch-read"),
+            Alias.summary("bookkeeper_server_READ_ENTRY_REQUEST", REQUEST).withTag("strided-read"),
             Alias.summary("bookkeeper_server_READ_ENTRY_LONG_POLL_REQUEST", REQUEST)
-                    .of("poll"),
-            Alias.summary("bookkeeper_server_READ_LAC_REQUEST", REQUEST).of("read-lac"),
-            Alias.summary("bookkeeper_server_WRITE_LAC_REQUEST", REQUEST).of("write-lac"),
-            Alias.summary("bookkeeper_server_FORCE_LEDGER_REQUEST", REQUEST).of("force"),
-            Alias.summary("bookkeeper_server_GET_BOOKIE_INFO_REQUEST", REQUEST).of("bookie-info"),
+                    .withTag("poll"),
+            Alias.summary("bookkeeper_server_READ_LAC_REQUEST", REQUEST).withTag("read-lac"),
+            Alias.summary("bookkeeper_server_WRITE_LAC_REQUEST", REQUEST).withTag("write-lac"),
+            Alias.summary("bookkeeper_server_FORCE_LEDGER_REQUEST", REQUEST).withTag("force"),
+            Alias.summary("bookkeeper_server_GET_BOOKIE_INFO_REQUEST", REQUEST).withTag("bookie-info"),
             Alias.summary("bookkeeper_server_GET_LIST_OF_ENTRIES_OF_LEDGER_REQUEST", REQUEST)
-                    .of("list-entries"),
+                    .withTag("list-entries"),
             Alias.summary("bookie_journal_JOURNAL_SYNC", "daybook.journal.sync.seconds"),
             Alias.summary("bookie_journal_JOURNAL_FLUSH_LATENCY", "daybook.journal.write.seconds"),
             Alias.counter("bookie_journal_JOURNAL_WRITE_BYTES", "daybook.journal.written.bytes"),
@@ -67,9 +67,9 @@ final class StockMetrics {
             Alias.gauge("bookie_write_cache_size", "daybook.cache.write.bytes"),
             Alias.gauge("bookie_write_cache_max_size", "daybook.cache.write.max.bytes"),
             Alias.gauge("bookie_read_cache_size", "daybook.cache.read.bytes"),
-            Alias.counter("bookie_write_cache_hits", "daybook.cache.lookups").of("write-cache"),
-            Alias.counter("bookie_read_cache_hits", "daybook.cache.lookups").of("read-cache"),
-            Alias.counter("bookie_read_cache_misses", "daybook.cache.lookups").of("no"),
+            Alias.counter("bookie_write_cache_hits", "daybook.cache.lookups").withTag("write-cache"),
+            Alias.counter("bookie_read_cache_hits", "daybook.cache.lookups").withTag("read-cache"),
+            Alias.counter("bookie_read_cache_misses", "daybook.cache.lookups").withTag("no"),
             Alias.summary("bookie_flush", "daybook.flush.seconds"),
             Alias.gauge("bookie_ACTIVE_ENTRY_LOG_TOTAL", "daybook.entrylog.files"),
             Alias.gauge("bookie_ACTIVE_ENTRY_LOG_SPACE_BYTES", "daybook.entrylog.bytes"),
@@ -85,9 +85,9 @@ final class StockMetrics {
     private List<Family> families = List.of();
     // The number of series from which the families were built. Series are never removed, so an unchanged number means
     // that the families are current. Guarded by this.
-    private int seriesKnown;
+    private int seriesCount;
 
-    StockMetrics(LastMinute recent) {
+    BookKeeperMetrics(LastMinute recent) {
         this.recent = recent;
     }
 
@@ -117,8 +117,8 @@ final class StockMetrics {
 
     private synchronized List<Family> families() {
         List<Metrics.Series> all = recent.metrics().series();
-        if (all.size() != seriesKnown) {
-            seriesKnown = all.size();
+        if (all.size() != seriesCount) {
+            seriesCount = all.size();
             families = familiesOf(all);
         }
         return families;
@@ -128,11 +128,13 @@ final class StockMetrics {
         Map<String, Family> byName = new LinkedHashMap<>();
         for (Alias alias : ALIASES) {
             List<Metrics.Series> named = all.stream()
-                    .filter(series -> series.name().equals(alias.ours()))
+                    .filter(series -> series.name().equals(alias.daybookName()))
                     .toList();
             for (Metrics.Series series : named) {
                 if (alias.tag().isEmpty() || series.tags().contains(alias.tag())) {
-                    byName.computeIfAbsent(alias.stock(), name -> new Family(name, alias.type(), new LinkedHashMap<>()))
+                    byName.computeIfAbsent(
+                                    alias.bookKeeperName(),
+                                    name -> new Family(name, alias.type(), new LinkedHashMap<>()))
                             .samples()
                             .computeIfAbsent(labels(alias, series, named.indexOf(series)), none -> new ArrayList<>())
                             .add(series);
@@ -147,8 +149,8 @@ final class StockMetrics {
      *
      * @param index the position among the series of the same metric; for a journal metric, this is the journal's index
      */
-    private static String labels(Alias alias, Metrics.Series series, int place) {
-        String labels = tag(series, "journal").isEmpty() ? "" : "journalIndex=\"%s\"".formatted(place);
+    private static String labels(Alias alias, Metrics.Series series, int index) {
+        String labels = tag(series, "journal").isEmpty() ? "" : "journalIndex=\"%s\"".formatted(index);
         if (!alias.type().equals("summary")) {
             return labels;
         }
@@ -158,8 +160,8 @@ final class StockMetrics {
     }
 
     private static String tag(Metrics.Series series, String name) {
-        int at = series.tags().indexOf(name);
-        return at < 0 ? "" : series.tags().get(at + 1);
+        int position = series.tags().indexOf(name);
+        return position < 0 ? "" : series.tags().get(position + 1);
     }
 
     private static void writeSum(StringBuilder text, String name, String labels, List<Metrics.Series> parts) {
@@ -171,21 +173,21 @@ final class StockMetrics {
     }
 
     private void writeSummary(StringBuilder text, String name, String labels, List<Metrics.Series> parts) {
-        Distribution ever = Distribution.EMPTY;
-        Distribution lately = Distribution.EMPTY;
+        Distribution total = Distribution.EMPTY;
+        Distribution lastMinute = Distribution.EMPTY;
         for (Metrics.Series series : parts) {
-            ever = ever.plus(series.distribution());
-            lately = lately.plus(recent.durations(series));
+            total = total.plus(series.distribution());
+            lastMinute = lastMinute.plus(recent.durations(series));
         }
         for (double quantile : QUANTILES) {
             line(
                     text,
                     name,
                     labels + ",quantile=\"" + quantile + '"',
-                    lately.count() == 0 ? "NaN" : millis(lately.quantileNanos(quantile)));
+                    lastMinute.count() == 0 ? "NaN" : millis(lastMinute.quantileNanos(quantile)));
         }
-        line(text, name + "_count", labels, Long.toString(ever.count()));
-        line(text, name + "_sum", labels, millis(ever.sumNanos()));
+        line(text, name + "_count", labels, Long.toString(total.count()));
+        line(text, name + "_sum", labels, millis(total.sumNanos()));
     }
 
     /** Converts nanoseconds to milliseconds with three decimal places. */

@@ -13,22 +13,22 @@ import java.util.regex.Pattern;
  * Provides the description of each metric. The descriptions are the table rows of docs/metrics.md, which the build
  * packages as a resource next to this class.
  */
-final class Meanings {
+final class MetricDescriptions {
     private static final String PAGE = "metrics.md";
     private static final Pattern ROW = Pattern.compile("(?m)^\\| (`[^|]*) \\|[^|]*\\| (.*) \\|$");
     private static final Pattern NAME = Pattern.compile("`([^`]+)`");
-    private static final Map<String, String> BY_METER = read();
+    private static final Map<String, String> BY_NAME = read();
 
-    private Meanings() {}
+    private MetricDescriptions() {}
 
     /** Returns the description of a metric as plain text, or an empty string if the manual does not list the metric. */
-    static String of(String meter) {
-        return BY_METER.getOrDefault(meter, "");
+    static String of(String metric) {
+        return BY_NAME.getOrDefault(metric, "");
     }
 
     private static Map<String, String> read() {
         Map<String, String> found = new TreeMap<>();
-        try (InputStream page = Meanings.class.getResourceAsStream(PAGE)) {
+        try (InputStream page = MetricDescriptions.class.getResourceAsStream(PAGE)) {
             if (page == null) {
                 // The resource is missing if an application has repackaged this library. The metrics work without
                 // descriptions.

@@ -15,12 +15,12 @@ import java.time.Duration;
  * A process that opens many connections from different loopback addresses, and sends each TLS handshake at one byte
  * every five seconds. Its arguments are the host, the port and the number of connections.
  */
-final class Dawdlers {
+final class SlowHandshakeClients {
     private static final long BYTE_EVERY_NANOS = Duration.ofSeconds(5).toNanos();
     // The first byte of a TLS handshake record. Repeating it also forms the record's length.
     private static final byte HANDSHAKE = 22;
 
-    private Dawdlers() {}
+    private SlowHandshakeClients() {}
 
     /**
      * Reads commands from standard input, and echoes each when it is done. The command "come" opens all connections,

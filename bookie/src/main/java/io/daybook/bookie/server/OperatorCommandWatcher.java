@@ -16,14 +16,14 @@ import org.slf4j.LoggerFactory;
  * Watches the commands that operators have stored for this bookie in the metadata store, such as read-only mode.
  * Reports them at startup and after each change. Confined to its loop.
  */
-final class OrderFollower {
-    private static final Logger LOG = LoggerFactory.getLogger(OrderFollower.class);
+final class OperatorCommandWatcher {
+    private static final Logger LOG = LoggerFactory.getLogger(OperatorCommandWatcher.class);
 
     private final OperatorCommandStore store;
     private final BookieId self;
-    private final BiConsumer<OperatorCommands, OperatorCommands> changed;
+    private final BiConsumer<OperatorCommands, OperatorCommands> onChange;
     private final Loop loop;
-    private final Promise<Void> begun;
+    private final Promise<Void> firstRead;
 
     // Null until the first read.
     private @Nullable OperatorCommands orders;
@@ -32,23 +32,23 @@ final class OrderFollower {
     /**
      * @param onChange receives the previous and the new commands whenever they differ
      */
-    OrderFollower(
+    OperatorCommandWatcher(
             OperatorCommandStore store,
             BookieId self,
-            BiConsumer<OperatorCommands, OperatorCommands> changed,
+            BiConsumer<OperatorCommands, OperatorCommands> onChange,
             Loop loop) {
         this.store = store;
         this.self = self;
-        this.changed = changed;
+        this.onChange = onChange;
         this.loop = loop;
-        this.begun = loop.promise();
+        this.firstRead = loop.promise();
     }
 
     /** Starts watching. Completes when the current commands have been reported, or reading them has failed. */
     Promise<Void> start() {
         watch = store.watch(self, this::read, loop);
         read();
-        return begun;
+        return firstRead;
     }
 
     void close() {
@@ -59,24 +59,27 @@ final class OrderFollower {
     }
 
     private void read() {
-        Futures.whenDone(store.read(self, loop), loop, (now, failure) -> {
-            if (watch != null && now != null) {
-                heard(now);
+        Futures.whenDone(store.read(self, loop), loop, (latest, failure) -> {
+            if (watch != null && latest != null) {
+                apply(latest);
             } else if (watch != null) {
-                LOG.warn("bookie {} cannot read its operator commands, and keeps the previous ones: {}", self, String.valueOf(failure));
+                LOG.warn(
+                        "bookie {} cannot read its operator commands, and keeps the previous ones: {}",
+                        self,
+                        String.valueOf(failure));
             }
-            begun.complete(null);
+            firstRead.complete(null);
         });
     }
 
-    private void heard(OperatorCommands now) {
+    private void apply(OperatorCommands latest) {
         // Do not repeat a one-time request for garbage collection after a restart. Either it was served before, or the
         // first regular round serves it.
-        OperatorCommands before = orders == null ? new OperatorCommands(false, true, now.collections()) : orders;
-        orders = now;
-        if (!now.equals(before)) {
-            LOG.info("bookie {} received new operator commands: {}", self, now);
-            changed.accept(before, now);
+        OperatorCommands previous = orders == null ? new OperatorCommands(false, true, latest.collections()) : orders;
+        orders = latest;
+        if (!latest.equals(previous)) {
+            LOG.info("bookie {} received new operator commands: {}", self, latest);
+            onChange.accept(previous, latest);
         }
     }
 }

@@ -15,18 +15,18 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The endpoints of {@link StockApi} that describe a bookie's files and disks. All methods block on the file system. */
-final class StockFiles {
-    private final Layout directories;
+/** The endpoints of {@link BookKeeperApi} that describe a bookie's files and disks. All methods block on the file system. */
+final class BookKeeperFileApi {
+    private final Layout layout;
 
-    StockFiles(Layout directories) {
-        this.directories = directories;
+    BookKeeperFileApi(Layout layout) {
+        this.layout = layout;
     }
 
     /** Reports the oldest file of each journal, which is where a replay starts. */
     Map<String, Object> lastLogMark() {
         Map<String, Object> all = new LinkedHashMap<>();
-        for (Path journal : directories.allJournals()) {
+        for (Path journal : layout.allJournals()) {
             names(journal, name -> Layout.journalNumber(name) >= 0).stream()
                     .findFirst()
                     .ifPresent(oldest -> all.put(
@@ -44,16 +44,16 @@ final class StockFiles {
     Map<String, Object> list(String type) {
         Map<String, Object> all = new LinkedHashMap<>();
         if (type.isEmpty() || type.equals("journal")) {
-            all.put("journal files", joined(directories.allJournals(), name -> Layout.journalNumber(name) >= 0));
+            all.put("journal files", joined(layout.allJournals(), name -> Layout.journalNumber(name) >= 0));
         }
         if (type.isEmpty() || type.equals("entrylog")) {
-            List<Path> logs = directories.allData().stream()
+            List<Path> logs = layout.allData().stream()
                     .map(data -> new Layout(data, data).entries())
                     .toList();
             all.put("entrylog files", joined(logs, Layout::isEntryLog));
         }
         if (type.isEmpty() || type.equals("index")) {
-            all.put("index files", joined(List.of(directories.index()), name -> true));
+            all.put("index files", joined(List.of(layout.index()), name -> true));
         }
         if (all.isEmpty()) {
             throw new IllegalArgumentException(
@@ -62,18 +62,18 @@ final class StockFiles {
         return all;
     }
 
-    private static String joined(List<Path> folders, Predicate<String> wanted) {
+    private static String joined(List<Path> directories, Predicate<String> filter) {
         return String.join(
                 "\t",
-                folders.stream()
-                        .flatMap(folder -> names(folder, wanted).stream())
+                directories.stream()
+                        .flatMap(directory -> names(directory, filter).stream())
                         .toList());
     }
 
-    private static List<String> names(Path folder, Predicate<String> wanted) {
-        try (Stream<Path> files = Files.list(folder)) {
+    private static List<String> names(Path directory, Predicate<String> filter) {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> String.valueOf(file.getFileName()))
-                    .filter(wanted)
+                    .filter(filter)
                     .sorted()
                     .toList();
         } catch (IOException unreadable) {
@@ -85,7 +85,7 @@ final class StockFiles {
     DiskSpace space() {
         try {
             Set<FileStore> disks = new LinkedHashSet<>();
-            for (Path data : directories.allData()) {
+            for (Path data : layout.allData()) {
                 disks.add(Files.getFileStore(data));
             }
             long free = 0;

@@ -20,18 +20,18 @@ import org.slf4j.LoggerFactory;
  * <p>A bookie that was formatted by a version without this check still starts, with a warning. Newer bookies are
  * recognized by a marker file next to the journal's identity. Confined to its loop.
  */
-final class PlaintextRule {
-    private static final Logger LOG = LoggerFactory.getLogger(PlaintextRule.class);
+final class PlaintextCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(PlaintextCheck.class);
 
     private final BookieConfig config;
     private final Disk disk;
     private final Loop loop;
     // Whether the directories already belong to a bookie.
-    private boolean used;
+    private boolean formatted;
     // Whether the marker file exists.
-    private boolean marked;
+    private boolean hasMarker;
 
-    PlaintextRule(BookieConfig config, Disk disk, Loop loop) {
+    PlaintextCheck(BookieConfig config, Disk disk, Loop loop) {
         this.config = config;
         this.disk = disk;
         this.loop = loop;
@@ -39,41 +39,41 @@ final class PlaintextRule {
 
     /** Runs the check, before the bookie writes to its directories. Fails with {@link BookieException.Refused}. */
     Promise<Void> check() {
-        Promise<Void> looked = loop.completed(null);
+        Promise<Void> listed = loop.completed(null);
         for (Path journal : config.layout().allJournals()) {
             // An unusable directory is reported by a later step of the startup.
-            looked = looked.thenCompose(before -> disk.list(current(journal), loop))
+            listed = listed.thenCompose(before -> disk.list(cookieDirectory(journal), loop))
                     .exceptionally(unusable -> List.of())
                     .thenAccept(names -> {
-                        used |= names.contains(name(Layout.cookie(journal)));
-                        marked |= names.contains(name(Layout.noPlaintext(journal)));
+                        formatted |= names.contains(name(Layout.cookie(journal)));
+                        hasMarker |= names.contains(name(Layout.noPlaintext(journal)));
                     });
         }
-        return looked.thenAccept(all -> judge());
+        return listed.thenAccept(all -> enforce());
     }
 
-    private void judge() {
+    private void enforce() {
         if (config.bind().isLoopback()
                 || config.security().provesClients()
                 || config.security().unsafePlaintext()) {
             return;
         }
-        String fault = "bookie.bind is %s, so anyone who can reach port %d can read and append"
+        String problem = "bookie.bind is %s, so anyone who can reach port %d can read and append"
                 .formatted(config.bind().host(), config.bind().port());
-        if (used && !marked) {
+        if (formatted && !hasMarker) {
             LOG.warn(
                     "{}; set bookie.tls.mode to required (docs/security.md), or bookie.unsafe-plaintext to true if the network is private",
-                    fault);
+                    problem);
             return;
         }
         throw new BookieException.Refused(
                 "%s; set bookie.tls.mode to required (docs/security.md), or allow it with bookie.unsafe-plaintext=true"
-                        .formatted(fault));
+                        .formatted(problem));
     }
 
     /** Writes the marker file after the first successful start of a new bookie. */
-    CompletionStage<Void> mark() {
-        if (used) {
+    CompletionStage<Void> writeMarker() {
+        if (formatted) {
             return loop.completed(null);
         }
         Path file = Layout.noPlaintext(config.layout().journal());
@@ -88,7 +88,7 @@ final class PlaintextRule {
                 });
     }
 
-    private static Path current(Path directory) {
+    private static Path cookieDirectory(Path directory) {
         return Objects.requireNonNull(Layout.cookie(directory).getParent());
     }
 

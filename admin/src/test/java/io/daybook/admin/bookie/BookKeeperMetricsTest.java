@@ -7,12 +7,12 @@ import io.daybook.base.metrics.Metrics;
 import io.daybook.base.time.SystemClock;
 import org.junit.jupiter.api.Test;
 
-final class StockMetricsTest {
+final class BookKeeperMetricsTest {
     private final Metrics metrics = new Metrics();
-    private final StockMetrics stock = new StockMetrics(new LastMinute(metrics, SystemClock.INSTANCE));
+    private final BookKeeperMetrics stock = new BookKeeperMetrics(new LastMinute(metrics, SystemClock.INSTANCE));
 
     @Test
-    void addsUpTheRequestsThatBookKeeperCountsAsOneKindInMilliseconds() {
+    void sumsSingleAndGroupAddsInMilliseconds() {
         metrics.timer("daybook.request.seconds", "kind", "add", "status", "ok").record(20_000);
         metrics.timer("daybook.request.seconds", "kind", "group-add", "status", "ok")
                 .record(1_234_567);
@@ -29,7 +29,7 @@ final class StockMetricsTest {
     }
 
     @Test
-    void showsMetersThatAreMadeAfterAScrape() {
+    void includesMetricsCreatedAfterAScrape() {
         metrics.counter("daybook.journal.written.bytes", "journal", "/a").add(1);
         assertThat(stock.text(true)).doesNotContain("journalIndex=\"1\"");
 

@@ -10,18 +10,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-final class BlockingAnswersTest {
+final class BlockingResponderTest {
 
     @Test
-    void refusesWhatCannotWaitBehindAnAnswerThatHangs() {
-        BlockingAnswers answers = new BlockingAnswers("disks");
+    void rejectsRequestsWhenTheQueueBehindAHangingTaskIsFull() {
+        BlockingResponder answers = new BlockingResponder("disks");
         CompletableFuture<HttpStatus> disk = new CompletableFuture<>();
         List<CompletableFuture<HttpResponse>> taken = Stream.generate(
-                        () -> answers.make(() -> HttpResponse.of(disk.join())))
-                .limit(1 + BlockingAnswers.WAITING_MAX)
+                        () -> answers.submit(() -> HttpResponse.of(disk.join())))
+                .limit(1 + BlockingResponder.QUEUE_SIZE_MAX)
                 .toList();
 
-        CompletableFuture<HttpResponse> tooMany = answers.make(() -> HttpResponse.of(HttpStatus.OK));
+        CompletableFuture<HttpResponse> tooMany = answers.submit(() -> HttpResponse.of(HttpStatus.OK));
         disk.complete(HttpStatus.OK);
 
         AggregatedHttpResponse refusal = tooMany.join().aggregate().join();

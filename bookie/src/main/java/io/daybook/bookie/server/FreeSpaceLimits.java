@@ -17,17 +17,17 @@ import java.util.function.Supplier;
  *
  * @param entryDirectories returns the directories that flushes currently write to
  */
-record RoomLimits(DataSize writeCache, Supplier<List<Path>> entryDirectories) implements DiskWatch.LimitsProvider {
-    static final Duration EVERY = Duration.ofSeconds(1);
+record FreeSpaceLimits(DataSize writeCache, Supplier<List<Path>> entryDirectories) implements DiskWatch.LimitsProvider {
+    static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
     private static final long MEBIBYTE = DataSize.mebibytes(1).bytes();
-    private static final long LEAST = 512 * MEBIBYTE;
+    private static final long RESERVE_BYTES = 512 * MEBIBYTE;
 
     @Override
     public DiskWatch.Limits of(Path directory, long total) {
         long caches = entryDirectories.get().contains(directory) ? writeCache.bytes() * 3 / 2 : 0;
-        long least = Math.max(Math.min(LEAST, wholeMebibytes(total / 8)), wholeMebibytes(caches));
-        long enough = Math.max(least, Math.min(2 * least, wholeMebibytes(total / 2)));
-        return new DiskWatch.Limits(DataSize.bytes(least), DataSize.bytes(enough), EVERY);
+        long readOnlyBelow = Math.max(Math.min(RESERVE_BYTES, wholeMebibytes(total / 8)), wholeMebibytes(caches));
+        long writableAbove = Math.max(readOnlyBelow, Math.min(2 * readOnlyBelow, wholeMebibytes(total / 2)));
+        return new DiskWatch.Limits(DataSize.bytes(readOnlyBelow), DataSize.bytes(writableAbove), CHECK_INTERVAL);
     }
 
     /** Rounds up to whole mebibytes, so that the limits are readable in messages. */

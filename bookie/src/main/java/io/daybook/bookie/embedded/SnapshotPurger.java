@@ -20,10 +20,10 @@ import org.slf4j.LoggerFactory;
  * ZooKeeper's own purge task is not used, because it prints each file to standard output, where scripts expect a
  * command's results.
  */
-final class OldSnapshots implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(OldSnapshots.class);
-    private static final int KEPT = 3;
-    private static final Duration EVERY = Duration.ofHours(1);
+final class SnapshotPurger implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotPurger.class);
+    private static final int SNAPSHOTS_RETAINED = 3;
+    private static final Duration PURGE_INTERVAL = Duration.ofHours(1);
 
     private final FileTxnSnapLog files;
     private final ThreadLoop thread = ThreadLoop.start("db-zookeeper-files", SystemClock.INSTANCE);
@@ -31,30 +31,33 @@ final class OldSnapshots implements AutoCloseable {
     /**
      * @param files the server's storage, which must have snapshots and logs in the same directory
      */
-    OldSnapshots(FileTxnSnapLog files) {
+    SnapshotPurger(FileTxnSnapLog files) {
         this.files = files;
     }
 
     /** Starts purging. The server must be running. */
     void start() {
-        thread.execute(this::round);
+        thread.execute(this::purgeAndReschedule);
     }
 
-    private void round() {
+    private void purgeAndReschedule() {
         try {
-            deleteNow();
+            purge();
         } catch (IOException e) {
-            LOG.warn("cannot delete old ZooKeeper files in {}, will retry in an hour: {}", files.getSnapDir(), FileReason.of(e));
+            LOG.warn(
+                    "cannot delete old ZooKeeper files in {}, will retry in an hour: {}",
+                    files.getSnapDir(),
+                    FileReason.of(e));
         }
-        thread.schedule(EVERY.toNanos(), this::round);
+        thread.schedule(PURGE_INTERVAL.toNanos(), this::purgeAndReschedule);
     }
 
-    private void deleteNow() throws IOException {
-        List<File> kept = files.findNValidSnapshots(KEPT);
-        if (kept.size() < KEPT) {
+    private void purge() throws IOException {
+        List<File> retained = files.findNValidSnapshots(SNAPSHOTS_RETAINED);
+        if (retained.size() < SNAPSHOTS_RETAINED) {
             return;
         }
-        long oldest = kept.stream()
+        long oldest = retained.stream()
                 .mapToLong(snapshot -> Util.getZxidFromName(snapshot.getName(), "snapshot"))
                 .min()
                 .orElseThrow();

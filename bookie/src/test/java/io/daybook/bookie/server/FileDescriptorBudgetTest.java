@@ -6,9 +6,9 @@ import io.daybook.base.seam.Host;
 import io.daybook.ledger.transport.NettyTransport;
 import org.junit.jupiter.api.Test;
 
-final class OpenFilesTest {
-    private static OpenFiles shares(long files) {
-        return OpenFiles.of(
+final class FileDescriptorBudgetTest {
+    private static FileDescriptorBudget shares(long files) {
+        return FileDescriptorBudget.of(
                 new Host() {
                     @Override
                     public long bootId() {
@@ -27,9 +27,9 @@ final class OpenFilesTest {
     }
 
     @Test
-    void allSharesTogetherLeaveTheDisksWhatTheyCannotDoWithout() {
+    void theSharesLeaveEnoughDescriptorsForJournalAndFlushes() {
         for (int files = 64; files < 30_000; files += 7) {
-            OpenFiles shares = shares(files);
+            FileDescriptorBudget shares = shares(files);
 
             int kept = shares.index() + 2 * shares.entryLogs();
             int burst = NettyTransport.burstMax(shares.connections());
@@ -38,9 +38,9 @@ final class OpenFilesTest {
     }
 
     @Test
-    void whereFilesAreNotScarceNothingIsHeldBack() {
+    void aHighLimitGivesEveryShareItsMaximum() {
         for (long files : new long[] {20_000, Long.MAX_VALUE}) {
-            assertThat(shares(files)).isEqualTo(new OpenFiles(256, 128, 10_000));
+            assertThat(shares(files)).isEqualTo(new FileDescriptorBudget(256, 128, 10_000));
         }
     }
 }

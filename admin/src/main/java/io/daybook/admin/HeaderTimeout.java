@@ -24,66 +24,66 @@ import org.jspecify.annotations.Nullable;
  * <p>The first deadline covers the time from the connection, including the TLS handshake, to the first request or the
  * HTTP/2 preface. With HTTP/1, each later request also has a deadline from its first byte to the end of its headers.
  */
-public final class HeadLimit {
-    private static final AttributeKey<Line> LINE = AttributeKey.valueOf(HeadLimit.class, "line");
+public final class HeaderTimeout {
+    private static final AttributeKey<HeaderTimer> TIMER = AttributeKey.valueOf(HeaderTimeout.class, "line");
 
-    private final long patienceNanos;
+    private final long timeoutNanos;
 
-    private HeadLimit(Duration patience) {
-        this.patienceNanos = patience.toNanos();
+    private HeaderTimeout(Duration timeout) {
+        this.timeoutNanos = timeout.toNanos();
     }
 
     /** Installs the timeout on all connections of {@code server}. */
-    public static void set(ServerBuilder server, Duration patience) {
-        HeadLimit limit = new HeadLimit(patience);
-        server.childChannelPipelineCustomizer(limit::watch).decorator(HeadLimit::reached);
+    public static void install(ServerBuilder server, Duration timeout) {
+        HeaderTimeout limit = new HeaderTimeout(timeout);
+        server.childChannelPipelineCustomizer(limit::watch).decorator(HeaderTimeout::onHeadersReceived);
     }
 
     private void watch(ChannelPipeline pipeline) {
-        Line line = new Line();
-        pipeline.channel().attr(LINE).set(line);
-        pipeline.addFirst(line);
-        line.expect(pipeline.channel());
+        HeaderTimer timer = new HeaderTimer();
+        pipeline.channel().attr(TIMER).set(timer);
+        pipeline.addFirst(timer);
+        timer.startDeadline(pipeline.channel());
     }
 
-    private static HttpResponse reached(HttpService next, ServiceRequestContext context, HttpRequest request)
+    private static HttpResponse onHeadersReceived(HttpService next, ServiceRequestContext context, HttpRequest request)
             throws Exception {
         Channel channel =
                 context.log().ensureAvailable(RequestLogProperty.SESSION).channel();
-        Line line = channel == null ? null : channel.attr(LINE).get();
-        if (line != null) {
-            channel.eventLoop().execute(line::begins);
-            context.log().whenComplete().thenRun(() -> channel.eventLoop().execute(line::ends));
+        HeaderTimer timer = channel == null ? null : channel.attr(TIMER).get();
+        if (timer != null) {
+            channel.eventLoop().execute(timer::onRequestStart);
+            context.log().whenComplete().thenRun(() -> channel.eventLoop().execute(timer::onRequestEnd));
         }
         return next.serve(context, request);
     }
 
     /** HTTP/2 connections are exempt: they carry frames other than requests, and clients may open them in advance. */
-    private static boolean speaksHttp2(ChannelPipeline pipeline) {
+    private static boolean isHttp2(ChannelPipeline pipeline) {
         return pipeline.get(Http2ConnectionHandler.class) != null;
     }
 
     /** Tracks the deadline of one connection. Confined to the connection's event loop. */
-    private final class Line extends ChannelInboundHandlerAdapter {
-        private int requests;
+    private final class HeaderTimer extends ChannelInboundHandlerAdapter {
+        private int requestsInFlight;
         // Set only while the server waits for headers.
         private @Nullable Future<?> deadline;
 
-        private void expect(Channel channel) {
-            deadline = channel.eventLoop().schedule(() -> late(channel), patienceNanos, TimeUnit.NANOSECONDS);
+        private void startDeadline(Channel channel) {
+            deadline = channel.eventLoop().schedule(() -> onDeadline(channel), timeoutNanos, TimeUnit.NANOSECONDS);
         }
 
-        private void late(Channel channel) {
+        private void onDeadline(Channel channel) {
             deadline = null;
-            if (!speaksHttp2(channel.pipeline())) {
+            if (!isHttp2(channel.pipeline())) {
                 channel.close();
             }
         }
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
-            if (deadline == null && requests == 0 && !speaksHttp2(context.pipeline())) {
-                expect(context.channel());
+            if (deadline == null && requestsInFlight == 0 && !isHttp2(context.pipeline())) {
+                startDeadline(context.channel());
             }
             context.fireChannelRead(message);
         }
@@ -94,13 +94,13 @@ public final class HeadLimit {
             context.fireChannelInactive();
         }
 
-        private void begins() {
-            requests++;
+        private void onRequestStart() {
+            requestsInFlight++;
             cancel();
         }
 
-        private void ends() {
-            requests--;
+        private void onRequestEnd() {
+            requestsInFlight--;
         }
 
         private void cancel() {

@@ -18,42 +18,46 @@ import org.slf4j.LoggerFactory;
  * longer reports entries as absent, and its repair is requested. Readable entries are still served. Confined to the
  * control loop.
  */
-final class DamageHandling {
-    private static final Logger LOG = LoggerFactory.getLogger(DamageHandling.class);
+final class DamageHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(DamageHandler.class);
 
     private final BookieId self;
-    private final LedgerMetadataStore records;
+    private final LedgerMetadataStore ledgerMetadata;
     private final RequestDispatcher ledgers;
     private final SuspectReview review;
     private final Loop control;
 
-    DamageHandling(
-            BookieId self, LedgerMetadataStore records, RequestDispatcher ledgers, SuspectReview review, Loop control) {
+    DamageHandler(
+            BookieId self,
+            LedgerMetadataStore ledgerMetadata,
+            RequestDispatcher ledgers,
+            SuspectReview review,
+            Loop control) {
         this.review = review;
         this.self = self;
-        this.records = records;
+        this.ledgerMetadata = ledgerMetadata;
         this.ledgers = ledgers;
         this.control = control;
     }
 
     /** Makes a ledger suspect. The review requests its repair unless all its entries turn out to be readable. */
-    void suspect(long ledgerId) {
+    void markSuspect(long ledgerId) {
         ledgers.distrust(ledgerId);
         review.onSuspect(ledgerId);
     }
 
     /** Makes a ledger suspect, and also stores repair hints that tell the ledger's users which copies are affected. */
-    void found(long ledgerId) {
-        suspect(ledgerId);
+    void onDamage(long ledgerId) {
+        markSuspect(ledgerId);
         LedgerId id = new LedgerId(ledgerId);
-        records.read(id, control)
+        ledgerMetadata
+                .read(id, control)
                 .thenCompose(metadata -> metadata == null
                         ? control.<Void>completed(null)
-                        : records.hints().add(id, hints(metadata.value()), control))
+                        : ledgerMetadata.hints().add(id, hints(metadata.value()), control))
                 .onComplete(
                         done -> {},
-                        failure ->
-                                LOG.warn("ledger={} cannot store its repair hints: {}", id, failure.getMessage()));
+                        failure -> LOG.warn("ledger={} cannot store its repair hints: {}", id, failure.getMessage()));
     }
 
     private List<RepairHint> hints(LedgerMetadata record) {

@@ -7,14 +7,14 @@ import io.daybook.base.seam.TransportException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-final class ClosingLogTest {
+final class ClosedConnectionLogTest {
     private static final HostPort PEER = new HostPort("10.0.0.7", 40_001);
     private static final TransportException TOO_LARGE =
             new TransportException("the peer announced a frame of 2000000 bytes; from 1 to 1048572 are allowed", null);
 
     @Test
-    void saysWhoAndWhyButNotForEachOfManyThatComeAgain() {
-        ClosingLog log = new ClosingLog();
+    void logsThePeerAndTheReasonWithARateLimit() {
+        ClosedConnectionLog log = new ClosedConnectionLog();
 
         assertThat(log.line(PEER, TOO_LARGE, 0)).contains("2000000", "1048572", "10.0.0.7:40001");
         int said = 1;

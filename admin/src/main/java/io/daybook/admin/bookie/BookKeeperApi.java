@@ -10,7 +10,7 @@ import com.linecorp.armeria.common.QueryParams;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.admin.AdminJson;
-import io.daybook.admin.BlockingAnswers;
+import io.daybook.admin.BlockingResponder;
 import io.daybook.admin.Problem;
 import io.daybook.admin.bookie.BookKeeperJson.BookieState;
 import io.daybook.admin.bookie.BookKeeperJson.ClusterInfo;
@@ -54,76 +54,78 @@ import org.jspecify.annotations.Nullable;
  * <p>Responses copy BookKeeper's format exactly, including its oddities. Fields without a counterpart in Daybook have a
  * constant value, such as false or 0.
  */
-final class StockApi implements HttpService, AutoCloseable {
+final class BookKeeperApi implements HttpService, AutoCloseable {
     private static final Duration INFO_TIMEOUT = Duration.ofSeconds(5);
     private static final double GIB = 1 << 30;
 
     /** Handles a GET request, given its query parameters. */
-    private interface Look {
-        CompletionStage<HttpResponse> answer(QueryParams query);
+    private interface GetHandler {
+        CompletionStage<HttpResponse> respond(QueryParams query);
     }
 
     /** Handles a PUT request, given its body. */
-    private interface Change {
-        CompletionStage<HttpResponse> answer(String body);
+    private interface PutHandler {
+        CompletionStage<HttpResponse> respond(String body);
     }
 
     private final BookieProcess bookie;
     private final BookieConfig config;
-    private final Meters meters;
+    private final MetricLookup metrics;
     private final ClusterAccess cluster;
-    private final BlockingAnswers disks = new BlockingAnswers("disks");
-    private final Map<String, Look> looks = new TreeMap<>();
-    private final Map<String, Change> changes = new TreeMap<>();
+    private final BlockingResponder diskResponder = new BlockingResponder("disks");
+    private final Map<String, GetHandler> getHandlers = new TreeMap<>();
+    private final Map<String, PutHandler> putHandlers = new TreeMap<>();
 
-    StockApi(BookieProcess bookie, BookieConfig config, Meters meters) {
+    BookKeeperApi(BookieProcess bookie, BookieConfig config, MetricLookup metrics) {
         this.bookie = bookie;
         this.config = config;
-        this.meters = meters;
+        this.metrics = metrics;
         this.cluster = new ClusterAccess(
                 config.metadata(),
                 ClientConfig.DEFAULT.withTls(config.security().tls()));
-        StockLedgers ledgers = new StockLedgers(cluster);
-        StockFiles files = new StockFiles(config.layout());
-        looks.put("ledger/list", ledgers::list);
-        looks.put("ledger/metadata", ledgers::metadata);
-        looks.put("ledger/read", ledgers::read);
-        looks.put("config/server_config", now(this::settings));
-        looks.put("bookie/list_bookies", this::bookies);
-        looks.put("bookie/list_bookie_info", query -> spaces());
-        looks.put("bookie/last_log_mark", query -> waiting(files::lastLogMark));
-        looks.put("bookie/list_disk_file", query -> waiting(() -> files.list(query.get("file_type", ""))));
-        looks.put("bookie/info", query -> waiting(files::space));
-        looks.put("bookie/gc", now(() -> Map.of("is_in_force_gc", "false")));
-        looks.put("bookie/gc_details", now(() -> List.of(GcDetails.ofRounds(meters.sum("daybook.gc.seconds")))));
-        looks.put("bookie/gc/suspend_compaction", query -> suspended());
-        looks.put("bookie/state", now(this::state));
-        looks.put("bookie/state/readonly", now(() -> Map.of("readOnly", readOnly())));
-        looks.put("bookie/is_ready", query -> CompletableFuture.completedFuture(text("OK")));
-        looks.put("bookie/sanity", query -> sanity());
-        looks.put("bookie/cluster_info", query -> clusterInfo());
-        looks.put(
+        BookKeeperLedgerApi ledgers = new BookKeeperLedgerApi(cluster);
+        BookKeeperFileApi files = new BookKeeperFileApi(config.layout());
+        getHandlers.put("ledger/list", ledgers::list);
+        getHandlers.put("ledger/metadata", ledgers::metadata);
+        getHandlers.put("ledger/read", ledgers::read);
+        getHandlers.put("config/server_config", immediate(this::settings));
+        getHandlers.put("bookie/list_bookies", this::bookies);
+        getHandlers.put("bookie/list_bookie_info", query -> spaces());
+        getHandlers.put("bookie/last_log_mark", query -> blocking(files::lastLogMark));
+        getHandlers.put("bookie/list_disk_file", query -> blocking(() -> files.list(query.get("file_type", ""))));
+        getHandlers.put("bookie/info", query -> blocking(files::space));
+        getHandlers.put("bookie/gc", immediate(() -> Map.of("is_in_force_gc", "false")));
+        getHandlers.put(
+                "bookie/gc_details", immediate(() -> List.of(GcDetails.ofRounds(metrics.sum("daybook.gc.seconds")))));
+        getHandlers.put("bookie/gc/suspend_compaction", query -> suspended());
+        getHandlers.put("bookie/state", immediate(this::state));
+        getHandlers.put("bookie/state/readonly", immediate(() -> Map.of("readOnly", readOnly())));
+        getHandlers.put("bookie/is_ready", query -> CompletableFuture.completedFuture(text("OK")));
+        getHandlers.put("bookie/sanity", query -> sanity());
+        getHandlers.put("bookie/cluster_info", query -> clusterInfo());
+        getHandlers.put(
                 "bookie/entry_location_compact",
-                now(() -> Map.of(config.layout().index().toString(), false)));
-        looks.put("autorecovery/status", query -> json(repairs(0).thenApply(status -> Map.of("enabled", status.on()))));
-        looks.put("autorecovery/list_under_replicated_ledger", this::marked);
-        looks.put("autorecovery/who_is_auditor", query -> auditor());
-        looks.put("autorecovery/lost_bookie_recovery_delay", query -> delay());
-        changes.put("bookie/state/readonly", body -> {
-            boolean on = flag(body, "readOnly");
-            return json(order(before -> before.withReadOnly(on)).thenApply(done -> Map.of("readOnly", on)));
+                immediate(() -> Map.of(config.layout().index().toString(), false)));
+        getHandlers.put(
+                "autorecovery/status", query -> json(repairs(0).thenApply(status -> Map.of("enabled", status.on()))));
+        getHandlers.put("autorecovery/list_under_replicated_ledger", this::underReplicatedLedgers);
+        getHandlers.put("autorecovery/who_is_auditor", query -> auditor());
+        getHandlers.put("autorecovery/lost_bookie_recovery_delay", query -> lostBookieDelay());
+        putHandlers.put("bookie/state/readonly", body -> {
+            boolean on = parseFlag(body, "readOnly");
+            return json(changeOrders(before -> before.withReadOnly(on)).thenApply(done -> Map.of("readOnly", on)));
         });
-        changes.put(
+        putHandlers.put(
                 "bookie/gc",
-                body -> json(order(OperatorCommands::withCollection)
+                body -> json(changeOrders(OperatorCommands::withCollection)
                         .thenApply(done -> "Triggered GC on BookieServer: " + bookie.id())));
-        changes.put(
+        putHandlers.put(
                 "bookie/gc/suspend_compaction",
-                body -> json(order(before -> before.withGarbageCollection(false))
+                body -> json(changeOrders(before -> before.withGarbageCollection(false))
                         .thenApply(done -> "Suspend garbage collection on BookieServer: " + bookie.id())));
-        changes.put(
+        putHandlers.put(
                 "bookie/gc/resume_compaction",
-                body -> json(order(before -> before.withGarbageCollection(true))
+                body -> json(changeOrders(before -> before.withGarbageCollection(true))
                         .thenApply(done -> "Resume garbage collection on BookieServer: " + bookie.id())));
     }
 
@@ -131,17 +133,17 @@ final class StockApi implements HttpService, AutoCloseable {
     public HttpResponse serve(ServiceRequestContext context, HttpRequest request) {
         String path = context.mappedPath().substring(1);
         boolean reads = request.method() == HttpMethod.GET || request.method() == HttpMethod.HEAD;
-        Look look = looks.get(path);
-        Change change = changes.get(path);
-        if (reads && look != null) {
-            return answer(() -> look.answer(context.queryParams()));
+        GetHandler getHandler = getHandlers.get(path);
+        PutHandler change = putHandlers.get(path);
+        if (reads && getHandler != null) {
+            return respond(() -> getHandler.respond(context.queryParams()));
         }
         if (request.method() == HttpMethod.PUT && change != null) {
             return HttpResponse.of(request.aggregate()
                     .thenApply(AggregatedHttpRequest::contentUtf8)
-                    .thenApply(body -> answer(() -> change.answer(body))));
+                    .thenApply(body -> respond(() -> change.respond(body))));
         }
-        return look == null && change == null
+        return getHandler == null && change == null
                 ? Problem.of(HttpStatus.NOT_FOUND, "unknown path " + context.path())
                 : Problem.of(
                         HttpStatus.METHOD_NOT_ALLOWED,
@@ -149,18 +151,18 @@ final class StockApi implements HttpService, AutoCloseable {
                                 .formatted(context.path(), request.method()));
     }
 
-    private static HttpResponse answer(Supplier<CompletionStage<HttpResponse>> asked) {
+    private static HttpResponse respond(Supplier<CompletionStage<HttpResponse>> pending) {
         try {
-            return HttpResponse.of(asked.get().exceptionally(Problem::of));
-        } catch (IllegalArgumentException refused) {
+            return HttpResponse.of(pending.get().exceptionally(Problem::of));
+        } catch (IllegalArgumentException invalid) {
             // The query or the body is invalid.
-            return Problem.of(refused);
+            return Problem.of(invalid);
         }
     }
 
     // ---- response helpers
 
-    private static Look now(Supplier<Object> value) {
+    private static GetHandler immediate(Supplier<Object> value) {
         return query -> CompletableFuture.completedFuture(AdminJson.response(value.get()));
     }
 
@@ -169,8 +171,8 @@ final class StockApi implements HttpService, AutoCloseable {
     }
 
     /** Computes a response off the event loop, because it accesses the file system. */
-    private CompletionStage<HttpResponse> waiting(Supplier<Object> value) {
-        return disks.make(() -> AdminJson.response(value.get()));
+    private CompletionStage<HttpResponse> blocking(Supplier<Object> value) {
+        return diskResponder.submit(() -> AdminJson.response(value.get()));
     }
 
     private static HttpResponse text(String line) {
@@ -178,12 +180,12 @@ final class StockApi implements HttpService, AutoCloseable {
     }
 
     /** Parses a JSON object with a single boolean field, which is all that BookKeeper's tools send. */
-    private static boolean flag(String body, String name) {
-        String dense = body.replaceAll("\\s", "");
-        if (dense.equals("{\"%s\":true}".formatted(name))) {
+    private static boolean parseFlag(String body, String name) {
+        String compact = body.replaceAll("\\s", "");
+        if (compact.equals("{\"%s\":true}".formatted(name))) {
             return true;
         }
-        if (dense.equals("{\"%s\":false}".formatted(name))) {
+        if (compact.equals("{\"%s\":false}".formatted(name))) {
             return false;
         }
         throw new IllegalArgumentException("the body must be {\"%s\":true} or {\"%s\":false}".formatted(name, name));
@@ -223,17 +225,17 @@ final class StockApi implements HttpService, AutoCloseable {
         return json(space(bookie.id()).handle((info, failure) -> new SanityResult(info != null, readOnly())));
     }
 
-    private CompletableFuture<OperatorCommands> order(UnaryOperator<OperatorCommands> change) {
-        return cluster.ask(there -> orders(there).update(bookie.id(), change, there.loop()));
+    private CompletableFuture<OperatorCommands> changeOrders(UnaryOperator<OperatorCommands> change) {
+        return cluster.call(connected -> orders(connected).update(bookie.id(), change, connected.loop()));
     }
 
-    private static OperatorCommandStore orders(ClusterAccess.Opened there) {
-        SameClusterStore store = there.access().store();
+    private static OperatorCommandStore orders(ClusterAccess.Connected connected) {
+        SameClusterStore store = connected.access().store();
         return new OperatorCommandStore(store, store.cluster());
     }
 
     private CompletionStage<HttpResponse> suspended() {
-        return json(cluster.ask(there -> orders(there).read(bookie.id(), there.loop()))
+        return json(cluster.call(connected -> orders(connected).read(bookie.id(), connected.loop()))
                 .thenApply(orders -> {
                     String off = Boolean.toString(!orders.collectsGarbage());
                     return new GcSuspension(off, off);
@@ -243,8 +245,8 @@ final class StockApi implements HttpService, AutoCloseable {
     // ---- all bookies
 
     private CompletableFuture<Membership> members() {
-        return cluster.ask(
-                there -> there.loop().completed(there.access().registry().members()));
+        return cluster.call(connected ->
+                connected.loop().completed(connected.access().registry().members()));
     }
 
     private CompletionStage<HttpResponse> bookies(QueryParams query) {
@@ -266,7 +268,8 @@ final class StockApi implements HttpService, AutoCloseable {
     }
 
     private CompletableFuture<Response.BookieInfo> space(BookieId id) {
-        return cluster.ask(there -> there.access()
+        return cluster.call(connected -> connected
+                .access()
                 .home()
                 .bookies()
                 .call(
@@ -281,10 +284,10 @@ final class StockApi implements HttpService, AutoCloseable {
         return json(members().thenCompose(members -> {
             List<BookieId> ids = new ArrayList<>(members.writable().keySet());
             ids.addAll(members.readOnly().keySet());
-            List<CompletableFuture<Response.@Nullable BookieInfo>> asked = new ArrayList<>();
-            ids.forEach(id -> asked.add(space(id).exceptionally(silent -> null)));
-            return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
-                    .thenApply(all -> spaces(ids, asked));
+            List<CompletableFuture<Response.@Nullable BookieInfo>> pending = new ArrayList<>();
+            ids.forEach(id -> pending.add(space(id).exceptionally(failure -> null)));
+            return CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
+                    .thenApply(all -> spaces(ids, pending));
         }));
     }
 
@@ -312,16 +315,16 @@ final class StockApi implements HttpService, AutoCloseable {
     // ---- repairs
 
     private CompletableFuture<RepairStatus> repairs(int marksMax) {
-        return cluster.ask(there ->
-                RepairStatus.read(there.access().store(), there.access().store().cluster(), marksMax, there.loop()));
+        return cluster.call(connected -> RepairStatus.read(
+                connected.access().store(), connected.access().store().cluster(), marksMax, connected.loop()));
     }
 
     private CompletableFuture<CopyRisks> risks() {
-        return cluster.ask(there -> CopyRisks.read(
-                there.access().store(),
-                there.access().store().cluster(),
-                there.access().registry(),
-                there.loop()));
+        return cluster.call(connected -> CopyRisks.read(
+                connected.access().store(),
+                connected.access().store().cluster(),
+                connected.access().registry(),
+                connected.loop()));
     }
 
     private CompletionStage<HttpResponse> clusterInfo() {
@@ -341,7 +344,7 @@ final class StockApi implements HttpService, AutoCloseable {
         })));
     }
 
-    private CompletionStage<HttpResponse> marked(QueryParams query) {
+    private CompletionStage<HttpResponse> underReplicatedLedgers(QueryParams query) {
         String missing = query.get("missingreplica", "");
         String present = query.get("excludingmissingreplica", "");
         return repairs(Integer.MAX_VALUE).thenApply(status -> {
@@ -367,12 +370,13 @@ final class StockApi implements HttpService, AutoCloseable {
                         : text("Auditor: " + status.auditor()));
     }
 
-    private CompletionStage<HttpResponse> delay() {
-        return cluster.ask(there -> new RepairSettings(
-                                there.access().store(), there.access().store().cluster())
-                        .delay(config.repair().lostAfter(), there.loop()))
-                .thenApply(known ->
-                        text("lostBookieRecoveryDelay value: " + known.value().toSeconds()));
+    private CompletionStage<HttpResponse> lostBookieDelay() {
+        return cluster.call(connected -> new RepairSettings(
+                                connected.access().store(),
+                                connected.access().store().cluster())
+                        .delay(config.repair().lostAfter(), connected.loop()))
+                .thenApply(stored ->
+                        text("lostBookieRecoveryDelay value: " + stored.value().toSeconds()));
     }
 
     @Override

@@ -17,37 +17,37 @@ import java.util.function.Supplier;
  *
  * <p>Thread safety: may be called from any thread.
  */
-public final class BlockingAnswers {
-    static final int WAITING_MAX = 256;
+public final class BlockingResponder {
+    static final int QUEUE_SIZE_MAX = 256;
     // Longer than a typical scrape interval, so that the thread is reused.
-    private static final int IDLE_MINUTES = 2;
+    private static final int IDLE_TIMEOUT_MINUTES = 2;
 
     private final String subject;
-    private final ThreadPoolExecutor thread;
+    private final ThreadPoolExecutor executor;
 
     /**
      * @param subject one word that names the work in the thread's name and in errors, such as "disks"
      */
-    public BlockingAnswers(String subject) {
+    public BlockingResponder(String subject) {
         this.subject = subject;
-        this.thread = new ThreadPoolExecutor(
+        this.executor = new ThreadPoolExecutor(
                 1,
                 1,
-                IDLE_MINUTES,
+                IDLE_TIMEOUT_MINUTES,
                 TimeUnit.MINUTES,
-                new ArrayBlockingQueue<>(WAITING_MAX),
+                new ArrayBlockingQueue<>(QUEUE_SIZE_MAX),
                 ThreadFactories.newThreadFactory("db-" + subject, true));
-        thread.allowCoreThreadTimeOut(true);
+        executor.allowCoreThreadTimeOut(true);
     }
 
     /** Queues {@code task} and completes with its response, or with status 503 if the queue is full. */
-    public CompletableFuture<HttpResponse> make(Supplier<HttpResponse> answer) {
+    public CompletableFuture<HttpResponse> submit(Supplier<HttpResponse> task) {
         try {
-            return CompletableFuture.supplyAsync(answer, thread);
+            return CompletableFuture.supplyAsync(task, executor);
         } catch (RejectedExecutionException full) {
             return CompletableFuture.completedFuture(Problem.of(
                     HttpStatus.SERVICE_UNAVAILABLE,
-                    "%s requests for the %s are already queued; retry later".formatted(WAITING_MAX, subject)));
+                    "%s requests for the %s are already queued; retry later".formatted(QUEUE_SIZE_MAX, subject)));
         }
     }
 }

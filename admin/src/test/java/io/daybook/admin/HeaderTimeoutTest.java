@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
-class HeadLimitTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(1);
-    private static final String WHOLE = "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n";
+class HeaderTimeoutTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+    private static final String COMPLETE_REQUEST = "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n";
     private static Server server;
 
     @BeforeAll
@@ -29,9 +29,8 @@ class HeadLimitTest {
         ServerBuilder builder = Server.builder()
                 .http(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .service(
-                        "/",
-                        (context, request) -> HttpResponse.delayed(HttpResponse.of(204), PATIENCE.plusMillis(200)));
-        HeadLimit.set(builder, PATIENCE);
+                        "/", (context, request) -> HttpResponse.delayed(HttpResponse.of(204), TIMEOUT.plusMillis(200)));
+        HeaderTimeout.install(builder, TIMEOUT);
         server = builder.build();
         server.start().join();
     }
@@ -46,13 +45,13 @@ class HeadLimitTest {
     }
 
     /** Sends one character of a header every 20 ms until the server closes the connection. */
-    private static void dawdle(Socket socket) throws IOException {
+    private static void sendHeaderSlowly(Socket socket) throws IOException {
         socket.setSoTimeout(20);
         socket.getOutputStream().write("GET / HTTP/1.1\r\nX-Long: ".getBytes(US_ASCII));
-        while (takesALetter(socket)) {}
+        while (acceptsOneMoreByte(socket)) {}
     }
 
-    private static boolean takesALetter(Socket socket) throws IOException {
+    private static boolean acceptsOneMoreByte(Socket socket) throws IOException {
         try {
             socket.getOutputStream().write('x');
             assertThat(socket.getInputStream().read()).isEqualTo(-1);
@@ -66,7 +65,7 @@ class HeadLimitTest {
     }
 
     /** Reads a response that has no body. */
-    private static String answer(Socket socket) throws IOException {
+    private static String readResponse(Socket socket) throws IOException {
         StringBuilder headers = new StringBuilder();
         while (headers.indexOf("\r\n\r\n") < 0) {
             int next = socket.getInputStream().read();
@@ -77,20 +76,20 @@ class HeadLimitTest {
     }
 
     @Test
-    void hangsUpOnAnEndlessHeader() throws IOException {
+    void closesAConnectionWithAnEndlessHeader() throws IOException {
         try (Socket socket = connect()) {
-            dawdle(socket);
+            sendHeaderSlowly(socket);
         }
     }
 
     @Test
-    void waitsForItsOwnAnswersAndNotForTheNextRequest() throws IOException {
+    void timesHeadersButNotSlowResponses() throws IOException {
         try (Socket socket = connect()) {
             for (int i = 0; i < 2; i++) {
-                socket.getOutputStream().write(WHOLE.getBytes(US_ASCII));
-                assertThat(answer(socket)).startsWith("HTTP/1.1 204");
+                socket.getOutputStream().write(COMPLETE_REQUEST.getBytes(US_ASCII));
+                assertThat(readResponse(socket)).startsWith("HTTP/1.1 204");
             }
-            dawdle(socket);
+            sendHeaderSlowly(socket);
         }
     }
 }

@@ -23,33 +23,33 @@ import org.jspecify.annotations.Nullable;
  * one of this server's names or the address at which the request arrived, and an {@code Origin} header must refer to
  * this server.
  */
-final class Guard implements DecoratingHttpServiceFunction {
-    private static final Set<HttpMethod> LOOKING = Set.of(HttpMethod.GET, HttpMethod.HEAD);
-    private static final Set<HttpMethod> CHANGING =
+final class RequestGuard implements DecoratingHttpServiceFunction {
+    private static final Set<HttpMethod> READ_METHODS = Set.of(HttpMethod.GET, HttpMethod.HEAD);
+    private static final Set<HttpMethod> WRITE_METHODS =
             Set.of(HttpMethod.PUT, HttpMethod.POST, HttpMethod.DELETE, HttpMethod.PATCH);
 
     private final HostNames names;
-    private final List<String> secrets;
+    private final List<String> protectedPrefixes;
     // Null until the server has loaded its token.
     private volatile @Nullable AdminToken token;
     // Why the server will never have a token; null if it has one or may still get one.
-    private volatile @Nullable String never;
+    private volatile @Nullable String noTokenReason;
 
     /**
      * @param additionalNames the accepted host names besides the loopback names
      * @param protectedPrefixes the prefixes of paths that require the token even for reading
      */
-    Guard(List<String> more, List<String> secrets) {
-        this.secrets = List.copyOf(secrets);
-        this.names = new HostNames(more);
+    RequestGuard(List<String> additionalNames, List<String> protectedPrefixes) {
+        this.protectedPrefixes = List.copyOf(protectedPrefixes);
+        this.names = new HostNames(additionalNames);
     }
 
     void accept(AdminToken adminToken) {
         token = adminToken;
     }
 
-    void refuse(String why) {
-        never = why;
+    void refuse(String reason) {
+        noTokenReason = reason;
     }
 
     @Override
@@ -60,11 +60,11 @@ final class Guard implements DecoratingHttpServiceFunction {
                         "content-security-policy",
                         "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'")
                 .set("referrer-policy", "no-referrer"));
-        HttpResponse refused = refusal(context, request);
-        return refused == null ? next.serve(context, request) : refused;
+        HttpResponse rejection = check(context, request);
+        return rejection == null ? next.serve(context, request) : rejection;
     }
 
-    private @Nullable HttpResponse refusal(ServiceRequestContext context, HttpRequest request) {
+    private @Nullable HttpResponse check(ServiceRequestContext context, HttpRequest request) {
         String authority = Objects.requireNonNullElse(request.authority(), "");
         if (request.headers().getAll(HttpHeaderNames.HOST).size() > 1) {
             return Problem.of(HttpStatus.BAD_REQUEST, "the request has several Host headers; send only one");
@@ -79,27 +79,28 @@ final class Guard implements DecoratingHttpServiceFunction {
         if (origin != null && !HostNames.isSameOrigin(origin, authority)) {
             return Problem.of(HttpStatus.FORBIDDEN, "cross-origin requests from %s are not allowed".formatted(origin));
         }
-        if (LOOKING.contains(request.method()) && secrets.stream().noneMatch(context.path()::startsWith)) {
+        if (READ_METHODS.contains(request.method())
+                && protectedPrefixes.stream().noneMatch(context.path()::startsWith)) {
             return null;
         }
-        return CHANGING.contains(request.method()) || LOOKING.contains(request.method())
-                ? unlessKnown(request.headers().get(HttpHeaderNames.AUTHORIZATION, ""))
+        return WRITE_METHODS.contains(request.method()) || READ_METHODS.contains(request.method())
+                ? checkToken(request.headers().get(HttpHeaderNames.AUTHORIZATION, ""))
                 : Problem.of(
                         HttpStatus.METHOD_NOT_ALLOWED, "the method %s is not supported".formatted(request.method()));
     }
 
-    private @Nullable HttpResponse unlessKnown(String authorization) {
-        AdminToken known = token;
-        String why = never;
-        if (known == null && why != null) {
-            return Problem.of(HttpStatus.FORBIDDEN, why);
+    private @Nullable HttpResponse checkToken(String authorization) {
+        AdminToken expected = token;
+        String reason = noTokenReason;
+        if (expected == null && reason != null) {
+            return Problem.of(HttpStatus.FORBIDDEN, reason);
         }
-        if (known == null) {
+        if (expected == null) {
             return Problem.of(
                     HttpStatus.SERVICE_UNAVAILABLE,
                     "this server does not accept changes now: it is still starting, or has no admin token; see its log");
         }
-        if (known.isIn(authorization)) {
+        if (expected.isIn(authorization)) {
             return null;
         }
         return Problem.of(

@@ -7,23 +7,23 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** Looks up a bookie's metrics by name, and aggregates the series that differ only in their tags. Thread-safe. */
-final class Meters {
+final class MetricLookup {
     private final LastMinute recent;
 
-    Meters(LastMinute recent) {
+    MetricLookup(LastMinute recent) {
         this.recent = recent;
     }
 
     /** Returns the series of a metric that have all the given tags, which are alternating names and values. */
     Stream<Metrics.Series> all(String name, String... tags) {
         return recent.metrics().series().stream()
-                .filter(series -> series.name().equals(name) && has(series.tags(), tags));
+                .filter(series -> series.name().equals(name) && hasTags(series.tags(), tags));
     }
 
-    private static boolean has(List<String> all, String... wanted) {
+    private static boolean hasTags(List<String> all, String... wanted) {
         for (int i = 0; i < wanted.length; i += 2) {
-            int at = all.indexOf(wanted[i]);
-            if (at < 0 || !all.get(at + 1).equals(wanted[i + 1])) {
+            int index = all.indexOf(wanted[i]);
+            if (index < 0 || !all.get(index + 1).equals(wanted[i + 1])) {
                 return false;
             }
         }
@@ -41,10 +41,10 @@ final class Meters {
     }
 
     /** Returns a quantile of the last minute in milliseconds. If several timers match, returns the highest value. */
-    double millis(double q, String name, String... tags) {
+    double millis(double quantile, String name, String... tags) {
         return all(name, tags)
                         .map(recent::durations)
-                        .mapToLong((Distribution durations) -> durations.quantileNanos(q))
+                        .mapToLong((Distribution durations) -> durations.quantileNanos(quantile))
                         .max()
                         .orElse(0)
                 / 1e6;

@@ -8,17 +8,18 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-final class RoomLimitsTest {
+final class FreeSpaceLimitsTest {
     private static final Path DATA = Path.of("/data");
     private static final Path JOURNAL = Path.of("/journal");
 
     private static Limits limits(Path directory, int totalMebibytes, int writeCacheMebibytes) {
-        return new RoomLimits(DataSize.mebibytes(writeCacheMebibytes), () -> List.of(DATA))
+        return new FreeSpaceLimits(DataSize.mebibytes(writeCacheMebibytes), () -> List.of(DATA))
                 .of(directory, DataSize.mebibytes(totalMebibytes).bytes());
     }
 
     private static Limits mebibytes(int readOnlyBelow, int writableFrom) {
-        return new Limits(DataSize.mebibytes(readOnlyBelow), DataSize.mebibytes(writableFrom), RoomLimits.EVERY);
+        return new Limits(
+                DataSize.mebibytes(readOnlyBelow), DataSize.mebibytes(writableFrom), FreeSpaceLimits.CHECK_INTERVAL);
     }
 
     @Test
@@ -28,14 +29,14 @@ final class RoomLimitsTest {
     }
 
     @Test
-    void whereEntryLogsAreTheCachesFit() {
+    void aStorageDiskReservesSpaceForAFlush() {
         assertThat(limits(DATA, 100_000, 4000)).isEqualTo(mebibytes(6000, 12_000));
         assertThat(limits(DATA, 2000, 400)).isEqualTo(mebibytes(600, 1000));
     }
 
     /** The current and the next journal file may each use a quarter of the space that was free. */
     @Test
-    void anEmptyJournalLeavesEnoughOnAnyDisk() {
+    void anEmptyJournalNeverKeepsABookieReadOnly() {
         for (int total = 16; total < 10_000; total += 7) {
             long left = DataSize.mebibytes(total).bytes() * 9 / 16;
 

@@ -27,28 +27,28 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** The endpoints of {@link StockApi} that list and read ledgers. Unlike BookKeeper, they never reveal passwords. */
-final class StockLedgers {
+/** The endpoints of {@link BookKeeperApi} that list and read ledgers. Unlike BookKeeper, they never reveal passwords. */
+final class BookKeeperLedgerApi {
     private static final int LEDGERS_PER_PAGE = 100;
     private static final int ENTRIES_PER_PAGE = 1000;
     private static final long READ_BYTES_MAX = 16 << 20;
 
     private final ClusterAccess cluster;
 
-    StockLedgers(ClusterAccess cluster) {
+    BookKeeperLedgerApi(ClusterAccess cluster) {
         this.cluster = cluster;
     }
 
     CompletionStage<HttpResponse> list(QueryParams query) {
         boolean withMetadata = flag(query, "print_metadata") || flag(query, "decode_meta");
         long page = number(query, "page", 0);
-        return StockApi.json(cluster.ask(there -> {
-            LedgerMetadataStore store = there.access().home().metadata();
-            return store.list(there.loop()).thenCompose(ids -> {
-                long[] some = page == 0 ? ids : page(ids, page);
+        return BookKeeperApi.json(cluster.call(connected -> {
+            LedgerMetadataStore store = connected.access().home().metadata();
+            return store.list(connected.loop()).thenCompose(ids -> {
+                long[] pageIds = page == 0 ? ids : page(ids, page);
                 return withMetadata
-                        ? records(store, some, there.loop())
-                        : there.loop().completed(names(some));
+                        ? readAllMetadata(store, pageIds, connected.loop())
+                        : connected.loop().completed(idsOnly(pageIds));
             });
         }));
     }
@@ -58,7 +58,7 @@ final class StockLedgers {
         return Arrays.copyOfRange(ids, (int) from, (int) Math.min(ids.length, from + LEDGERS_PER_PAGE));
     }
 
-    private static Map<String, @Nullable Object> names(long[] ids) {
+    private static Map<String, @Nullable Object> idsOnly(long[] ids) {
         Map<String, @Nullable Object> all = new LinkedHashMap<>();
         for (long id : ids) {
             all.put(Long.toString(id), null);
@@ -67,7 +67,7 @@ final class StockLedgers {
     }
 
     /** Reads the metadata of the ledgers one at a time, because there can be very many. Skips deleted ledgers. */
-    private static CompletionStage<Map<String, @Nullable Object>> records(
+    private static CompletionStage<Map<String, @Nullable Object>> readAllMetadata(
             LedgerMetadataStore store, long[] ids, Loop loop) {
         Map<String, @Nullable Object> all = new LinkedHashMap<>();
         return Async.forEach(
@@ -84,14 +84,16 @@ final class StockLedgers {
 
     CompletionStage<HttpResponse> metadata(QueryParams query) {
         long id = number(query, "ledger_id", -1);
-        return StockApi.json(readMetadata(id).thenApply(record -> Map.of(Long.toString(id), toJson(id, record))));
+        return BookKeeperApi.json(
+                readMetadata(id).thenApply(metadata -> Map.of(Long.toString(id), toJson(id, metadata))));
     }
 
     private CompletableFuture<LedgerMetadata> readMetadata(long id) {
-        return cluster.ask(there -> there.access()
+        return cluster.call(connected -> connected
+                .access()
                 .home()
                 .metadata()
-                .read(new LedgerId(id), there.loop())
+                .read(new LedgerId(id), connected.loop())
                 .thenApply(found -> {
                     if (found == null) {
                         throw new LedgerException.NoSuchLedger("ledger %d does not exist".formatted(id));
@@ -100,12 +102,12 @@ final class StockLedgers {
                 }));
     }
 
-    private static LedgerInfo toJson(long id, LedgerMetadata record) {
+    private static LedgerInfo toJson(long id, LedgerMetadata metadata) {
         Map<String, String> custom = new LinkedHashMap<>();
-        record.custom()
+        metadata.custom()
                 .forEach((key, value) -> custom.put(key, Base64.getEncoder().encodeToString(value)));
         Map<Long, List<EnsembleMember>> ensembles = new LinkedHashMap<>();
-        for (Fragment fragment : record.fragments()) {
+        for (Fragment fragment : metadata.fragments()) {
             ensembles.put(
                     fragment.firstEntry(),
                     fragment.bookies().stream()
@@ -114,21 +116,21 @@ final class StockLedgers {
         }
         return new LedgerInfo(
                 id,
-                record.formatVersion(),
-                record.replication().ensemble(),
-                record.replication().writeQuorum(),
-                record.replication().ackQuorum(),
-                record.state().name(),
-                record.length(),
-                record.lastEntry(),
-                record.createdMillis(),
-                record.digestType() == DigestType.HMAC
+                metadata.formatVersion(),
+                metadata.replication().ensemble(),
+                metadata.replication().writeQuorum(),
+                metadata.replication().ackQuorum(),
+                metadata.state().name(),
+                metadata.length(),
+                metadata.lastEntry(),
+                metadata.createdMillis(),
+                metadata.digestType() == DigestType.HMAC
                         ? "MAC"
-                        : record.digestType().name(),
+                        : metadata.digestType().name(),
                 "",
                 custom,
-                record.closed(),
-                record.creationToken(),
+                metadata.closed(),
+                metadata.creationToken(),
                 ensembles);
     }
 
@@ -139,9 +141,10 @@ final class StockLedgers {
         long first = number(query, "start_entry_id", 0) + Math.max(0, page - 1) * ENTRIES_PER_PAGE;
         long last = number(query, "end_entry_id", Long.MAX_VALUE);
         return readMetadata(id)
-                .thenCompose(record -> cluster.ask(there -> there.cluster().openLedgers())
+                .thenCompose(metadata -> cluster.call(
+                                connected -> connected.cluster().openLedgers())
                         .thenCompose(client -> client.open(
-                                        new LedgerId(id), OpenOptions.DEFAULT.withPassword(record.password()))
+                                        new LedgerId(id), OpenOptions.DEFAULT.withPassword(metadata.password()))
                                 .thenCompose(reader ->
                                         entries(reader, first, last).whenComplete((read, failure) -> reader.close()))
                                 .whenComplete((read, failure) -> client.close())))
@@ -181,12 +184,12 @@ final class StockLedgers {
      *
      * @param defaultValue the result if the parameter is absent; -1 makes it required
      */
-    private static long number(QueryParams query, String name, long otherwise) {
-        List<String> given = query.getAll(name);
-        if (given.isEmpty() && otherwise >= 0) {
-            return otherwise;
+    private static long number(QueryParams query, String name, long defaultValue) {
+        List<String> values = query.getAll(name);
+        if (values.isEmpty() && defaultValue >= 0) {
+            return defaultValue;
         }
-        String text = given.isEmpty() ? "missing" : given.get(0);
+        String text = values.isEmpty() ? "missing" : values.get(0);
         if (text.matches("[0-9]{1,18}")) {
             return Long.parseLong(text);
         }

@@ -11,11 +11,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Serves {@code /readyz}: status 200 if all readiness checks pass, and otherwise 503 with the reasons. */
-final class Health implements HttpService {
+final class ReadinessService implements HttpService {
     private final Map<String, Supplier<@Nullable String>> checks;
 
     /** @param checks the checks by name; each returns null if it passes, and otherwise the reason */
-    Health(Map<String, Supplier<@Nullable String>> checks) {
+    ReadinessService(Map<String, Supplier<@Nullable String>> checks) {
         this.checks = new LinkedHashMap<>(checks);
     }
 
