@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class AccessCommandsTest {
 
     @Test
-    void aTokenAndARuleOpenAStreamUntilTheyAreTakenBack(@TempDir Path folder) throws IOException {
+    void aTokenAndARuleGrantAccessUntilTheyAreRevoked(@TempDir Path folder) throws IOException {
         String key = folder.resolve("tokens.key").toString();
         Ran.daybook("access", "key", key).fine(0);
         Ran.daybook("access", "key", key).refused(ExitCode.CONFLICT, "exists");
@@ -96,7 +96,9 @@ class AccessCommandsTest {
         }
     }
 
-    /** The proxy's own log, in the same process, says so, too. */
+    /**
+     * Asserts that a command was denied. The proxy runs in this JVM, so standard error also contains its log message.
+     */
     private static void denied(Ran ran, String why) {
         assertThat(ran.code()).as(ran.err()).isEqualTo(ExitCode.REFUSED);
         assertThat(ran.err().lines()).anyMatch(line -> line.startsWith("daybook: ") && line.contains(why));

@@ -25,11 +25,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Loads on a cluster that is there: each for a moment, on both targets. */
+/** Runs each benchmark briefly on an existing cluster, with ledgers and with streams. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @SuppressWarnings("NullAway.Init") // JUnit sets them
 class BenchCommandTest {
-    private static final int PROGRESS_LINES = 60; // a busy machine takes longer and says so
+    // On a busy machine, a benchmark takes longer and prints more progress lines.
+    private static final int PROGRESS_LINES = 60;
 
     private static EmbeddedBookies cluster;
     private static String uri;
@@ -54,7 +55,7 @@ class BenchCommandTest {
         return Ran.daybook(all.toArray(String[]::new));
     }
 
-    /** The numbers on the first level of a line of JSON. */
+    /** Returns the top-level numeric fields of a line of JSON. */
     private static Map<String, Double> numbers(String line) throws IOException {
         Map<String, Double> numbers = new LinkedHashMap<>();
         try (JsonParser json = new JsonFactory().createParser(line)) {
@@ -109,7 +110,7 @@ class BenchCommandTest {
     }
 
     @Test
-    void keepsWhatItWroteWhenToldTo() {
+    void keepsItsDataWithTheKeepOption() {
         List<String> before = run("ledger", "list").lines();
 
         run("bench", "write", "--duration", "100ms", "--warmup", "0s", "--ledgers", "3", "--keep")
@@ -119,7 +120,7 @@ class BenchCommandTest {
     }
 
     @Test
-    void tellsATableAndWritesAPageThatSaysHowToRepeatIt() throws IOException {
+    void printsATableAndWritesAPageWithTheCommandLine() throws IOException {
         Path page = directory.resolve("my page.html");
 
         Ran ran = run("bench", "write", "--duration", "200ms", "--warmup", "0s", "--html", page.toString())
@@ -157,13 +158,13 @@ class BenchCommandTest {
                 "read --volume 1B",
                 "recovery --ledgers -5"
             })
-    void refusesWhatCannotBeMeasuredInOneSentence(String words) {
+    void rejectsInvalidOptionsWithOneLine(String words) {
         run(("bench " + words).split(" ")).refused(ExitCode.USAGE);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"write", "read", "tail", "mixed", "recovery"})
-    void aFolderForAThrowAwayClusterAndTheNameOfAnotherAreOneTooMany(String work) {
+    void rejectsATemporaryClusterCombinedWithMetadata(String work) {
         run("bench", work, "--data", directory.toString())
                 .refused(ExitCode.USAGE, "--data starts a temporary cluster, but --metadata selects an existing one");
         run("bench", work, "--data", directory.toString(), "--local")
@@ -181,7 +182,7 @@ class BenchCommandTest {
         "write --rate x, 'x' is not a number, --help",
         "write --rate 1 --window 1, daybook: --window=N, mutually exclusive"
     })
-    void saysWhatAThrowAwayClusterCannotBeAskedFor(String words, String what, String more) {
+    void rejectsWorkloadsTooLargeForATemporaryCluster(String words, String what, String more) {
         List<String> all = new ArrayList<>(List.of(("bench " + words).split(" ")));
         all.addAll(List.of("--data", directory.toString()));
 
@@ -192,7 +193,7 @@ class BenchCommandTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"--server-pids 1", "--keep"})
-    void whatIsAboutARunningClusterDoesNotGoWithAThrowAwayOne(String option) {
+    void rejectsOptionsThatNeedAnExistingCluster(String option) {
         List<String> words = new ArrayList<>(List.of("bench", "write", "--data", directory.toString()));
         words.addAll(List.of(option.split(" ")));
 
@@ -206,13 +207,13 @@ class BenchCommandTest {
     }
 
     @Test
-    void serversAreProcessesOfThisMachine() {
+    void serverPidsMustBeLocalProcesses() {
         run("bench", "write", "--server-pids", "1,4194999")
                 .refused(ExitCode.USAGE, "--server-pids contains 4194999, which is not a process on this machine");
     }
 
     @Test
-    void saysThatNoClusterAnswers() {
+    void reportsAnUnreachableCluster() {
         Ran.daybook("bench", "write", "--metadata", "zk+hierarchical://127.0.0.1:1/ledgers")
                 .refused(ExitCode.UNAVAILABLE, "127.0.0.1:1");
     }

@@ -37,8 +37,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Settings of clients on their way to ledgers. Four bookies stand in one rack and one in another, so that copies on two racks always include that one; any
- * two bookies do in two of five cases.
+ * Checks that client settings take effect, using the placement policy as the example.
+ *
+ * <p>Four bookies are in one rack and a fifth is in another. A rack-aware ensemble of two therefore always includes the
+ * fifth bookie, and a random one does so with probability 2/5.
  */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 @SuppressWarnings("NullAway.Init") // JUnit sets them
@@ -100,14 +102,14 @@ class ClientSettingsTest {
     }
 
     @Test
-    void withoutSettingsLedgersGoAnywhere() {
+    void placementIsRandomByDefault() {
         int spread = 0;
         for (int i = 0; i < LEDGERS; i++) {
             String id = run("ledger", "create", "--replication", COPIES).fine(0).text();
             spread += onBothRacks(Long.parseLong(id.strip())) ? 1 : 0;
         }
 
-        // fails once in 59,604 runs
+        // By chance, this fails once in 59,604 runs.
         assertThat(spread).isLessThan(LEDGERS);
     }
 
@@ -123,7 +125,7 @@ class ClientSettingsTest {
 
     @Test
     void aFileSpreadsStreamsOverRacksAndNamesTheCluster() throws IOException {
-        // one file for a bookie and for clients
+        // The same file holds bookie and client settings.
         String file = Files.writeString(directory.resolve("daybook.yaml"), """
                         memory: 64MiB
                         metadata:
@@ -181,7 +183,7 @@ class ClientSettingsTest {
     }
 
     @Test
-    void wrongSettingsAreRefusedInOneSentenceBeforeAnythingIsConnected() {
+    void invalidSettingsAreRejectedBeforeConnecting() {
         String nowhere = "zk+hierarchical://127.0.0.1:1/ledgers";
         for (List<String> words : List.of(
                 List.of("ledger", "create"),

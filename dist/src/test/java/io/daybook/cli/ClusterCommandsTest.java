@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Streams and ledgers from the command line, as a clumsy user and as a script would use them. */
+/** Runs stream, ledger, bookie and cluster commands against an embedded cluster, with valid and invalid input. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 @SuppressWarnings("NullAway.Init") // JUnit sets them
 class ClusterCommandsTest {
@@ -67,7 +67,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void answersForMissingStreamsAndLedgersWithNotFound() {
+    void exitsWithNotFoundForMissingStreamsAndLedgers() {
         for (String command : List.of("info", "read", "tail", "append")) {
             run("stream", command, "nosuch").refused(ExitCode.NOT_FOUND, "nosuch");
         }
@@ -110,7 +110,7 @@ class ClusterCommandsTest {
 
     @Test
     void refusesToResumeCollectionWhileAnUnassignedCopyMayBeTheLastOne() {
-        // The bookie that reports the ledger is down, so the entries that it has of the open ledger are unknown.
+        // The bookie that reports the open ledger is down, so it is unknown which of the ledger's entries it has.
         String ledger =
                 feed("a\n", "ledger", "append", "--no-close").fine(0).text().strip();
         try (Connection connection = Connection.open(uri, ClientConfig.DEFAULT)) {
@@ -137,7 +137,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void tellsABookieToTakeNoNewEntries() {
+    void controlsReadOnlyModeAndMaintenance() {
         String bookie = cluster.id(0).value();
 
         run("bookie", "readonly", bookie).fine(1);
@@ -148,8 +148,9 @@ class ClusterCommandsTest {
         assertThat(run("bookie", "maintenance", bookie, "--for", "2h").fine(1).err())
                 .contains("may be down for 2h");
         run("bookie", "gc", bookie, "--suspend").fine(1);
+        // The count includes the heading.
         assertThat(run("cluster", "operations").fine(0).lines())
-                .hasSize(3) // the head, too
+                .hasSize(3)
                 .anyMatch(line -> line.matches(bookie + " +maintenance .*bookie maintenance .* --end"))
                 .anyMatch(line -> line.matches(bookie + " +no garbage collection .*--resume"));
         run("bookie", "gc", bookie, "--resume").fine(1);
@@ -163,7 +164,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void drainsNoBookieThatOthersCannotReplace() {
+    void refusesToDrainABookieThatOthersCannotReplace() {
         feed("a\n", "ledger", "append").fine(0);
         String bookie = cluster.id(0).value();
 
@@ -173,7 +174,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void auditsWhetherEveryCopyIsThere() {
+    void auditsThatEveryCopyExists() {
         String ledger = feed("a\nb\n", "ledger", "append").fine(0).text().strip();
 
         assertThat(run("cluster", "audit", "--copies").fine(0).text()).contains(" 0 lack copies");
@@ -192,7 +193,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void refusesWordsThatNameNothingBeforeAnythingIsConnected() {
+    void rejectsInvalidNamesBeforeConnecting() {
         String nowhere = "zk+hierarchical://127.0.0.1:1/ledgers";
         for (List<String> words : List.of(
                 List.of("stream", "list", "--namespace", "a/b"),
@@ -209,7 +210,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void givesBackEveryByteOfRecordsWhateverTheyAre() {
+    void readsBackArbitraryBytesUnchanged() {
         byte[] noise = new byte[100_000];
         new Random(1).nextBytes(noise);
         noise[noise.length - 1] = '\n';
@@ -225,7 +226,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void takesRecordsOfOneMebibyteAndRefusesLargerOnesKeepingWhatCameBefore() {
+    void acceptsRecordsUpToOneMebibyteAndKeepsThoseBeforeALargerOne() {
         ByteArrayOutputStream input = new ByteArrayOutputStream();
         input.writeBytes("small\n".getBytes(StandardCharsets.UTF_8));
         byte[] large = new byte[RECORD_BYTES_MAX];
@@ -256,7 +257,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void readsOnlyWhatIsThere() {
+    void rejectsReadsBeyondTheEnd() {
         String id = feed("1\n2\n3\n", "ledger", "append").fine(0).text().strip();
         String none = run("ledger", "create").fine(0).text().strip();
         feed("1\n2\n3\n", "stream", "append", "three", "--create").fine(1);
@@ -280,7 +281,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void keepsLedgersFromThoseWithoutTheirPassword() throws Exception {
+    void requiresTheLedgerPassword() throws Exception {
         String right = Files.writeString(directory.resolve("right"), "secret").toString();
         String wrong = Files.writeString(directory.resolve("wrong"), "guess").toString();
 
@@ -303,7 +304,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void deletesOnlyWhatItIsToldToTwice() throws Exception {
+    void deletesOnlyWithConfirmation() throws Exception {
         run("stream", "create", "doomed").fine(0);
         run("stream", "create", "doomed").refused(ExitCode.CONFLICT, "doomed");
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands that find a damaged copy, refuse to rely on it, and have it repaired. */
+/** Checks that commands detect a damaged copy, do not count it as a replica, and request its repair. */
 @Tag("long")
 @Timeout(120)
 class DamagedCopiesTest {

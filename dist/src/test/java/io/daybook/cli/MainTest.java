@@ -26,21 +26,21 @@ class MainTest {
     private final PrintStream oldErr = System.err;
 
     @BeforeEach
-    void listen() {
+    void captureOutput() {
         System.setOut(new PrintStream(out, true, StandardCharsets.UTF_8));
         System.setErr(new PrintStream(err, true, StandardCharsets.UTF_8));
     }
 
     @AfterEach
-    void stopListening() {
+    void restoreOutput() {
         System.setOut(oldOut);
         System.setErr(oldErr);
     }
 
     @ParameterizedTest
-    @MethodSource("wrongWords")
-    void answersWrongWordsWithOneSentenceAndTheUsageCode(List<String> words) {
-        int code = Main.execute(words.toArray(String[]::new));
+    @MethodSource("invalidArguments")
+    void reportsInvalidArgumentsWithOneLineAndTheUsageCode(List<String> arguments) {
+        int code = Main.execute(arguments.toArray(String[]::new));
 
         assertThat(code).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString(StandardCharsets.UTF_8).strip())
@@ -49,7 +49,7 @@ class MainTest {
         assertThat(out.size()).isZero();
     }
 
-    static List<List<String>> wrongWords() {
+    static List<List<String>> invalidArguments() {
         return List.of(
                 List.of(),
                 List.of("demmo"),
@@ -81,7 +81,7 @@ class MainTest {
     }
 
     @Test
-    void saysWhichAddressWasTriedAndHowToStartAClusterWhenNoneAnswers() {
+    void reportsTheAddressOfAnUnreachableClusterAndHowToStartOne() {
         int code = Main.execute("ledger", "list", "--metadata", "zk+hierarchical://127.0.0.1:1/ledgers");
 
         assertThat(code).isEqualTo(ExitCode.UNAVAILABLE);
@@ -97,13 +97,13 @@ class MainTest {
     }
 
     @Test
-    void takesTheConfigurationFileAsAnArgumentToo(@TempDir Path directory) throws IOException {
+    void acceptsTheConfigurationFileAsAPositionalArgument(@TempDir Path directory) throws IOException {
         String file =
                 Files.writeString(directory.resolve("b.yaml"), "memory: 1B\n").toString();
 
-        for (List<String> words : List.of(List.of(file), List.of("--config", file))) {
+        for (List<String> arguments : List.of(List.of(file), List.of("--config", file))) {
             List<String> all = new ArrayList<>(List.of("config", "check"));
-            all.addAll(words);
+            all.addAll(arguments);
             assertThat(Main.execute(all.toArray(String[]::new))).isEqualTo(ExitCode.PROBLEMS);
         }
         assertThat(out.toString(StandardCharsets.UTF_8)).contains("b.yaml:1").hasLineCount(2);
@@ -112,11 +112,11 @@ class MainTest {
     }
 
     @Test
-    void takesNoFileOfTheCurrentFolderForAnArgument(@TempDir Path directory) throws IOException {
-        Path words = Files.writeString(directory.resolve("words"), "--help");
+    void doesNotExpandArgumentFiles(@TempDir Path directory) throws IOException {
+        Path arguments = Files.writeString(directory.resolve("words"), "--help");
 
-        assertThat(Main.execute("@" + words)).isEqualTo(ExitCode.USAGE);
-        assertThat(err.toString(StandardCharsets.UTF_8)).contains("'@" + words + "'");
+        assertThat(Main.execute("@" + arguments)).isEqualTo(ExitCode.USAGE);
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("'@" + arguments + "'");
     }
 
     @Test

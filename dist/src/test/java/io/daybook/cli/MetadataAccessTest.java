@@ -19,12 +19,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Metadata that only those may use who have its credentials. */
+/** Tests metadata that is protected by ZooKeeper ACLs. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 class MetadataAccessTest {
 
     @Test
-    void keepsOutWhoHasNoCredentials(@TempDir Path directory) throws Exception {
+    void rejectsClientsWithoutCredentials(@TempDir Path directory) throws Exception {
         try (EmbeddedZooKeeper zooKeeper = EmbeddedZooKeeper.start(directory.resolve("zk"), 0)) {
             String open = zooKeeper.uri().toString();
             String ours = open + "?credentials=" + credentials(directory, "ours", "cluster:canary-1");

@@ -20,9 +20,10 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
-/** Dashboards and alerts ask for what a bookie tells. */
+/** Checks that the shipped dashboards and alerts query only metrics that exist. */
 class MonitoringTest {
-    private static final Path DEPLOY = Path.of("..", "deploy"); // tests run in their module's folder
+    // Tests run in their module's directory.
+    private static final Path DEPLOY = Path.of("..", "deploy");
     private static final Pattern METRIC = Pattern.compile("\\bdaybook_[a-z_]+");
 
     @Test
@@ -35,10 +36,10 @@ class MonitoringTest {
         queries.forEach(query -> METRIC.matcher(query).results().forEach(name -> asked.add(name.group())));
 
         assertThat(queries).hasSizeGreaterThan(15);
-        assertThat(asked).isNotEmpty().isSubsetOf(told());
+        assertThat(asked).isNotEmpty().isSubsetOf(exportedMetrics());
     }
 
-    /** Every {@code expr} in what a file says. */
+    /** Collects every {@code expr} value in a parsed dashboard or alert file. */
     private static void collect(Object node, List<String> queries) {
         if (node instanceof Map<?, ?> map) {
             map.forEach((key, value) -> {
@@ -53,8 +54,8 @@ class MonitoringTest {
         }
     }
 
-    /** The names on the page of a bookie that has stored an entry. */
-    private static Set<String> told() {
+    /** Returns the names of the metrics that a bookie exports after it has stored an entry. */
+    private static Set<String> exportedMetrics() {
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         try (EmbeddedBookies cluster = EmbeddedBookies.start(1)) {
             new MetricsBinder(cluster.bookie(0).metrics()).bindTo(registry);

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Those who run proxies see them, and move streams between them. */
+/** Tests the commands that list and drain proxies and move streams between them. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 @SuppressWarnings("NullAway.Init") // JUnit sets them
 class ProxyCommandsTest {
@@ -157,7 +157,7 @@ class ProxyCommandsTest {
     }
 
     @Test
-    void saysWhatIsWrong() {
+    void reportsInvalidAddressesAndUnknownStreams() {
         Ran.daybook("proxy", "drain", "here").refused(ExitCode.USAGE, "'here' is not of the form host:port");
         Ran.daybook("proxy", "move", "s", "127.0.0.1:1")
                 .refused(ExitCode.UNAVAILABLE, "no proxy answers at http://127.0.0.1:1");

@@ -26,13 +26,13 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What a compiled program may refer to in a public type of ours, a line each. */
+/** Lists the members of a public Daybook type that a compiled program can refer to, as one line each. */
 record PublicType(Class<?> type) {
     private static final String OURS = "io.daybook.";
     private static final Set<Class<?>> PLAIN = Set.of(Object.class, Record.class, Enum.class);
     private static final Set<String> OF_ALL = Set.of("equals", "hashCode", "toString");
 
-    /** Whether programs can name {@code type}, and it is neither a library's nor generated. */
+    /** Returns whether programs can refer to {@code type}, and it is neither from a library nor generated. */
     static boolean isOurs(Class<?> type) {
         boolean named = true;
         for (Class<?> each = type; each != null; each = each.getEnclosingClass()) {
@@ -59,7 +59,7 @@ record PublicType(Class<?> type) {
         return lines;
     }
 
-    /** Returns the type's own lines, except internal members, each with the types of ours that it mentions. */
+    /** Returns the type's own lines, except internal members, each with the Daybook types that it mentions. */
     Map<String, Set<Class<?>>> signatures() {
         Map<String, Set<Class<?>>> lines = new TreeMap<>();
         lines.put(type.isInterface() ? "interface" : "class", mentioned(Stream.of(type.getTypeParameters())));
@@ -100,7 +100,7 @@ record PublicType(Class<?> type) {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** The lines of methods that others who implement it have to write. */
+    /** Returns the lines of the abstract methods, which an implementation must provide. */
     Set<String> toImplement() {
         return Stream.of(type.getMethods())
                 .filter(method -> type.isInterface() && !type.isSealed())
@@ -117,7 +117,7 @@ record PublicType(Class<?> type) {
                 .flatMap(Stream::of);
     }
 
-    /** Returns our classes within these types: as themselves, array elements, type arguments or bounds. */
+    /** Returns the Daybook classes in these types, whether directly or as array elements, type arguments or bounds. */
     private static Set<Class<?>> mentioned(Stream<? extends Type> types) {
         Set<Class<?>> found = new LinkedHashSet<>();
         Set<Type> seen = new HashSet<>();
@@ -152,7 +152,7 @@ record PublicType(Class<?> type) {
         return (Class<?>) (parent instanceof ParameterizedType generic ? generic.getRawType() : parent);
     }
 
-    /** What is inherited from a type that programs cannot name counts as this one's. */
+    /** Members inherited from a type that programs cannot refer to count as this type's own. */
     private boolean isOwn(Class<?> declaring) {
         return declaring == type || (declaring.getName().startsWith(OURS) && !isOurs(declaring));
     }
@@ -166,7 +166,7 @@ record PublicType(Class<?> type) {
         return found;
     }
 
-    /** What it extends and implements itself, as far as a program may care. */
+    /** Returns the direct supertypes that matter to a program. */
     private static List<Class<?>> parents(Class<?> type) {
         return Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
                 .filter(parent -> !PLAIN.contains(parent))
@@ -193,7 +193,7 @@ record PublicType(Class<?> type) {
         return Stream.of(of.getParameterTypes()).map(PublicType::name).collect(Collectors.joining(", ", "(", ")"));
     }
 
-    /** Without its package: a type of ours that moves to another one is missed by its heading. */
+    /** Returns the name without its package. A type that moves to another package is still detected, by its heading. */
     static String name(Class<?> type) {
         return type.isArray()
                 ? name(type.getComponentType()) + "[]"

@@ -14,13 +14,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * One command run in this JVM: how it ended and what it printed, logs included.
+ * The exit code and the output, including logs, of a command that ran in this JVM.
  *
- * @param out standard output, bytes as they are
+ * @param out the raw bytes of standard output
  */
 public record Ran(int code, byte[] out, String err) {
 
-    /** Runs {@code daybook words…} with nothing on standard input. */
+    /** Runs {@code daybook} with the given arguments and empty standard input. */
     public static Ran daybook(String... words) {
         return daybook(new byte[0], words);
     }
@@ -41,9 +41,9 @@ public record Ran(int code, byte[] out, String err) {
         try {
             int code = Main.execute(words);
             System.out.flush();
-            // that something was slow is true of a machine that runs tests
-            String said = err.toString(StandardCharsets.UTF_8).replaceAll("(?m)^.* SlowCalls: .*\\R", "");
-            return new Ran(code, out.toByteArray(), said);
+            // Drop warnings about slow calls, which are normal on a machine that runs tests.
+            String errors = err.toString(StandardCharsets.UTF_8).replaceAll("(?m)^.* SlowCalls: .*\\R", "");
+            return new Ran(code, out.toByteArray(), errors);
         } finally {
             System.setIn(oldIn);
             System.setOut(oldOut);
@@ -59,14 +59,17 @@ public record Ran(int code, byte[] out, String err) {
         return text().lines().toList();
     }
 
-    /** It went well and standard error has no more than {@code errLines}: nothing is logged in normal operation. */
+    /** Asserts that the command succeeded and printed at most {@code errLines} lines on standard error. */
     public Ran fine(int errLines) {
         assertThat(code).as(err).isZero();
         assertThat(err.lines().toList()).hasSizeLessThanOrEqualTo(errLines);
         return this;
     }
 
-    /** It ended with {@code expected}, one sentence on standard error, and nothing on standard output. */
+    /**
+     * Asserts that the command exited with {@code expected}, printed nothing on standard output, and printed one line
+     * on standard error that contains all the given texts.
+     */
     public Ran refused(int expected, String... words) {
         assertThat(code).as(err).isEqualTo(expected);
         assertThat(err.strip()).startsWith("daybook: ").hasLineCount(1);
@@ -77,7 +80,7 @@ public record Ran(int code, byte[] out, String err) {
         return this;
     }
 
-    /** Every line of standard output is one JSON object; says how many. */
+    /** Asserts that every line of standard output is one JSON object, and returns the number of lines. */
     public int jsonLines() throws IOException {
         for (String line : lines()) {
             try (JsonParser json = new JsonFactory().createParser(line)) {

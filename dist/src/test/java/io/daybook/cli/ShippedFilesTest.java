@@ -25,15 +25,16 @@ import org.w3c.dom.NodeList;
 import org.yaml.snakeyaml.Yaml;
 import picocli.CommandLine;
 
-/** The files in deploy/, and what packages take from the source tree, fit the program. */
+/** Checks that the files in deploy/, and the other files that packages include, are consistent with the program. */
 class ShippedFilesTest {
-    private static final Path ROOT = Path.of(".."); // tests run in their module's folder
+    // Tests run in their module's directory.
+    private static final Path ROOT = Path.of("..");
     private static final Path DEPLOY = ROOT.resolve("deploy");
     private static final String URI = "zk+hierarchical://zookeeper:2181/ledgers";
 
     @ParameterizedTest
     @ValueSource(strings = {"bookie.yaml", "proxy.yaml"})
-    void eachExampleIsRightAsItIsAndWithAllItsSettings(String name, @TempDir Path directory) throws IOException {
+    void eachExampleIsValidAsShippedAndWithAllItsSettings(String name, @TempDir Path directory) throws IOException {
         Path example = DEPLOY.resolve("conf").resolve(name);
         Path all = directory.resolve(name);
         Files.writeString(
@@ -80,7 +81,7 @@ class ShippedFilesTest {
 
     @Test
     @Tag("external")
-    void theChartRendersToSettingsThatAreRight(@TempDir Path directory) throws Exception {
+    void theChartRendersValidSettings(@TempDir Path directory) throws Exception {
         int found = 0;
         int pods = 0;
         for (Map<?, ?> resource : chart()) {
@@ -114,7 +115,7 @@ class ShippedFilesTest {
 
     @Test
     @Tag("external")
-    void theChartLetsOnlyItsOwnPodsInWhereNobodyElseIsNamed() throws Exception {
+    void theChartAdmitsOnlyItsOwnPodsByDefault() throws Exception {
         List<Map<?, ?>> policies = chart("--set-json", "clients=[]", "--set-json", "operators=[]").stream()
                 .filter(resource -> resource.get("kind").equals("NetworkPolicy"))
                 .toList();
@@ -130,7 +131,7 @@ class ShippedFilesTest {
                                         "[{podSelector={matchLabels={app.kubernetes.io/name=daybook, app.kubernetes.io/instance=try}}}]"));
     }
 
-    /** What the chart makes of its values and of {@code more}. */
+    /** Renders the Helm chart with its default values and the overrides in {@code more}. */
     private static List<Map<?, ?>> chart(String... more) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 Programs.fetched("helm", "kubernetes-helm"),
@@ -153,7 +154,7 @@ class ShippedFilesTest {
 
     @Test
     @Tag("external")
-    void composeStartsCommandsThatThereAre() throws Exception {
+    void composeStartsOnlyExistingCommands() throws Exception {
         Process compose = new ProcessBuilder(
                         Programs.fetched("docker-compose", "docker-compose"),
                         "-f",
@@ -175,7 +176,7 @@ class ShippedFilesTest {
     }
 
     @Test
-    void whatTheArchiveTakesFromTheSourceTreeIsThere() throws Exception {
+    void allSourceFilesOfTheArchiveExist() throws Exception {
         NodeList included = DocumentBuilderFactory.newInstance()
                 .newDocumentBuilder()
                 .parse(Path.of("src/packages/archive.xml").toFile())

@@ -24,7 +24,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Configuration files written for BookKeeper. */
+/** Tests the translation of BookKeeper configuration files. */
 class StockFileTest {
     private static final String LOCAL = "advertisedAddress=127.0.0.1\n";
 
@@ -32,7 +32,7 @@ class StockFileTest {
     private Path directory;
 
     @Test
-    void whatHasACounterpartTakesEffect() throws IOException {
+    void keysWithAnEquivalentTakeEffect() throws IOException {
         BookieConfig config = bookie("""
                 bookiePort=4000
                 bookieId=b-7
@@ -148,7 +148,7 @@ class StockFileTest {
     }
 
     @Test
-    void olderKeysSayWhereTheLedgersAre() throws IOException {
+    void legacyKeysLocateTheMetadata() throws IOException {
         String servers = LOCAL + "zkServers=zk1:2181,zk2:2181\n";
 
         assertThat(bookie(servers).metadata()).hasToString("zk://zk1:2181,zk2:2181/ledgers");
@@ -179,7 +179,7 @@ class StockFileTest {
     }
 
     @Test
-    void protectionDoesNotGetLostInSilence() throws IOException {
+    void unsupportedSecuritySettingsAreErrors() throws IOException {
         for (String asked : List.of(
                 "tlsProviderFactoryClass=org.apache.bookkeeper.tls.TLSContextFactory",
                 "bookieAuthProviderFactoryClass=org.apache.bookkeeper.sasl.SASLBookieAuthProviderFactory",
@@ -192,7 +192,7 @@ class StockFileTest {
     }
 
     @Test
-    void tlsWithFilesInPemIsTakenOver() throws IOException {
+    void tlsWithPemFilesIsTranslated() throws IOException {
         BookieConfig config = bookie(LOCAL + """
                 tlsProviderFactoryClass=org.apache.bookkeeper.tls.TLSContextFactory
                 tlsKeyStoreType=PEM
@@ -209,13 +209,13 @@ class StockFileTest {
     }
 
     @Test
-    void aYamlFileStaysOneWhateverItsName() throws IOException {
+    void aYamlFileIsDetectedRegardlessOfItsName() throws IOException {
         assertThat(open("bookie:\n  port: 4000\nbookiePort: 4000\n").stock()).isFalse();
         assertThat(open("bookiePort: 4000\n").stock()).isTrue();
     }
 
     @Test
-    void convertedToYamlItSaysTheSame() throws IOException {
+    void conversionToYamlPreservesTheSettings() throws IOException {
         String text = LOCAL
                 + "bookiePort=4000\njournalDirectories=/j: #1\nledgerDirectories=/a,/true\nuseV2WireProtocol=false\nreadTimeout=7\n";
         Ran converted =

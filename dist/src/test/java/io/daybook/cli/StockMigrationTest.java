@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The way from BookKeeper to Daybook and back as docs/operations.md tells it, one bookie at a time, while a stock client writes and reads. */
+/**
+ * Migrates a cluster from BookKeeper to Daybook and back, one bookie at a time as docs/operations.md describes, while a
+ * BookKeeper client writes and reads.
+ */
 @Tag("long")
 @Timeout(600)
 final class StockMigrationTest {
@@ -56,7 +59,8 @@ final class StockMigrationTest {
                     client.say("end");
                     String sum = client.line();
 
-                    assertThat(sum).as(client.errors()).endsWith(" 0 0 0"); // failed writes, failed reads, lost entries
+                    // The three numbers are the failed writes, the failed reads and the lost entries.
+                    assertThat(sum).as(client.errors()).endsWith(" 0 0 0");
                     assertThat(after.running()).as(after.errors()).isTrue();
                 }
             }

@@ -36,7 +36,7 @@ final class TlsCommandTest {
     }
 
     @Test
-    void makesCertificatesThatOnlyTheirOwnerReads() throws Exception {
+    void createsCertificatesThatOnlyTheirOwnerCanRead() throws Exception {
         init("bookie/b1@10.0.0.11,b1.example", "client/app", "--cluster", "prod", "--days", "30")
                 .fine(0);
 
@@ -69,7 +69,7 @@ final class TlsCommandTest {
     }
 
     @Test
-    void makesFurtherPeersLaterAndOverwritesNothing() throws Exception {
+    void addsPeersLaterAndOverwritesNothing() throws Exception {
         init().fine(0);
         Path admin = directory.resolve("c/client-admin.pem");
         byte[] before = Files.readAllBytes(admin);
@@ -85,7 +85,7 @@ final class TlsCommandTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"b1", "bookie/", "server/b1", "bookie/b 1", "bookie/b1@", "bookie/b1@a b", "bookie/../x"})
-    void refusesWhatIsNoPeer(String peer) {
+    void rejectsInvalidPeers(String peer) {
         init(peer).refused(ExitCode.USAGE, "'" + peer.replaceAll("@.*", ""));
         assertThat(directory.resolve("c")).doesNotExist();
     }

@@ -12,28 +12,30 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/** The admin port of a bookie that keeps its data in {@code data}. */
+/** An HTTP client for a bookie's admin port. {@code data} is the bookie's data directory, which has the admin token. */
 record AdminPort(HttpClient http, String address, Path data) {
 
     AdminPort(String address, Path data) {
         this(HttpClient.newHttpClient(), address, data);
     }
 
-    /** Has it do {@code what}, such as {@code gc}. */
-    void order(String what) throws IOException, InterruptedException {
-        HttpRequest order = HttpRequest.newBuilder(URI.create("http://" + address + "/api/v1/bookie/" + what))
+    /** Sends an admin command, such as {@code gc}, and asserts that it succeeds. */
+    void sendCommand(String command) throws IOException, InterruptedException {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + address + "/api/v1/bookie/" + command))
                 .header(
                         "Authorization",
                         "Bearer "
                                 + Files.readString(data.resolve("admin-token")).strip())
                 .PUT(BodyPublishers.noBody())
                 .build();
-        var answer = http.send(order, BodyHandlers.ofString());
-        assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+        var response = http.send(request, BodyHandlers.ofString());
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
     }
 
-    /** The sum of all series of its metrics whose name and labels are {@code series}, a pattern; there must be one. */
-    double meter(String series) throws IOException, InterruptedException {
+    /**
+     * Returns the sum of the metric series whose name and labels match the pattern {@code series}. Fails if none does.
+     */
+    double metric(String series) throws IOException, InterruptedException {
         HttpRequest metrics = HttpRequest.newBuilder(URI.create("http://" + address + "/metrics"))
                 .build();
         String page = http.send(metrics, BodyHandlers.ofString()).body();

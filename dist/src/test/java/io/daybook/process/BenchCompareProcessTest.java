@@ -15,13 +15,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Short comparisons with the stock release, which the build of module bookie has fetched. */
+/** Runs short comparisons against the BookKeeper release that the build of the bookie module has downloaded. */
 @Tag("long")
 final class BenchCompareProcessTest {
     private static final Path STOCK = Path.of(System.getProperty("basedir", ""), "..", "bookie", "target", "stock-lib");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
@@ -45,9 +45,9 @@ final class BenchCompareProcessTest {
 
         assertThat(lines).hasSize(3);
         for (String line : lines.subList(0, 2)) {
-            long most = number(line, "maxEntriesPerS");
+            long maxRate = number(line, "maxEntriesPerS");
 
-            assertThat(line).contains("\"case\":\"ledger/write/1024B/r" + most / 2 + "/l1\"");
+            assertThat(line).contains("\"case\":\"ledger/write/1024B/r" + maxRate / 2 + "/l1\"");
         }
         assertThat(number(lines.get(0), "maxEntriesPerS")).isNotEqualTo(number(lines.get(1), "maxEntriesPerS"));
         assertThat(lines.get(2))
@@ -60,15 +60,15 @@ final class BenchCompareProcessTest {
         return Long.parseLong(found.group(1));
     }
 
-    /** What a short comparison prints; that it leaves nothing behind is checked. */
+    /** Runs a short comparison, checks that it leaves no files behind, and returns its output. */
     private List<String> compare(String... pace) throws Exception {
-        Path data = Files.createDirectory(folder.resolve("data"));
-        List<String> words = new ArrayList<>(List.of("bench", "compare", "-o", "json", "--reps", "1"));
-        words.addAll(List.of(pace));
-        words.addAll(List.of("--warmup", "500ms", "--duration", "1s", "--data", data.toString()));
-        words.addAll(List.of("--stock-class-path", STOCK + "/*"));
+        Path data = Files.createDirectory(directory.resolve("data"));
+        List<String> arguments = new ArrayList<>(List.of("bench", "compare", "-o", "json", "--reps", "1"));
+        arguments.addAll(List.of(pace));
+        arguments.addAll(List.of("--warmup", "500ms", "--duration", "1s", "--data", data.toString()));
+        arguments.addAll(List.of("--stock-class-path", STOCK + "/*"));
         List<String> lines;
-        try (DaybookProcess compare = DaybookProcess.start(folder.resolve("errors"), words)) {
+        try (DaybookProcess compare = DaybookProcess.start(directory.resolve("errors"), arguments)) {
             lines = compare.output().lines().toList();
 
             assertThat(compare.exitCode()).as(compare.errors()).isZero();

@@ -23,18 +23,21 @@ final class ClassArchive {
 
     private ClassArchive() {}
 
-    /** The start of a command: Java with the class path of the tests, and the archive, which the first call makes. */
+    /**
+     * Returns the start of a java command line, with the tests' class path. In a long run it uses the archive, which
+     * the first call creates.
+     */
     static synchronized List<String> java() throws IOException {
         if (java.isEmpty()) {
             java = System.getProperty("long") == null
                     ? List.of(JAVA, "-cp", CLASS_PATH)
-                    : make(Files.createTempDirectory("classes"));
+                    : createArchive(Files.createTempDirectory("classes"));
         }
         return java;
     }
 
-    /** Only classes of jars can be kept, and these jars must lead the class path. */
-    private static List<String> make(Path folder) throws IOException {
+    /** Creates the archive. It can hold only classes from jars, and those jars must come first on the class path. */
+    private static List<String> createArchive(Path directory) throws IOException {
         String[] entries = CLASS_PATH.split(":");
         List<String> path = new ArrayList<>(
                 Stream.of(entries).filter(entry -> entry.endsWith(".jar")).toList());
@@ -42,31 +45,31 @@ final class ClassArchive {
         Stream.of(entries).filter(entry -> !entry.endsWith(".jar")).forEach(path::add);
         String all = String.join(":", path);
 
-        Path used = folder.resolve("used.txt");
-        Path archive = folder.resolve("classes.jsa");
+        Path used = directory.resolve("used.txt");
+        Path archive = directory.resolve("classes.jsa");
         archive.toFile().deleteOnExit();
-        String kept = "-XX:SharedArchiveFile=" + archive;
-        run(folder, "-XX:DumpLoadedClassList=" + used, "-cp", all, "io.daybook.cli.ClassArchiveWarmup");
-        run(folder, "-Xshare:dump", "-XX:SharedClassListFile=" + used, kept, "-cp", jars);
-        return List.of(JAVA, kept, "-Xlog:cds*=off", "-cp", all);
+        String archiveOption = "-XX:SharedArchiveFile=" + archive;
+        run(directory, "-XX:DumpLoadedClassList=" + used, "-cp", all, "io.daybook.cli.ClassArchiveWarmup");
+        run(directory, "-Xshare:dump", "-XX:SharedClassListFile=" + used, archiveOption, "-cp", jars);
+        return List.of(JAVA, archiveOption, "-Xlog:cds*=off", "-cp", all);
     }
 
-    private static void run(Path folder, String... arguments) throws IOException {
-        List<String> command = new ArrayList<>(List.of(JAVA, "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + folder));
+    private static void run(Path directory, String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(List.of(JAVA, "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + directory));
         command.addAll(List.of(arguments));
-        Path log = folder.resolve("java.log");
+        Path log = directory.resolve("java.log");
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
         try {
             if (process.waitFor() != 0) {
-                throw new IOException("the archive of classes cannot be made: " + Files.readString(log));
+                throw new IOException("cannot create the class archive: " + Files.readString(log));
             }
         } catch (InterruptedException interrupted) {
             process.destroyForcibly();
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("while the archive of classes was made");
+            throw new InterruptedIOException("interrupted while creating the class archive");
         }
     }
 }

@@ -22,29 +22,37 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Appends as fast as a bookie takes them, of which nine tenths are deleted again: while it frees their room, they take hardly longer. */
+/**
+ * Measures the effect of garbage collection on append latency. Writers append as fast as the bookie accepts, and nine
+ * of ten ledgers are deleted again.
+ */
 @Tag("benchmark")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class CollectionUnderLoadTest {
-    private static final int PAIRS = 6; // of times without and with garbage collection
+    // Each pair is one phase without garbage collection and one with it.
+    private static final int PAIRS = 6;
     private static final Duration PHASE = Duration.ofSeconds(10);
     private static final int WRITERS = 10;
-    private static final int OUTSTANDING = 20; // of each
-    private static final int ENTRY = 1 << 10;
-    private static final int LEDGER = 20_000; // entries
+    // The appends in flight per writer.
+    private static final int OUTSTANDING = 20;
+    private static final int ENTRY_BYTES = 1 << 10;
+    private static final int LEDGER_ENTRIES = 20_000;
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // JUnit sets it
     private Path directory;
 
-    private final LongStream.Builder[] times = {LongStream.builder(), LongStream.builder()
-    }; // without and with; guarded by this
-    private int phase = -1; // guarded by this; −1: not measured
-    private boolean over; // guarded by this
+    // The append latencies without (index 0) and with (index 1) garbage collection. Guarded by this.
+    private final LongStream.Builder[] latencies = {LongStream.builder(), LongStream.builder()
+    };
+    // The index into {@code latencies}, or -1 between measurements. Guarded by this.
+    private int phase = -1;
+    private boolean finished; // guarded by this
 
     @Test
-    void slowsAppendsByHalfAtMost() throws Exception {
-        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE); // as in production: this is a measurement
+    void raisesTheP99LatencyByAtMostHalf() throws Exception {
+        // Use the cheap level of leak detection, because this test measures performance.
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
         try (EmbeddedBookies zooKeeper = EmbeddedBookies.start(0);
                 DaybookProcess bookie = DaybookProcess.bookie(
                         directory.resolve("bookie"), zooKeeper.uri().toString());
@@ -56,20 +64,21 @@ class CollectionUnderLoadTest {
             for (int i = 0; i < WRITERS; i++) {
                 loads[i] = new Load(client, i > 0).begin();
             }
-            admin.order("gc/suspend_compaction");
-            pass(PHASE.multipliedBy(2)); // until Java has compiled it, and there is garbage
+            admin.sendCommand("gc/suspend_compaction");
+            // Warm up the JIT compiler, and accumulate garbage.
+            sleep(PHASE.multipliedBy(2));
             for (int i = 0; i < PAIRS; i++) {
                 measure(0);
-                admin.order("gc/resume_compaction");
-                admin.order("gc");
+                admin.sendCommand("gc/resume_compaction");
+                admin.sendCommand("gc");
                 measure(1);
-                admin.order("gc/suspend_compaction");
+                admin.sendCommand("gc/suspend_compaction");
             }
             synchronized (this) {
-                over = true;
+                finished = true;
             }
             CompletableFuture.allOf(loads).join();
-            double freed = admin.meter("daybook_compaction_freed_bytes_total(?:\\{.*})?");
+            double freed = admin.metric("daybook_compaction_freed_bytes_total(?:\\{.*})?");
             long without = p99(0);
             long with = p99(1);
             System.out.printf(
@@ -84,31 +93,31 @@ class CollectionUnderLoadTest {
         synchronized (this) {
             phase = now;
         }
-        pass(PHASE);
+        sleep(PHASE);
         synchronized (this) {
             phase = -1;
         }
     }
 
-    private static void pass(Duration time) {
+    private static void sleep(Duration time) {
         new CompletableFuture<@Nullable Void>()
                 .completeOnTimeout(null, time.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
     }
 
     private synchronized long p99(int of) {
-        long[] sorted = times[of].build().sorted().toArray();
+        long[] sorted = latencies[of].build().sorted().toArray();
         return sorted[(int) (sorted.length * 0.99)];
     }
 
-    private synchronized boolean took(long nanos) {
+    private synchronized boolean recordLatency(long nanos) {
         if (phase >= 0) {
-            times[phase].add(nanos);
+            latencies[phase].add(nanos);
         }
-        return !over;
+        return !finished;
     }
 
-    /** Fills one ledger after the other. */
+    /** A writer that fills one ledger after another. */
     private final class Load {
         private final LedgerClient client;
         private final boolean deletes;
@@ -131,7 +140,7 @@ class CollectionUnderLoadTest {
             for (int i = 0; i < OUTSTANDING; i++) {
                 CompletableFuture<Boolean> lane = new CompletableFuture<>();
                 lanes[i] = lane;
-                append(writer, LEDGER / OUTSTANDING, lane);
+                append(writer, LEDGER_ENTRIES / OUTSTANDING, lane);
             }
             CompletableFuture.allOf(lanes)
                     .thenCompose(all -> writer.close())
@@ -150,12 +159,12 @@ class CollectionUnderLoadTest {
 
         private void append(LedgerWriter writer, int left, CompletableFuture<Boolean> lane) {
             long began = System.nanoTime();
-            writer.append(Unpooled.wrappedBuffer(new byte[ENTRY])).whenComplete((entry, failure) -> {
+            writer.append(Unpooled.wrappedBuffer(new byte[ENTRY_BYTES])).whenComplete((entry, failure) -> {
                 if (failure != null) {
                     lane.completeExceptionally(failure);
                     return;
                 }
-                boolean more = took(System.nanoTime() - began);
+                boolean more = recordLatency(System.nanoTime() - began);
                 if (more && left > 1) {
                     append(writer, left - 1, lane);
                 } else {

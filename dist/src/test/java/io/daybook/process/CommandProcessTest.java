@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Commands as processes: what only shows when one of them is killed, interrupted, or run twice. */
+/** Runs commands as separate processes, to test what happens when they are killed, interrupted or run twice. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @SuppressWarnings("NullAway.Init") // JUnit sets them
 @Tag("long")
@@ -80,7 +80,7 @@ class CommandProcessTest {
     }
 
     @Test
-    void anAppenderWaitsUntilAKilledOwnerIsTakenForGone() throws Exception {
+    void anAppenderWaitsUntilTheSessionOfAKilledOwnerExpires() throws Exception {
         create("left");
         try (DaybookProcess owner = daybook("owner", "stream", "append", "left");
                 DaybookProcess reader = daybook("reader", "stream", "tail", "left", "--from", "head")) {
@@ -100,7 +100,7 @@ class CommandProcessTest {
     }
 
     @Test
-    void aLocalClusterIsFoundByOthersKeepsItsFolderAndEndsInOrder() throws Exception {
+    void aDevClusterIsDiscoveredLocksItsDirectoryAndStopsGracefully() throws Exception {
         assumeFalse(interruptsAreIgnored(), "this test was started with SIGINT ignored, and so are its processes");
         Map<String, String> runtime = Map.of("XDG_RUNTIME_DIR", directory.toString(), "DAYBOOK_METADATA", "");
         Path data = directory.resolve("data");
@@ -139,7 +139,7 @@ class CommandProcessTest {
     }
 
     @Test
-    void aClosedStandardInputIsNoFileOfJava() throws Exception {
+    void aClosedStandardInputIsNotReplacedByAFileThatTheJvmOpens() throws Exception {
         create("closed");
         LauncherTest.build(directory.resolve("checkout"));
 
@@ -160,12 +160,12 @@ class CommandProcessTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"demo", "tutorial 3"})
-    void aThrowAwayClusterLeavesNoFilesWhenItIsInterrupted(String command) throws Exception {
+    void aTemporaryClusterLeavesNoFilesWhenItIsInterrupted(String command) throws Exception {
         Path temporary = Files.createDirectory(directory.resolve("tmp"));
-        Map<String, String> there = Map.of("_JAVA_OPTIONS", "-Djava.io.tmpdir=" + temporary);
+        Map<String, String> environment = Map.of("_JAVA_OPTIONS", "-Djava.io.tmpdir=" + temporary);
 
         try (DaybookProcess running =
-                DaybookProcess.start(directory.resolve("log"), there, List.of(command.split(" ")))) {
+                DaybookProcess.start(directory.resolve("log"), environment, List.of(command.split(" ")))) {
             while (clusters(temporary).isEmpty() && !running.process().waitFor(20, TimeUnit.MILLISECONDS)) {}
             running.process().destroy();
 
@@ -174,26 +174,29 @@ class CommandProcessTest {
         }
     }
 
-    /** The folders of throw-away clusters that have begun to run. */
+    /** Returns the bookie directories of the temporary clusters that have started. */
     private static List<Path> clusters(Path temporary) throws IOException {
         try (Stream<Path> files = Files.find(temporary, 2, (file, is) -> file.endsWith("bookie-0"))) {
             return files.toList();
         }
     }
 
-    private DaybookProcess daybook(String name, String... words) throws IOException {
-        List<String> all = new ArrayList<>(Arrays.asList(words));
+    private DaybookProcess daybook(String name, String... arguments) throws IOException {
+        List<String> all = new ArrayList<>(Arrays.asList(arguments));
         all.addAll(List.of("--metadata", uri));
         return DaybookProcess.start(directory.resolve(name + ".log"), all);
     }
 
-    private List<String> output(String... words) throws Exception {
-        try (DaybookProcess process = daybook("output", words)) {
+    private List<String> output(String... arguments) throws Exception {
+        try (DaybookProcess process = daybook("output", arguments)) {
             return process.output().lines().toList();
         }
     }
 
-    /** A shell without job control ignores SIGINT for what it runs in the background, and so do all its descendants. */
+    /**
+     * Returns whether this JVM ignores SIGINT. A shell without job control ignores it for background jobs and their
+     * descendants.
+     */
     private static boolean interruptsAreIgnored() throws IOException {
         for (String line : Files.readAllLines(Path.of("/proc/self/status"))) {
             if (line.startsWith("SigIgn:")) {

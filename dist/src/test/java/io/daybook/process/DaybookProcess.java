@@ -12,40 +12,43 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The program in a JVM of its own, run with the class path of the tests. Its standard error goes to a file. */
+/** Runs {@code daybook} in a separate JVM with the tests' class path. Its standard error goes to a file. */
 final class DaybookProcess implements AutoCloseable {
-    /** Name of a variable in its environment: the size of its heap, if that is not to be 256 MiB. */
+    /** The environment variable that sets the process's heap size. The default is 256 MiB. */
     static final String HEAP = "TEST_HEAP";
 
     private final Process process;
     private final BufferedReader out;
     private final Path errors;
-    private final String words;
+    private final String arguments;
 
-    private DaybookProcess(Process process, Path errors, String words) {
+    private DaybookProcess(Process process, Path errors, String arguments) {
         this.process = process;
         this.out = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
         this.errors = errors;
-        this.words = words;
+        this.arguments = arguments;
     }
 
-    /** Starts {@code daybook words…}; {@code errors} collects standard error. */
-    static DaybookProcess start(Path errors, List<String> words) throws IOException {
-        return start(errors, Map.of(), words);
+    /** Starts {@code daybook} with the given arguments. Standard error is appended to the file {@code errors}. */
+    static DaybookProcess start(Path errors, List<String> arguments) throws IOException {
+        return start(errors, Map.of(), arguments);
     }
 
-    /** Starts a bookie that keeps all it has in {@code home}; {@code settings} are of the form KEY=VALUE. */
+    /** Starts a bookie with its directories under {@code home}. The {@code settings} have the form KEY=VALUE. */
     static DaybookProcess bookie(Path home, String metadata, String... settings) throws IOException {
-        return start(logOf(home), bookieWords(home, metadata, settings));
+        return start(logOf(home), bookieArguments(home, metadata, settings));
     }
 
-    /** As {@link #bookie}, by the launcher: with its options for Java and {@code options}, as users have it. */
+    /**
+     * Starts a bookie through the launcher script, as users do, with the launcher's JVM options plus {@code options}.
+     */
     static DaybookProcess launchedBookie(String options, Path home, String metadata, String... settings)
             throws IOException {
         Path launcher = home.resolveSibling("installed/bin/daybook");
         if (!Files.exists(launcher)) {
             Files.createDirectories(launcher.getParent());
-            Files.copy(Path.of("../daybook"), launcher); // tests run in their module's folder
+            // Tests run in their module's directory.
+            Files.copy(Path.of("../daybook"), launcher);
             LauncherTest.copyJvmOptions(home.resolveSibling("installed/conf"));
             LauncherTest.program(
                     Files.createDirectory(home.resolveSibling("installed/lib")).resolve("daybook-tests.jar"));
@@ -55,35 +58,35 @@ final class DaybookProcess implements AutoCloseable {
                 logOf(home),
                 Map.of("JAVA_HOME", System.getProperty("java.home"), "DAYBOOK_JAVA_OPTS", options),
                 ProcessBuilder.Redirect.PIPE,
-                bookieWords(home, metadata, settings));
+                bookieArguments(home, metadata, settings));
     }
 
     private static Path logOf(Path home) {
         return home.resolveSibling(home.getFileName() + ".log");
     }
 
-    private static List<String> bookieWords(Path home, String metadata, String... settings) {
-        List<String> words = new ArrayList<>(List.of("bookie", "start", "--metadata", metadata, "--port", "0"));
-        words.addAll(List.of("--journal", home.resolve("journal").toString()));
-        words.addAll(List.of("--data", home.resolve("data").toString()));
+    private static List<String> bookieArguments(Path home, String metadata, String... settings) {
+        List<String> arguments = new ArrayList<>(List.of("bookie", "start", "--metadata", metadata, "--port", "0"));
+        arguments.addAll(List.of("--journal", home.resolve("journal").toString()));
+        arguments.addAll(List.of("--data", home.resolve("data").toString()));
         for (String setting : settings) {
-            words.addAll(List.of("--set", setting));
+            arguments.addAll(List.of("--set", setting));
         }
-        return words;
+        return arguments;
     }
 
-    /** As {@link #start(Path, List)}, with {@code input} as its standard input. */
-    static DaybookProcess start(Path errors, Path input, List<String> words) throws IOException {
-        return start(errors, Map.of(), ProcessBuilder.Redirect.from(input.toFile()), words);
+    /** Starts {@code daybook} with the file {@code input} as its standard input. */
+    static DaybookProcess start(Path errors, Path input, List<String> arguments) throws IOException {
+        return start(errors, Map.of(), ProcessBuilder.Redirect.from(input.toFile()), arguments);
     }
 
-    /** As {@link #start(Path, List)} with {@code environment} over that of the tests. */
-    static DaybookProcess start(Path errors, Map<String, String> environment, List<String> words) throws IOException {
-        return start(errors, environment, ProcessBuilder.Redirect.PIPE, words);
+    /** Starts {@code daybook} with {@code environment} added to the environment of the tests. */
+    static DaybookProcess start(Path errors, Map<String, String> environment, List<String> arguments) throws IOException {
+        return start(errors, environment, ProcessBuilder.Redirect.PIPE, arguments);
     }
 
     private static DaybookProcess start(
-            Path errors, Map<String, String> environment, ProcessBuilder.Redirect input, List<String> words)
+            Path errors, Map<String, String> environment, ProcessBuilder.Redirect input, List<String> arguments)
             throws IOException {
         List<String> java = new ArrayList<>(ClassArchive.java());
         java.addAll(List.of(
@@ -95,7 +98,7 @@ final class DaybookProcess implements AutoCloseable {
                 "-Dio.netty.tryReflectionSetAccessible=true",
                 "--add-opens=java.base/java.nio=ALL-UNNAMED",
                 "io.daybook.cli.Main"));
-        return start(java, errors, environment, input, words);
+        return start(java, errors, environment, input, arguments);
     }
 
     private static DaybookProcess start(
@@ -103,24 +106,24 @@ final class DaybookProcess implements AutoCloseable {
             Path errors,
             Map<String, String> environment,
             ProcessBuilder.Redirect input,
-            List<String> words)
+            List<String> arguments)
             throws IOException {
         List<String> command = new ArrayList<>(program);
-        command.addAll(words);
+        command.addAll(arguments);
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectInput(input)
                 .redirectError(ProcessBuilder.Redirect.appendTo(errors.toFile()));
         builder.environment().putAll(environment);
         Process process = builder.start();
-        return new DaybookProcess(process, errors, String.join(" ", words));
+        return new DaybookProcess(process, errors, String.join(" ", arguments));
     }
 
-    /** Waits for the first line of output, which a server prints when it can be used. */
+    /** Waits for the "ready" line that a server prints when it accepts requests, and returns it. */
     String awaitReady() throws IOException {
         String line = out.readLine();
         if (line == null || !line.startsWith("ready ")) {
-            throw new IOException("'daybook %s' said '%s' instead of being ready: %s"
-                    .formatted(words, line, Files.readString(errors)));
+            throw new IOException("'daybook %s' printed '%s' instead of its ready line: %s"
+                    .formatted(arguments, line, Files.readString(errors)));
         }
         return line;
     }
@@ -129,32 +132,32 @@ final class DaybookProcess implements AutoCloseable {
         return process;
     }
 
-    /** The next line it prints; null at its end. */
+    /** Returns the next line of standard output, or null at its end. */
     @Nullable
     String line() throws IOException {
         return out.readLine();
     }
 
-    /** Puts one line on its standard input. */
+    /** Writes one line to the process's standard input. */
     void type(String line) throws IOException {
         process.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
         process.getOutputStream().flush();
     }
 
-    /** What it has said on standard error, except that something was slow: a machine that runs tests is. */
+    /** Returns standard error so far, without the warnings about slow calls, which are normal on a test machine. */
     String errors() throws IOException {
         return Files.readString(errors).replaceAll("(?m)^.* SlowCalls: .*\\R", "");
     }
 
-    /** Waits until it has said {@code words} on standard error, or has ended. */
-    void awaitError(String words) throws IOException, InterruptedException {
-        while (!errors().contains(words) && !process.waitFor(20, TimeUnit.MILLISECONDS)) {}
-        if (!errors().contains(words)) {
-            throw new IOException("it ended without '%s': %s".formatted(words, errors()));
+    /** Waits until standard error contains the given text. Fails if the process exits first. */
+    void awaitError(String text) throws IOException, InterruptedException {
+        while (!errors().contains(text) && !process.waitFor(20, TimeUnit.MILLISECONDS)) {}
+        if (!errors().contains(text)) {
+            throw new IOException("the process exited without printing '%s': %s".formatted(text, errors()));
         }
     }
 
-    /** What Ctrl-C sends. */
+    /** Sends SIGINT, as Ctrl-C does. */
     void interrupt() throws IOException, InterruptedException {
         signal("INT");
     }
@@ -163,11 +166,11 @@ final class DaybookProcess implements AutoCloseable {
     void signal(String name) throws IOException, InterruptedException {
         Process kill = new ProcessBuilder("sh", "-c", "kill -%s %s".formatted(name, process.pid())).start();
         if (kill.waitFor() != 0) {
-            throw new IOException("cannot send SIG%s to 'daybook %s'".formatted(name, words));
+            throw new IOException("cannot send SIG%s to 'daybook %s'".formatted(name, arguments));
         }
     }
 
-    /** Everything it still prints, until it ends. */
+    /** Reads and returns the rest of standard output. */
     String output() throws IOException {
         StringBuilder all = new StringBuilder();
         for (String line = out.readLine(); line != null; line = out.readLine()) {
@@ -180,12 +183,12 @@ final class DaybookProcess implements AutoCloseable {
         return process.waitFor();
     }
 
-    /** kill -9, and waits until it is gone. */
+    /** Sends SIGKILL and waits for the process to exit. */
     void kill() throws InterruptedException {
         process.destroyForcibly().waitFor();
     }
 
-    /** Ends it in an orderly way, or not so orderly after a while. */
+    /** Sends SIGTERM, and SIGKILL if the process has not exited after 20 seconds. */
     @Override
     public void close() throws InterruptedException {
         process.destroy();

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What docs/repair.md tells of a dead disk, with a bookie of two storage directories. */
+/** Follows the procedure for a failed disk in docs/repair.md, on a bookie with two storage directories. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("long")
 class DeadDiskProcessTest {
@@ -53,7 +53,7 @@ class DeadDiskProcessTest {
     }
 
     @Test
-    void theBookieGoesOnAndStartsWithTheDocumentedCommand(@TempDir Path directory) throws Exception {
+    void theBookieKeepsRunningAndRestartsWithTheDocumentedCommand(@TempDir Path directory) throws Exception {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(0)) {
             String uri = cluster.uri().toString();
             Path lost = directory.resolve("disk2");
@@ -64,14 +64,15 @@ class DeadDiskProcessTest {
                     LedgerClient client = LedgerClients.connect(uri).join()) {
                 AdminPort admin = new AdminPort(bookie.awaitReady().replaceAll(".*admin=", ""), directory);
                 String failed = "daybook_directory_failed\\{[^}]*\"%s\"[^}]*\\}".formatted(lost);
-                assertThat(admin.meter(failed)).isZero();
-                Files.move(lost, directory.resolve("away")); // a disk that is gone
+                assertThat(admin.metric(failed)).isZero();
+                // Simulate the failure of the disk.
+                Files.move(lost, directory.resolve("away"));
                 LedgerWriter writer = client.create(ONE_COPY).join();
                 ledger = writer.ledger();
 
                 writer.append(Unpooled.copyInt(7)).join();
                 bookie.awaitError("storage directory " + lost + " has failed");
-                assertThat(admin.meter(failed)).isEqualTo(1);
+                assertThat(admin.metric(failed)).isEqualTo(1);
 
                 assertThat(writer.append(Unpooled.copyInt(8)).join()).isEqualTo(1);
                 writer.close().join();
@@ -82,7 +83,7 @@ class DeadDiskProcessTest {
                 assertThat(refused.errors()).contains(lost.toString(), "rejoin");
             }
 
-            try (DaybookProcess bookie = DaybookProcess.start(directory.resolve("third"), documented(file));
+            try (DaybookProcess bookie = DaybookProcess.start(directory.resolve("third"), documentedCommand(file));
                     LedgerClient client = LedgerClients.connect(uri).join()) {
                 bookie.awaitReady();
                 LedgerReader reader = client.open(ledger, OpenOptions.DEFAULT).join();
@@ -93,7 +94,7 @@ class DeadDiskProcessTest {
         }
     }
 
-    /** Its index goes with that disk. */
+    /** The first storage directory holds the index, so the bookie must restart without it. */
     @Test
     void withoutItsFirstDiskTheBookieStartsAgainByItself(@TempDir Path directory) throws Exception {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(0)) {
@@ -105,7 +106,8 @@ class DeadDiskProcessTest {
                     "--config",
                     config(directory, uri).toString(),
                     "--set",
-                    "bookie.storage.flush-interval=1h"); // what is appended is in the journal alone
+                    // With such a long flush interval, the appended entries are only in the journal.
+                    "bookie.storage.flush-interval=1h");
             try (DaybookProcess bookie = DaybookProcess.start(directory.resolve("log"), start);
                     LedgerClient client = LedgerClients.connect(uri).join()) {
                 HostPort address = HostPort.parse(bookie.awaitReady().replaceAll(".* address=(\\S+).*", "$1"));
@@ -123,7 +125,8 @@ class DeadDiskProcessTest {
                 try (LedgerEntries entries = reader.read(0, 0).join()) {
                     assertThat(entries).hasSize(1);
                 }
-                new Socket(address.host(), address.port()).close(); // it is where it was
+                // The restarted bookie listens on the same address.
+                new Socket(address.host(), address.port()).close();
             }
         }
     }
@@ -161,7 +164,7 @@ class DeadDiskProcessTest {
                 .until(() -> client.create(ONE_COPY).join(), Objects::nonNull);
     }
 
-    private static List<String> documented(Path config) throws Exception {
+    private static List<String> documentedCommand(Path config) throws Exception {
         Path page = Path.of("docs/repair.md");
         String text = Files.readString(Files.exists(page) ? page : Path.of("..").resolve(page));
         Matcher command = Pattern.compile("## When a disk dies.*?\n {4}\\./daybook ([^\n]+)\n", Pattern.DOTALL)

@@ -28,40 +28,42 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * How many bytes a bookie writes to its disk for each one that is appended, while ledgers come and go. Takes {@code -Ddaybook.minutes} for each test, three unless told; the bookie then looks
- * for garbage six times.
+ * Measures a bookie's write amplification while ledgers are created and deleted. Each test runs for
+ * {@code -Ddaybook.minutes} (default 3), and garbage collection runs six times in that period.
  */
 @Tag("benchmark")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 class DiskTrafficTest {
     private static final Duration RUN = Duration.ofMinutes(Long.getLong("daybook.minutes", 3));
-    private static final Duration LEDGER = Duration.ofSeconds(5);
+    private static final Duration LEDGER_DURATION = Duration.ofSeconds(5);
     private static final Duration TICK = Duration.ofMillis(250);
-    private static final int ENTRY = 64 << 10;
+    private static final int ENTRY_BYTES = 64 << 10;
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // JUnit sets it
     private Path directory;
 
-    /** The journal has each byte once, the entry log too; the rest is what is still in use and moves on. */
+    /** Each byte is written once to the journal and once to an entry log. The rest is live data moved by compaction. */
     @Test
-    void whereNineOfTenLedgersAreDeleted() throws Exception {
-        assertThat(perByte(8, 10, (int) (RUN.dividedBy(12).toSeconds() / LEDGER.toSeconds())))
+    void amplificationIsLowWhenNineOfTenLedgersAreDeleted() throws Exception {
+        assertThat(perByte(8, 10, (int) (RUN.dividedBy(12).toSeconds() / LEDGER_DURATION.toSeconds())))
                 .isLessThanOrEqualTo(2.3);
     }
 
-    /** What is deleted before the write cache is flushed is in the journal only. */
+    /** Entries that are deleted before the write cache is flushed are written only to the journal. */
     @Test
-    void whereEachLedgerIsDeletedOnceTheNextOneBegan() throws Exception {
+    void shortLivedLedgersAreWrittenOnlyToTheJournal() throws Exception {
         assertThat(perByte(2, Integer.MAX_VALUE, 1)).isLessThanOrEqualTo(1.3);
     }
 
     /**
-     * @param rate MiB a second
-     * @param kept one ledger of so many is never deleted
-     * @param younger how many ledgers are written before one is deleted
+     * Returns the bytes written to disk per byte appended.
+     *
+     * @param rate the append rate in MiB per second
+     * @param keepEvery one in this many ledgers is never deleted
+     * @param deleteAfter the number of ledgers that are written before an earlier one is deleted
      */
-    private double perByte(int rate, int kept, int younger) throws Exception {
+    private double perByte(int rate, int keepEvery, int deleteAfter) throws Exception {
         try (EmbeddedBookies zooKeeper = EmbeddedBookies.start(0);
                 DaybookProcess bookie = DaybookProcess.bookie(
                         directory.resolve("bookie"),
@@ -73,23 +75,23 @@ class DiskTrafficTest {
             bookie.awaitReady();
             long before = written(bookie);
             long appended = 0;
-            Deque<LedgerId> doomed = new ArrayDeque<>();
-            long ledgers = RUN.toSeconds() / LEDGER.toSeconds();
+            Deque<LedgerId> toDelete = new ArrayDeque<>();
+            long ledgers = RUN.toSeconds() / LEDGER_DURATION.toSeconds();
             for (long i = 0; i < ledgers; i++) {
                 LedgerWriter writer = client.create(LedgerOptions.DEFAULT.withReplication(new Replication(1, 1, 1)))
                         .join();
-                if (doomed.size() >= younger) {
-                    client.delete(doomed.remove(), OpenOptions.DEFAULT).join();
+                if (toDelete.size() >= deleteAfter) {
+                    client.delete(toDelete.remove(), OpenOptions.DEFAULT).join();
                 }
                 appended += write(writer, rate);
-                if (i % kept != 0) {
-                    doomed.add(writer.ledger());
+                if (i % keepEvery != 0) {
+                    toDelete.add(writer.ledger());
                 }
             }
             double perByte = (double) (written(bookie) - before) / appended;
             System.out.printf(
                     "%,d MiB appended to %d ledgers, one of %d kept: %.2f bytes written for each%n",
-                    appended >> 20, ledgers, kept, perByte);
+                    appended >> 20, ledgers, keepEvery, perByte);
             return perByte;
         }
     }
@@ -99,15 +101,15 @@ class DiskTrafficTest {
                 .diskWritten();
     }
 
-    /** Fills a ledger at an even pace, and closes it; says with how many bytes. */
+    /** Fills a ledger at a constant rate, closes it, and returns the number of bytes appended. */
     private static long write(LedgerWriter writer, int rate) {
         long bytes = 0;
         long due = System.nanoTime();
-        for (long tick = 0; tick < LEDGER.dividedBy(TICK); tick++) {
+        for (long tick = 0; tick < LEDGER_DURATION.dividedBy(TICK); tick++) {
             List<CompletableFuture<?>> appends = new ArrayList<>();
-            for (long wanted = (rate << 20) * TICK.toMillis() / 1_000; wanted > 0; wanted -= ENTRY) {
-                appends.add(writer.append(Unpooled.wrappedBuffer(new byte[ENTRY])));
-                bytes += ENTRY;
+            for (long wanted = (rate << 20) * TICK.toMillis() / 1_000; wanted > 0; wanted -= ENTRY_BYTES) {
+                appends.add(writer.append(Unpooled.wrappedBuffer(new byte[ENTRY_BYTES])));
+                bytes += ENTRY_BYTES;
             }
             appends.forEach(CompletableFuture::join);
             due += TICK.toNanos();

@@ -10,58 +10,63 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 
-/** Follows a stream by server-sent events over a connection of its own, at the next proxy whenever one goes, and checks that each offset comes once and in order. */
+/**
+ * Tails a stream with server-sent events, and checks that each offset arrives once and in order. When the connection
+ * ends, it reconnects to the next proxy.
+ */
 final class HttpFollower {
-    // A connection for each request
+    // HTTP/1.1 gives each follower its own connection.
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    private static final int PAUSE_MILLIS_MAX = 3_000; // as browsers wait
+    // The reconnection delay of browsers.
+    private static final int RECONNECT_DELAY_MILLIS_MAX = 3_000;
 
     private final String stream;
     private final List<String> proxies;
-    private final Executor pause; // not the same for all, or they would all come back at once
-    private int turn;
-    private volatile CompletableFuture<?> answer = new CompletableFuture<>();
+    // The delay differs between followers, so that they do not all reconnect at the same time.
+    private final Executor reconnectDelay;
+    private int proxyIndex;
+    private volatile CompletableFuture<?> response = new CompletableFuture<>();
     private volatile long next;
     private volatile String problem = "";
-    private volatile boolean over;
+    private volatile boolean stopped;
 
-    /** @param turn which of {@code proxies} is asked first */
-    HttpFollower(String stream, List<String> proxies, int turn) {
+    /** Creates a follower. {@code proxyIndex} selects the proxy that it connects to first. */
+    HttpFollower(String stream, List<String> proxies, int proxyIndex) {
         this.stream = stream;
         this.proxies = proxies;
-        this.turn = turn;
-        this.pause = CompletableFuture.delayedExecutor(turn * 997L % PAUSE_MILLIS_MAX, TimeUnit.MILLISECONDS);
+        this.proxyIndex = proxyIndex;
+        this.reconnectDelay = CompletableFuture.delayedExecutor(proxyIndex * 997L % RECONNECT_DELAY_MILLIS_MAX, TimeUnit.MILLISECONDS);
     }
 
     void follow() {
-        if (over) {
+        if (stopped) {
             return;
         }
-        String proxy = proxies.get(turn++ % proxies.size());
+        String proxy = proxies.get(proxyIndex++ % proxies.size());
         HttpRequest.Builder request = HttpRequest.newBuilder(
                         URI.create("http://%s/v1/streams/%s/records".formatted(proxy, stream)))
                 .header("Accept", "text/event-stream");
         if (next > 0) {
             request.header("Last-Event-ID", Long.toString(next - 1));
         }
-        answer = HTTP.sendAsync(request.build(), HttpResponse.BodyHandlers.fromLineSubscriber(new Events()))
-                .whenCompleteAsync((ended, gone) -> follow(), pause);
+        response = HTTP.sendAsync(request.build(), HttpResponse.BodyHandlers.fromLineSubscriber(new Events()))
+                .whenCompleteAsync((ended, gone) -> follow(), reconnectDelay);
     }
 
-    /** How many records came. */
+    /** Returns the number of records received. */
     long count() {
         return next;
     }
 
-    /** What came out of order, or an empty word. */
+    /** Describes the first offset that arrived out of order, or returns an empty string. */
     String problem() {
         return problem;
     }
 
-    void end() {
-        over = true;
-        answer.cancel(true);
+    void stop() {
+        stopped = true;
+        response.cancel(true);
     }
 
     private final class Events implements Flow.Subscriber<String> {
@@ -75,7 +80,7 @@ final class HttpFollower {
             if (line.startsWith("id: ")) {
                 long offset = Long.parseLong(line.substring(4));
                 if (offset != next && problem.isEmpty()) {
-                    problem = "%s: offset %d came where %d was due".formatted(stream, offset, next);
+                    problem = "%s: received offset %d, but expected %d".formatted(stream, offset, next);
                 }
                 next = offset + 1;
             }

@@ -16,36 +16,40 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Bookies, ZooKeeper and owners of a stream are killed with SIGKILL under load, again and again, and started anew: every acknowledged entry is read back unchanged and in order, and the
- * stream has each record once.
+ * Repeatedly kills bookies, ZooKeeper and a stream's owner with SIGKILL under load, and restarts them. Checks that
+ * every acknowledged entry is read back unchanged and in order, and that the stream has each record exactly once.
  */
 @Timeout(value = 8, unit = TimeUnit.MINUTES)
 class KillTest {
     private static final int BOOKIES = 3;
-    private static final int ENTRIES = 400; // acknowledged between kills, at least
-    private static final int RECORDS = 1_000; // read between kills, at most
-    // Kills for the same ledgers and stream, of which each new owner hears the whole
-    private static final int ROUND = 25;
+    // The minimum number of entries that are acknowledged between two kills.
+    private static final int ENTRIES = 400;
+    // The maximum number of records that are read between two kills.
+    private static final int RECORDS = 1_000;
+    // The number of kills before the test switches to new ledgers and a new stream. This limits the input, all of which
+    // each new owner has to read again.
+    private static final int KILLS_PER_ROUND = 25;
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // JUnit sets it
     private Path directory;
 
-    private final List<DaybookProcess> servers = new ArrayList<>(); // ZooKeeper, then the bookies
+    // ZooKeeper, followed by the bookies.
+    private final List<DaybookProcess> servers = new ArrayList<>();
     private String metadata = "";
     private int killed;
 
     /**
      * The processes that are killed together.
      *
-     * @param bookie its number from 1, or 0 for none
+     * @param bookie the bookie's number, starting at 1, or 0 for none
      */
     private record Victims(boolean owner, int bookie, boolean zooKeeper) {
         static final Victims OWNER = new Victims(true, 0, false);
         static final Victims FIRST_BOOKIE = new Victims(false, 1, false);
         static final Victims ZOOKEEPER = new Victims(false, 0, true);
 
-        /** Draws one to three processes. */
+        /** Chooses one to three processes at random. */
         static Victims draw(Random random) {
             boolean zooKeeper = random.nextInt(5) == 0;
             int bookie = random.nextBoolean() ? 1 + random.nextInt(BOOKIES) : 0;
@@ -61,7 +65,7 @@ class KillTest {
     }
 
     @Test
-    void killingTheOwnerABookieAndZooKeeperLosesAndDoublesNothing() throws Exception {
+    void killingTheOwnerABookieAndZooKeeperLosesAndDuplicatesNothing() throws Exception {
         startCluster();
         try (LedgerClient client = LedgerClients.connect(metadata).join();
                 Daybook daybook = Daybook.connect(metadata);
@@ -82,14 +86,14 @@ class KillTest {
 
     @Test
     @Tag("long")
-    void thirtyKillsLoseAndDoubleNothing() throws Exception {
+    void thirtyKillsLoseAndDuplicateNothing() throws Exception {
         run(30);
     }
 
     @Test
     @Tag("long")
     @Timeout(value = 3, unit = TimeUnit.HOURS)
-    void aThousandKillsLoseAndDoubleNothing() throws Exception {
+    void aThousandKillsLoseAndDuplicateNothing() throws Exception {
         run(1_000);
     }
 
@@ -101,7 +105,7 @@ class KillTest {
         try (LedgerClient client = LedgerClients.connect(metadata).join();
                 Daybook daybook = Daybook.connect(metadata)) {
             while (killed < kills) {
-                round(client, daybook, random, Math.min(ROUND, kills - killed));
+                round(client, daybook, random, Math.min(KILLS_PER_ROUND, kills - killed));
                 System.out.printf("%d kills%n", killed);
             }
         }
@@ -182,7 +186,7 @@ class KillTest {
                 "metadata.session-timeout=4s");
     }
 
-    private DaybookProcess start(String name, String... words) throws Exception {
-        return DaybookProcess.start(directory.resolve(name + ".log"), List.of(words));
+    private DaybookProcess start(String name, String... arguments) throws Exception {
+        return DaybookProcess.start(directory.resolve(name + ".log"), List.of(arguments));
     }
 }

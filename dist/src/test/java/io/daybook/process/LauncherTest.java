@@ -17,7 +17,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The launcher in a checkout that looks built, whose one jar leads to the class path of the tests; scripts begin in the folder above it. */
+/**
+ * Tests the launcher script in a fake source checkout. The checkout looks already built, and its only jar refers to the
+ * tests' class path. Test scripts run in its parent directory.
+ */
 class LauncherTest {
 
     @TempDir
@@ -28,7 +31,7 @@ class LauncherTest {
         build(directory.resolve("checkout"));
     }
 
-    /** Makes {@code checkout} one that was built some time ago. */
+    /** Creates a checkout that looks as if it was built after its sources last changed. */
     static void build(Path checkout) throws IOException {
         Path jars = Files.createDirectories(checkout.resolve("dist/target/app/lib.1"));
         Files.createDirectory(checkout.resolve(".mvn"));
@@ -38,7 +41,8 @@ class LauncherTest {
             Files.setLastModifiedTime(checkout.resolve(source), FileTime.fromMillis(0));
         }
         for (String script : new String[] {"daybook", "dist/build.sh"}) {
-            Files.copy(Path.of("..", script), checkout.resolve(script)); // tests run in their module's folder
+            // Tests run in their module's directory.
+            Files.copy(Path.of("..", script), checkout.resolve(script));
         }
         copyJvmOptions(checkout.resolve("deploy/conf"));
         program(jars.resolve("daybook-tests.jar"));
@@ -51,7 +55,7 @@ class LauncherTest {
         }
     }
 
-    /** Makes {@code jar} one that leads to the class path of the tests. */
+    /** Creates a jar whose manifest refers to the tests' class path. */
     static void program(Path jar) throws IOException {
         Manifest manifest = new Manifest();
         manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
@@ -69,7 +73,7 @@ class LauncherTest {
     }
 
     @Test
-    void runsWhereverTheCheckoutIsAndWhoeverStartsIt() throws Exception {
+    void runsFromAnyPathAndInAnyShellEnvironment() throws Exception {
         Ran ran = run("""
                 name="-a 'b' \\"c\\" \\$d %20 #e $(printf '\\303\\251')"
                 mv ./checkout "./$name"
@@ -82,7 +86,7 @@ class LauncherTest {
     }
 
     @Test
-    void refusesWordsThatAreNotText() throws Exception {
+    void rejectsArgumentsThatAreNotUtf8() throws Exception {
         Ran ran = run("LC_ALL=C exec checkout/daybook stream create \"$(printf 'caf\\351')\"");
 
         assertThat(ran.errors()).contains("is not UTF-8 text").hasLineCount(1);
@@ -98,7 +102,7 @@ class LauncherTest {
     }
 
     @Test
-    void passesOverAnArchiveOfClassesThatDoesNotFit() throws Exception {
+    void ignoresAnInvalidClassArchive() throws Exception {
         Ran ran = run("echo another >checkout/dist/target/app/lib.1/classes.jsa && checkout/daybook --version");
 
         assertThat(ran.errors()).isEmpty();
@@ -106,7 +110,7 @@ class LauncherTest {
     }
 
     @Test
-    void runsWhatWasBuiltWhereItCannotBeBuiltAgain() throws Exception {
+    void runsThePreviousBuildIfItCannotRebuild() throws Exception {
         Ran ran = run("""
                 touch checkout/pom.xml && touch -d 2001-01-01 checkout/dist/target/app/stamp
                 mkdir bin && printf '#!/bin/sh\\nexit 1\\n' >bin/mvn && chmod +x bin/mvn
@@ -153,13 +157,13 @@ class LauncherTest {
     }
 
     @Test
-    void takesLessMemoryByDefaultWhereJavaAllowsLess() throws Exception {
+    void lowersTheDefaultMemoryToTheJvmLimit() throws Exception {
         Ran ran = run("DAYBOOK_JAVA_OPTS=-XX:MaxDirectMemorySize=100m exec checkout/daybook config show -o json");
 
         assertThat(ran.output()).contains("\"key\":\"memory\",\"value\":\"100MiB\"");
     }
 
-    /** How a script ended, and what it printed. */
+    /** The exit code and the output of a script. */
     record Ran(int code, String output, String errors) {}
 
     private Ran run(String script) throws IOException, InterruptedException {

@@ -20,16 +20,21 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** One ledger after the other, with a fixed number of appends outstanding; whoever appended knows what is acknowledged. */
+/**
+ * Writes to a ledger with a fixed number of appends in flight, and continues with a new ledger after a failure. It
+ * records which entries were acknowledged, so that {@link #verify} can check them.
+ */
 final class LedgerLoad {
     private static final int OUTSTANDING = 64;
 
-    /** What happened to one ledger. */
+    /** The progress of the writes to one ledger. */
     private static final class Written {
         private final LedgerId ledger;
         private long submitted;
-        private long acknowledged = -1; // highest id
-        private boolean failed; // a new ledger is under way
+        // The highest acknowledged entry id.
+        private long acknowledged = -1;
+        // Whether an append has failed, and the load has moved to a new ledger.
+        private boolean failed;
 
         private Written(LedgerId ledger) {
             this.ledger = ledger;
@@ -71,11 +76,11 @@ final class LedgerLoad {
             stopped.completeExceptionally(failure);
             return;
         }
-        // too few bookies are registered right now: the next attempt is made when one more event has passed
+        // Too few bookies are registered at the moment, so retry after a short delay.
         rest().thenRun(this::start);
     }
 
-    /** Leaves the machine to the processes that start. */
+    /** Completes after a short delay, which leaves CPU time for the processes that are starting. */
     private static CompletableFuture<@Nullable Void> rest() {
         return new CompletableFuture<@Nullable Void>().completeOnTimeout(null, 50, TimeUnit.MILLISECONDS);
     }
@@ -148,7 +153,7 @@ final class LedgerLoad {
         stopped.join();
     }
 
-    /** Reads everything, and deletes it. */
+    /** Recovers every ledger, checks all its entries, and deletes it. */
     void verify() {
         long entries = 0;
         for (Written written : ledgers) {
@@ -179,7 +184,7 @@ final class LedgerLoad {
         assertThat(entries).isGreaterThanOrEqualTo(acknowledged);
     }
 
-    /** What entry {@code id} of a ledger holds: it names itself, and its length varies. */
+    /** Returns the content of an entry, which contains its ledger id and entry id and varies in length. */
     private static ByteBuf payload(LedgerId ledger, long id) {
         ByteBuf bytes = Unpooled.buffer(16 + (int) (id % 1500));
         bytes.writeLong(ledger.value()).writeLong(id);

@@ -26,18 +26,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One of four bookies loses its disks under load: the others make its copies anew, not many more than that, and hardly disturb who writes. */
+/**
+ * One of four bookies is lost under load. Checks that the others re-replicate its entries, copy few entries beyond
+ * those, and have little effect on append latency.
+ */
 @Tag("benchmark")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 class LostDiskTest {
     private static final int BOOKIES = 4;
     private static final BookieId LOST = new BookieId("b4");
-    private static final int ENTRY = 1 << 10;
-    private static final int FILLED = 40; // ledgers
-    private static final int LEDGER = 10_000; // entries
+    private static final int ENTRY_BYTES = 1 << 10;
+    private static final int INITIAL_LEDGERS = 40;
+    private static final int LEDGER_ENTRIES = 10_000;
     private static final int PER_TICK = 5;
     private static final Duration TICK = Duration.ofMillis(10);
-    private static final Duration USUAL = Duration.ofSeconds(30);
+    private static final Duration BASELINE_DURATION = Duration.ofSeconds(30);
     private static final Duration LOST_AFTER = Duration.ofSeconds(20);
 
     @TempDir
@@ -47,12 +50,14 @@ class LostDiskTest {
     private final List<DaybookProcess> bookies = new ArrayList<>();
     private final List<AdminPort> admins = new ArrayList<>();
     private final List<LedgerId> ledgers = new ArrayList<>();
-    private final List<Long> times = new ArrayList<>(); // of appends, ns; guarded by this
+    // The append latencies in nanoseconds. Guarded by this.
+    private final List<Long> latencies = new ArrayList<>();
     private @Nullable Throwable failure; // guarded by this
 
     @Test
-    void itsCopiesAreMadeAnewWhileOthersWrite() throws Exception {
-        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE); // as in production: this is a measurement
+    void aLostBookieIsReReplicatedWhileClientsWrite() throws Exception {
+        // Use the cheap level of leak detection, because this test measures performance.
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
         try (EmbeddedBookies zooKeeper = EmbeddedBookies.start(0);
                 LedgerClient client =
                         LedgerClients.connect(zooKeeper.uri().toString()).join()) {
@@ -60,14 +65,16 @@ class LostDiskTest {
             for (int i = 1; i <= BOOKIES; i++) {
                 start(uri, i);
             }
-            for (int i = 0; i < FILLED; i++) {
+            for (int i = 0; i < INITIAL_LEDGERS; i++) {
                 fill(client);
             }
-            writeUntil(client, passed(USUAL)); // Java has compiled it then
-            long usual = p99(writeUntil(client, passed(USUAL)));
+            // Warm up the JIT compiler.
+            writeUntil(client, passed(BASELINE_DURATION));
+            long baseline = p99(writeUntil(client, passed(BASELINE_DURATION)));
 
             bookies.get(BOOKIES - 1).kill();
-            writeUntil(client, passed(LOST_AFTER.dividedBy(2))); // on the others from now on
+            // From now on, new ledgers are placed only on the remaining bookies.
+            writeUntil(client, passed(LOST_AFTER.dividedBy(2)));
             long lost = entriesOf(client);
             double copiedBefore = copied();
             writeUntil(client, () -> marked() > 0);
@@ -77,14 +84,14 @@ class LostDiskTest {
             double copied = copied() - copiedBefore;
             System.out.printf(
                     "%,d entries lost a copy, %,.0f were copied in %d s; p99 of appends: %.2f ms before, %.2f ms meanwhile%n",
-                    lost, copied, (System.nanoTime() - began) / 1_000_000_000, usual / 1e6, repairing / 1e6);
+                    lost, copied, (System.nanoTime() - began) / 1_000_000_000, baseline / 1e6, repairing / 1e6);
             try (DaybookProcess audit = DaybookProcess.start(
                     directory.resolve("audit"), List.of("cluster", "audit", "--copies", "--metadata", uri))) {
                 assertThat(audit.output()).isNotEmpty();
                 assertThat(audit.exitCode()).as(audit.errors()).isZero();
             }
             assertThat(copied).isBetween((double) lost, 1.1 * lost);
-            assertThat(repairing).isLessThanOrEqualTo(2 * usual);
+            assertThat(repairing).isLessThanOrEqualTo(2 * baseline);
         } finally {
             for (DaybookProcess bookie : bookies) {
                 bookie.kill();
@@ -109,8 +116,8 @@ class LostDiskTest {
     private void fill(LedgerClient client) {
         LedgerWriter writer = create(client);
         CompletableFuture<?> last = CompletableFuture.completedFuture(null);
-        for (int i = 0; i < LEDGER; i++) {
-            last = writer.append(Unpooled.wrappedBuffer(new byte[ENTRY]));
+        for (int i = 0; i < LEDGER_ENTRIES; i++) {
+            last = writer.append(Unpooled.wrappedBuffer(new byte[ENTRY_BYTES]));
             if (!writer.writable()) {
                 last.join();
             }
@@ -132,21 +139,22 @@ class LostDiskTest {
         List<Long> taken = new ArrayList<>();
         do {
             taken.addAll(write(client, Duration.ofSeconds(1)));
-            marked(); // costs something: each time the same
+            // Reading the metrics has a cost, so do it in every phase to keep the phases comparable.
+            marked();
         } while (!end.holds());
         return taken;
     }
 
-    /** Writes a ledger at a constant rate, whether appends are answered or not; returns how long they took. */
+    /** Writes a ledger at a constant rate, without waiting for acknowledgements, and returns the append latencies. */
     private List<Long> write(LedgerClient client, Duration time) {
         LedgerWriter writer = create(client);
         long began = System.nanoTime();
         CompletableFuture<?> last = CompletableFuture.completedFuture(null);
         for (int tick = 1; tick <= time.dividedBy(TICK); tick++) {
             for (int i = 0; i < PER_TICK; i++) {
-                long asked = System.nanoTime();
-                last = writer.append(Unpooled.wrappedBuffer(new byte[ENTRY]))
-                        .whenComplete((entry, refused) -> took(System.nanoTime() - asked, refused));
+                long startNanos = System.nanoTime();
+                last = writer.append(Unpooled.wrappedBuffer(new byte[ENTRY_BYTES]))
+                        .whenComplete((entry, refused) -> recordLatency(System.nanoTime() - startNanos, refused));
             }
             new CompletableFuture<@Nullable Void>()
                     .completeOnTimeout(null, began + tick * TICK.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)
@@ -156,22 +164,22 @@ class LostDiskTest {
         writer.close().join();
         synchronized (this) {
             assertThat(failure).isNull();
-            List<Long> taken = List.copyOf(times);
-            times.clear();
+            List<Long> taken = List.copyOf(latencies);
+            latencies.clear();
             return taken;
         }
     }
 
-    private synchronized void took(long nanos, @Nullable Throwable refused) {
-        times.add(nanos);
+    private synchronized void recordLatency(long nanos, @Nullable Throwable refused) {
+        latencies.add(nanos);
         failure = refused == null ? failure : refused;
     }
 
-    private static long p99(List<Long> times) {
-        return times.stream().sorted().toList().get((int) (times.size() * 0.99));
+    private static long p99(List<Long> latencies) {
+        return latencies.stream().sorted().toList().get((int) (latencies.size() * 0.99));
     }
 
-    /** How many entries the lost bookie had, with three copies on three bookies. */
+    /** Returns the number of entries on the lost bookie. Each bookie of an ensemble stores every entry. */
     private long entriesOf(LedgerClient client) {
         long entries = 0;
         for (LedgerId ledger : ledgers) {
@@ -190,16 +198,16 @@ class LostDiskTest {
     private double copied() throws Exception {
         double copied = 0;
         for (AdminPort admin : admins.subList(0, BOOKIES - 1)) {
-            copied += admin.meter("daybook_repair_copied_entries_total(?:\\{.*})?");
+            copied += admin.metric("daybook_repair_copied_entries_total(?:\\{.*})?");
         }
         return copied;
     }
 
-    /** Ledgers that wait for repair, as far as the auditor knows. */
+    /** Returns the number of ledgers that wait for repair, according to the auditor's metric. */
     private double marked() throws Exception {
         double marked = 0;
         for (AdminPort admin : admins.subList(0, BOOKIES - 1)) {
-            marked = Math.max(marked, admin.meter("daybook_repair_marked_ledgers(?:\\{.*})?"));
+            marked = Math.max(marked, admin.metric("daybook_repair_marked_ledgers(?:\\{.*})?"));
         }
         return marked;
     }

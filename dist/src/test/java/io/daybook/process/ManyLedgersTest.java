@@ -30,18 +30,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A bookie with {@code -Ddaybook.ledgers} ledgers, 100,000 unless told: it starts soon, and asks ZooKeeper as little as with a tenth of them. */
+/**
+ * Checks that a bookie with many ledgers ({@code -Ddaybook.ledgers}, default 100,000) starts quickly, and sends hardly
+ * more requests to ZooKeeper than with a tenth of them.
+ */
 @Tag("benchmark")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 class ManyLedgersTest {
     private static final int MANY = Integer.getInteger("daybook.ledgers", 100_000);
     private static final int CHANGES = 1_000;
     private static final int OUTSTANDING = 500;
-    private static final Duration WATCHED = Duration.ofMinutes(2);
+    private static final Duration MEASURED_DURATION = Duration.ofMinutes(2);
     private static final Duration GC_WAIT = Duration.ofSeconds(20);
     private static final Duration START_MAX = Duration.ofSeconds(5);
     private static final long INDEX_MAX = 64 << 20;
-    private static final Map<String, String> LARGE = Map.of(DaybookProcess.HEAP, "3g");
+    private static final Map<String, String> LARGE_HEAP = Map.of(DaybookProcess.HEAP, "3g");
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // JUnit sets it
@@ -53,11 +56,12 @@ class ManyLedgersTest {
     private Duration started = Duration.ZERO;
 
     @Test
-    void costNoMoreThanATenthOfThem() throws Exception {
-        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE); // as in production: this is a measurement
+    void startupTimeAndZooKeeperLoadDoNotGrowWithTheLedgerCount() throws Exception {
+        // Use the cheap level of leak detection, because this test measures performance.
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
         try (DaybookProcess zooKeeper = DaybookProcess.start(
                 directory.resolve("zookeeper.log"),
-                LARGE,
+                LARGE_HEAP,
                 List.of("zookeeper", "--data", directory.resolve("zookeeper").toString(), "--port", "0"))) {
             metadata = zooKeeper.awaitReady().replaceAll(".*metadata=(\\S+).*", "$1");
             try (DaybookProcess init = DaybookProcess.start(
@@ -106,7 +110,7 @@ class ManyLedgersTest {
 
     private void create(LedgerClient client, int count) {
         long began = System.nanoTime();
-        each(
+        repeatConcurrently(
                 count,
                 () -> client.create(LedgerOptions.DEFAULT.withReplication(new Replication(1, 1, 1)))
                         .thenCompose(writer -> writer.append(
@@ -118,46 +122,50 @@ class ManyLedgersTest {
 
     private void delete(LedgerClient client, int count) {
         long began = System.nanoTime();
-        each(count, () -> client.delete(ledgers.remove(), OpenOptions.DEFAULT));
+        repeatConcurrently(count, () -> client.delete(ledgers.remove(), OpenOptions.DEFAULT));
         System.out.printf("%,d ledgers deleted in %d s%n", count, (System.nanoTime() - began) / 1_000_000_000);
     }
 
-    private static void each(int count, Supplier<CompletableFuture<?>> action) {
-        Semaphore room = new Semaphore(OUTSTANDING);
+    private static void repeatConcurrently(int count, Supplier<CompletableFuture<?>> action) {
+        Semaphore permits = new Semaphore(OUTSTANDING);
         Deque<Throwable> failures = new ConcurrentLinkedDeque<>();
         for (int i = 0; i < count && failures.isEmpty(); i++) {
-            room.acquireUninterruptibly();
+            permits.acquireUninterruptibly();
             action.get().whenComplete((done, failure) -> {
                 if (failure != null) {
                     failures.add(failure);
                 }
-                room.release();
+                permits.release();
             });
         }
-        room.acquireUninterruptibly(OUTSTANDING);
+        permits.acquireUninterruptibly(OUTSTANDING);
         assertThat(new ArrayDeque<>(failures)).isEmpty();
     }
 
-    /** Calls per hour of the bookie to ZooKeeper, without lists, while it looks for garbage again and again and some ledgers come and go. */
+    /**
+     * Returns the bookie's ZooKeeper reads and writes per hour, not counting listings, while garbage collection runs
+     * and some ledgers are created and deleted.
+     */
     private double callsWhileSomeChange(LedgerClient client) throws Exception {
-        awaitRounds(2); // it has heard of all so far
+        // Wait until garbage collection has seen all earlier ledgers.
+        awaitRounds(2);
         long began = System.nanoTime();
         double before = calls();
         create(client, CHANGES);
         delete(client, CHANGES);
         new CompletableFuture<@Nullable Void>()
-                .completeOnTimeout(null, began + WATCHED.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)
+                .completeOnTimeout(null, began + MEASURED_DURATION.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)
                 .join();
         return (calls() - before) * Duration.ofHours(1).toNanos() / (System.nanoTime() - began);
     }
 
     private double calls() throws Exception {
-        return admin.meter("daybook_metadata_seconds_count\\{[^}]*kind=\"(?:read|write)\".*");
+        return admin.metric("daybook_metadata_seconds_count\\{[^}]*kind=\"(?:read|write)\".*");
     }
 
     private void awaitRounds(int more) throws Exception {
-        double wanted = admin.meter("daybook_gc_seconds_count.*") + more;
-        while (admin.meter("daybook_gc_seconds_count.*") < wanted) {
+        double wanted = admin.metric("daybook_gc_seconds_count.*") + more;
+        while (admin.metric("daybook_gc_seconds_count.*") < wanted) {
             new CompletableFuture<@Nullable Void>()
                     .completeOnTimeout(null, 1, TimeUnit.SECONDS)
                     .join();

@@ -33,22 +33,27 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A bookie that is asked for twice what it can do, for {@code -Ddaybook.minutes}, one unless told, stays within its memory and fails nobody in a way that has no
- * name. Beside the appends, ledgers are taken over and read from the disk, so that all its caches are full.
+ * Offers a bookie twice the load that it can sustain, for {@code -Ddaybook.minutes} (default 1). Checks that the bookie
+ * stays within its memory limit, and that every failure is a typed {@code LedgerException}.
+ *
+ * <p>In addition to the appends, ledgers are recovered and read from disk, so that all caches are full.
  */
 @Tag("benchmark")
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 class OverloadTest {
     private static final Duration RUN = Duration.ofMinutes(Long.getLong("daybook.minutes", 1));
     private static final Duration TICK = Duration.ofMillis(10);
-    // A ledger is deleted after this, so that the disk has room for the rest
-    private static final Duration LEDGER = Duration.ofSeconds(20);
-    private static final int CLIENTS = 6; // their windows alone are more than the bookie's memory
-    private static final int ENTRY = 4 << 10;
+    // Each ledger is written for this long and then deleted, so that the disk does not fill up.
+    private static final Duration ROUND_DURATION = Duration.ofSeconds(20);
+    // Together, the windows of these clients exceed the bookie's memory.
+    private static final int CLIENTS = 6;
+    private static final int ENTRY_BYTES = 4 << 10;
     private static final int READ_BYTES = 1 << 20;
-    private static final long UNLIMITED = Integer.MAX_VALUE; // appends a second: as many as the clients take
-    private static final long BUDGET = 512L << 20; // for all of the process
-    // Java as in a container of that size, but with all the caches of a larger one
+    // An append rate that only the clients' windows limit.
+    private static final long UNLIMITED = Integer.MAX_VALUE;
+    // The memory limit of the whole bookie process.
+    private static final long MEMORY_LIMIT_BYTES = 512L << 20;
+    // The JVM is sized as in a container of that size, but the bookie's caches are as large as in a bigger one.
     private static final String JAVA_OPTIONS = "-XX:MaxRAM=512m -XX:MaxDirectMemorySize=256m";
 
     @TempDir
@@ -56,14 +61,18 @@ class OverloadTest {
     private Path directory;
 
     private final AtomicLong acknowledged = new AtomicLong();
-    private final Map<String, AtomicLong> refusals = new ConcurrentHashMap<>(); // by their type
-    private final List<Throwable> nameless = new ArrayList<>(); // guarded by itself
+    // The number of failures by exception type.
+    private final Map<String, AtomicLong> refusals = new ConcurrentHashMap<>();
+    // The failures that are not a LedgerException. Guarded by itself.
+    private final List<Throwable> untypedFailures = new ArrayList<>();
     private final AtomicLong read = new AtomicLong();
-    private List<Scan> scans = List.of(); // of the ledgers of the round before
+    // The readers of the previous round's ledgers.
+    private List<Scan> scans = List.of();
 
     @Test
     void staysWithinItsMemory() throws Exception {
-        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE); // as in production: this is a measurement
+        // Use the cheap level of leak detection, because this test measures performance.
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
         List<LedgerClient> clients = new ArrayList<>();
         List<LedgerWriter> writers = new ArrayList<>();
         try (EmbeddedBookies zooKeeper = EmbeddedBookies.start(0);
@@ -76,15 +85,15 @@ class OverloadTest {
             for (int i = 0; i < CLIENTS; i++) {
                 clients.add(LedgerClients.connect(zooKeeper.uri().toString()).join());
                 writers.add(create(clients.get(i)));
-                // connects while its loop has time for that
-                writers.get(i).append(Unpooled.wrappedBuffer(new byte[ENTRY])).join();
+                // Establish the connection now, before the client's loop is overloaded.
+                writers.get(i).append(Unpooled.wrappedBuffer(new byte[ENTRY_BYTES])).join();
             }
             long sustained = load(clients, writers, UNLIMITED);
             assertThat(sustained).as("entries/s; refused: %s", refusals).isPositive();
             acknowledged.set(0);
             refusals.clear();
 
-            // Its best round so far counts: the machine may have been busy during the first
+            // Use the best round so far as the sustained rate, because the machine may have been busy during the first.
             long began = System.nanoTime();
             while (System.nanoTime() - began < RUN.toNanos()) {
                 sustained = Math.max(sustained, load(clients, writers, 2 * sustained));
@@ -100,27 +109,30 @@ class OverloadTest {
                     residentMax(bookie) >> 20,
                     refusals);
             assertThat(bookie.process().isAlive()).isTrue();
-            assertThat(nameless).isEmpty();
+            assertThat(untypedFailures).isEmpty();
             assertThat(refusals)
                     .as("refusals, without which it was not overloaded")
                     .isNotEmpty();
             assertThat(read).as("entries read").hasPositiveValue();
-            assertThat(residentMax(bookie)).isLessThan(BUDGET * 11 / 10);
+            assertThat(residentMax(bookie)).isLessThan(MEMORY_LIMIT_BYTES * 11 / 10);
         } finally {
             clients.forEach(LedgerClient::close);
         }
     }
 
-    /** Asks for so many appends a second, whether they are answered or not, for the life of one ledger each; says how many a second were stored. */
+    /**
+     * Runs one round: offers {@code perSecond} appends per second without waiting for acknowledgements, with one ledger
+     * per client. Returns the acknowledged appends per second.
+     */
     private long load(List<LedgerClient> clients, List<LedgerWriter> writers, long perSecond) {
         long began = System.nanoTime();
         long before = acknowledged.get();
-        long asked = 0;
-        for (long tick = 1; System.nanoTime() - began < LEDGER.toNanos(); tick++) {
+        long offered = 0;
+        for (long tick = 1; System.nanoTime() - began < ROUND_DURATION.toNanos(); tick++) {
             long due = perSecond * tick * TICK.toMillis() / 1_000;
             boolean full = false;
-            while (asked < due && !full) {
-                full = !append(writers.get((int) (asked++ % writers.size()))) && perSecond == UNLIMITED;
+            while (offered < due && !full) {
+                full = !append(writers.get((int) (offered++ % writers.size()))) && perSecond == UNLIMITED;
             }
             new CompletableFuture<@Nullable Void>()
                     .completeOnTimeout(null, began + tick * TICK.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)
@@ -140,15 +152,16 @@ class OverloadTest {
         return Math.round(count * 1e9 / (System.nanoTime() - sinceNanos));
     }
 
-    /** The most it has had resident since it began, bytes. */
+    /** Returns the bookie's peak resident memory in bytes. */
     private static long residentMax(DaybookProcess bookie) throws IOException {
         String status = Files.readString(Path.of("/proc/" + bookie.process().pid(), "status"));
         return Long.parseLong(status.replaceAll("(?s).*VmHWM:\\s*(\\d+) kB.*", "$1")) << 10;
     }
 
     /**
-     * Has {@code other} take the ledger over and read it for a round, or else delete it. Waits for the writer's window to empty: this process has no memory for
-     * those of several rounds.
+     * Ends a ledger's round. If {@code takenOver}, {@code other} recovers the ledger and reads it during the next
+     * round; otherwise the ledger is deleted. Waits for the writer's window to empty, because this JVM does not have
+     * enough memory for the windows of several rounds.
      */
     private void end(LedgerWriter writer, LedgerClient other, boolean takenOver) {
         LedgerReader reader = takenOver ? outcome(other.openAndRecover(writer.ledger(), OpenOptions.DEFAULT)) : null;
@@ -164,13 +177,13 @@ class OverloadTest {
         client.delete(ledger, OpenOptions.DEFAULT).whenComplete((deleted, failure) -> count(failure));
     }
 
-    /** Null if it failed. */
+    /** Waits for {@code call} and returns its result. A failure is counted, and gives null. */
     private <T extends @Nullable Object> @Nullable T outcome(CompletableFuture<T> call) {
         count(call.handle((value, failure) -> failure).join());
         return call.isCompletedExceptionally() ? null : call.join();
     }
 
-    /** Reads a ledger from its first entry on, as fast as the bookie answers, until it ends or a read fails. */
+    /** Reads a ledger from its first entry as fast as possible, until the end or a failed read. */
     private final class Scan {
         private final LedgerClient client;
         private final LedgerReader reader;
@@ -201,9 +214,9 @@ class OverloadTest {
         }
     }
 
-    /** Whether the client took it. */
+    /** Starts an append, and returns whether the client accepted it. */
     private boolean append(LedgerWriter writer) {
-        CompletableFuture<Long> append = writer.append(Unpooled.wrappedBuffer(new byte[ENTRY]));
+        CompletableFuture<Long> append = writer.append(Unpooled.wrappedBuffer(new byte[ENTRY_BYTES]));
         boolean taken = !append.isCompletedExceptionally();
         append.whenComplete((entry, failure) -> {
             if (failure == null) {
@@ -220,8 +233,8 @@ class OverloadTest {
             refusals.computeIfAbsent(typed.getClass().getSimpleName(), type -> new AtomicLong())
                     .incrementAndGet();
         } else if (failure != null) {
-            synchronized (nameless) {
-                nameless.add(failure);
+            synchronized (untypedFailures) {
+                untypedFailures.add(failure);
             }
         }
     }

@@ -14,10 +14,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 
-/** A stream of the numbers from 0. Whoever owns it is a process that gets all of them as its input; the next owner gets them again. */
+/**
+ * A stream of the numbers 0, 1, 2, … whose owner is a {@code stream append} process that can be killed. Each new owner
+ * receives the whole input again, and must skip the records that are already stored.
+ */
 final class OwnedStream implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofMinutes(1);
-    private static final int AHEAD = 1_000; // of the reader
+    private static final Duration READ_TIMEOUT = Duration.ofMinutes(1);
+    // How many records the input may be ahead of the reader.
+    private static final int AHEAD = 1_000;
 
     private final Path errors;
     private final String name;
@@ -26,9 +30,11 @@ final class OwnedStream implements AutoCloseable {
     private final LogReader reader;
     private final List<Long> outages = new ArrayList<>();
     private DaybookProcess owner;
-    private Semaphore room;
-    private long next; // offset and number
-    private long killed; // when the owner was, ms
+    private Semaphore inputPermits;
+    // The next offset to read, which is also the expected content of that record.
+    private long next;
+    // When the owner was last killed, in epoch milliseconds.
+    private long killed;
 
     OwnedStream(Path errors, Daybook daybook, String metadata, String name) throws IOException {
         this.name = name;
@@ -37,7 +43,7 @@ final class OwnedStream implements AutoCloseable {
         this.metadata = metadata;
         daybook.createIfMissing(name);
         this.reader = daybook.openReader(name);
-        this.room = new Semaphore(AHEAD);
+        this.inputPermits = new Semaphore(AHEAD);
         this.owner = newOwner();
     }
 
@@ -47,7 +53,7 @@ final class OwnedStream implements AutoCloseable {
                 List.of("stream", "append", name, "--producer", "input", "--take-over", "--metadata", metadata));
         Semaphore allowed = new Semaphore(AHEAD);
         long known = next;
-        room = allowed;
+        inputPermits = allowed;
         Thread feeder = new Thread(() -> feed(process, known, allowed), "feeder");
         feeder.setDaemon(true);
         feeder.start();
@@ -64,11 +70,11 @@ final class OwnedStream implements AutoCloseable {
                 input.write(i + "\n");
             }
         } catch (IOException killed) {
-            // as intended: the reader tells whether anything is missing
+            // Expected when the owner is killed. The reader detects any missing records.
         }
     }
 
-    /** Reads on by {@code records}, each of which must be the next number. */
+    /** Reads the next {@code records} records, and checks that each is the expected number. */
     void follow(int records) throws IOException {
         for (int i = 0; i < records; i++) {
             next();
@@ -76,12 +82,12 @@ final class OwnedStream implements AutoCloseable {
     }
 
     private ReadRecord next() throws IOException {
-        ReadRecord record = reader.next(PATIENCE);
+        ReadRecord record = reader.next(READ_TIMEOUT);
         assertThat(record)
                 .as("record %d; the owner says: %s", next, owner.errors())
                 .isNotNull();
         check(record, next++);
-        room.release();
+        inputPermits.release();
         return record;
     }
 
@@ -95,7 +101,7 @@ final class OwnedStream implements AutoCloseable {
         killed = System.currentTimeMillis();
     }
 
-    /** Starts another owner, and reads on until that one has appended. */
+    /** Starts a new owner, and reads until a record from that owner arrives. */
     void followNewOwner() throws IOException {
         owner = newOwner();
         long first;
@@ -105,19 +111,20 @@ final class OwnedStream implements AutoCloseable {
         outages.add(first - killed);
     }
 
-    /** Ends the stream, and reads the whole of it again. */
+    /** Stops the writes, and verifies the whole stream from the beginning. */
     void verify() throws IOException, InterruptedException {
         owner.kill();
         long end;
         try (var writer = daybook.openWriter(name, WriterOptions.takingOver())) {
-            end = writer.append("end").firstOffset(); // whatever the last owner had under way is settled
+            // Taking over the stream resolves the appends that the last owner had in flight.
+            end = writer.append("end").firstOffset();
         }
         assertThat(end).isGreaterThanOrEqualTo(next);
         try (LogReader again = daybook.openReader(name)) {
             for (long i = 0; i < end; i++) {
-                check(again.next(PATIENCE), i);
+                check(again.next(READ_TIMEOUT), i);
             }
-            assertThat(again.next(PATIENCE).text()).isEqualTo("end");
+            assertThat(again.next(READ_TIMEOUT).text()).isEqualTo("end");
         }
         outages.sort(null);
         System.out.printf(

@@ -16,9 +16,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The launcher as packages have it: with the program beside it, and no source tree. */
+/** Tests the launcher script as it is installed from a package: next to the jars, and without a source tree. */
 class PackagedTest {
-    private static final Path ROOT = Path.of("..").toAbsolutePath().normalize(); // tests run in their module's folder
+    // Tests run in their module's directory.
+    private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
     @TempDir
     private Path directory;
@@ -34,7 +35,7 @@ class PackagedTest {
     }
 
     @Test
-    void startsThroughALinkLetsNobodyAttachAndSaysWhatNeedsTheSourceTree() throws Exception {
+    void startsThroughASymlinkDisablesAttachAndRejectsSourceTreeCommands() throws Exception {
         Ran ran = LauncherTest.run(directory, """
                 mkdir bin && ln -s '../opt/daybook 1.0/bin/daybook' bin/daybook
                 export DAYBOOK_JAVA_OPTS="$DAYBOOK_JAVA_OPTS -XX:+PrintFlagsFinal"
@@ -46,11 +47,11 @@ class PackagedTest {
         assertThat(ran.output()).containsPattern("DisableAttachMechanism += true");
     }
 
-    /** Each server's line is followed by a wait for its word that it is ready, and other ports are taken. */
+    /** Runs the commands of docs/install.md, but on free ports, and waits for each server's ready line. */
     @Test
     @Tag("external")
     void theManualLeadsFromTheArchiveToAClusterThatKeepsRecords() throws Exception {
-        // built from a copy: other tests run the classes of this tree
+        // Build from a copy of the tree, because other tests are using the classes in the original.
         Ran built = LauncherTest.run(
                 directory,
                 "mkdir tree && tar -C '%s' --exclude=target --exclude=.git -c . | tar -x -C tree && exec tree/daybook package"
@@ -128,7 +129,7 @@ class PackagedTest {
     }
 
     @Test
-    void saysWhatIsMissing() throws Exception {
+    void reportsAMissingLibDirectory() throws Exception {
         Ran ran = LauncherTest.run(directory, "rm -r opt/*/lib && exec opt/*/bin/daybook --version");
 
         assertThat(ran.errors()).contains("/lib is missing").hasLineCount(1);

@@ -11,32 +11,35 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Programs that some tests need and not every machine has. */
+/** Finds or downloads the external programs that some tests need. */
 public final class Programs {
     private Programs() {}
 
-    /** Where {@code name} is on the PATH; null if it is not. */
+    /** Returns the path of the program {@code name} on the PATH, or null if it is not there. */
     static @Nullable Path installed(String name) {
         return Stream.of(System.getenv("PATH").split(File.pathSeparator))
-                .map(folder -> Path.of(folder, name))
+                .map(directory -> Path.of(directory, name))
                 .filter(Files::isExecutable)
                 .findFirst()
                 .orElse(null);
     }
 
-    /** As {@link #installed}; otherwise micromamba fetches it, once, in a package of conda-forge. Where that is not possible the test is skipped. */
+    /**
+     * Returns the path of a program. If it is not installed, micromamba downloads it once from conda-forge. If that
+     * fails too, the test is skipped.
+     */
     public static String fetched(String name, String condaPackage) throws IOException, InterruptedException {
         Path installed = installed(name);
         if (installed != null) {
             return installed.toString();
         }
-        Path folder = Path.of(System.getProperty("java.io.tmpdir"), "conda-forge", condaPackage)
+        Path directory = Path.of(System.getProperty("java.io.tmpdir"), "conda-forge", condaPackage)
                 .toAbsolutePath();
-        Path program = folder.resolve("bin").resolve(name);
+        Path program = directory.resolve("bin").resolve(name);
         Path fetcher = installed("micromamba");
         if (!Files.exists(program) && fetcher != null) {
             List<String> command = List.of(
-                    fetcher.toString(), "create", "-y", "-p", folder.toString(), "-c", "conda-forge", condaPackage);
+                    fetcher.toString(), "create", "-y", "-p", directory.toString(), "-c", "conda-forge", condaPackage);
             new ProcessBuilder(command)
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .redirectError(ProcessBuilder.Redirect.INHERIT)
@@ -49,8 +52,8 @@ public final class Programs {
 
     /** Returns a jar from Maven Central, which Maven fetches once. Skips the test if that is not possible. */
     static Path jar(String group, String artifact, String version) throws IOException, InterruptedException {
-        Path folder = Path.of(System.getProperty("java.io.tmpdir"), "jars").toAbsolutePath();
-        Path jar = folder.resolve(artifact + "-" + version + ".jar");
+        Path directory = Path.of(System.getProperty("java.io.tmpdir"), "jars").toAbsolutePath();
+        Path jar = directory.resolve(artifact + "-" + version + ".jar");
         Path maven = installed("mvn");
         if (!Files.exists(jar) && maven != null) {
             String coordinates = String.join(":", group, artifact, version);
@@ -62,7 +65,7 @@ public final class Programs {
                             "-N",
                             "dependency:copy",
                             "-Dartifact=" + coordinates,
-                            "-DoutputDirectory=" + folder)
+                            "-DoutputDirectory=" + directory)
                     .directory(new File(".."))
                     .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                     .redirectError(ProcessBuilder.Redirect.INHERIT)

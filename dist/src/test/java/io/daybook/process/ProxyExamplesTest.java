@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The examples of docs/http.md in other languages, run by their interpreters where there are any. */
+/** Runs the Python and JavaScript examples of docs/http.md, if their interpreters are installed. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("external")
 class ProxyExamplesTest {

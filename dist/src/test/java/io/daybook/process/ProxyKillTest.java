@@ -24,15 +24,17 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Of three proxies one is killed with SIGKILL, or told to end, again and again while clients append to many streams and others follow them: each record is in its stream once, in order, and comes once. Prints how long appends took.
+ * Repeatedly kills or gracefully stops one of three proxies while clients append to many streams and others tail them.
+ * Checks that each record is stored and delivered exactly once and in order, and prints the append latencies.
  */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 @Tag("long")
 class ProxyKillTest {
     private static final int PROXIES = 3;
-    private static final int OUTSTANDING = 2; // per stream
-    // Between appends
-    private static final Executor PAUSE = CompletableFuture.delayedExecutor(1_000, TimeUnit.MILLISECONDS);
+    // The appends in flight per stream.
+    private static final int OUTSTANDING = 2;
+    // The delay between two appends.
+    private static final Executor APPEND_DELAY = CompletableFuture.delayedExecutor(1_000, TimeUnit.MILLISECONDS);
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // JUnit sets it
@@ -40,16 +42,17 @@ class ProxyKillTest {
 
     private final List<DaybookProcess> proxies = new ArrayList<>();
     private final List<String> addresses = new ArrayList<>();
-    private volatile boolean over;
+    private volatile boolean finished;
     private volatile List<Long> latencies = Collections.synchronizedList(new ArrayList<>());
 
-    /** One stream, appended to by one client. */
+    /** The appends of one client to one stream. */
     private final class Load {
         private final String stream;
         private final StreamWriter writer;
         private final AtomicLong next = new AtomicLong();
         private final List<CompletableFuture<?>> chains = new ArrayList<>();
-        private volatile long answeredNanos = System.nanoTime(); // when the last append that was answered had begun
+        // The start time of the most recently acknowledged append.
+        private volatile long lastAcknowledgedStartNanos = System.nanoTime();
 
         Load(Daybook daybook, String stream) {
             this.stream = stream;
@@ -64,7 +67,7 @@ class ProxyKillTest {
         }
 
         private synchronized CompletableFuture<?> append() {
-            if (over) {
+            if (finished) {
                 return CompletableFuture.completedFuture(null);
             }
             long began = System.nanoTime();
@@ -72,13 +75,14 @@ class ProxyKillTest {
             return writer.append(LogRecord.of(Long.toString(number))).thenComposeAsync(result -> {
                 assertThat(result.firstOffset()).isEqualTo(number);
                 latencies.add(System.nanoTime() - began);
-                answeredNanos = began;
-                return CompletableFuture.supplyAsync(this::append, PAUSE).thenCompose(next -> next);
+                lastAcknowledgedStartNanos = began;
+                return CompletableFuture.supplyAsync(this::append, APPEND_DELAY).thenCompose(next -> next);
             });
         }
 
         long check(Daybook daybook) {
-            chains.forEach(CompletableFuture::join); // no append has failed
+            // Throws if an append has failed.
+            chains.forEach(CompletableFuture::join);
             long expected = 0;
             try (LogReader reader = daybook.openReader(stream)) {
                 for (ReadRecord record : reader.toTail()) {
@@ -92,12 +96,12 @@ class ProxyKillTest {
     }
 
     @Test
-    void killsAndDrainsLoseAndDoubleNothing() throws Exception {
+    void killsAndDrainsLoseAndDuplicateNothing() throws Exception {
         run(10, 10, 1, 1);
     }
 
     @Test
-    void manyKillsAndDrainsLoseAndDoubleNothing() throws Exception {
+    void manyKillsAndDrainsLoseAndDuplicateNothing() throws Exception {
         run(200, 500, 20, 20);
     }
 
@@ -105,9 +109,11 @@ class ProxyKillTest {
         long seed = Long.getLong("daybook.seed", 1);
         System.out.println("ProxyKillTest seed " + seed);
         Random random = new Random(seed);
-        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE); // as in production: this is a measurement
+        // Use the cheap level of leak detection, because this test measures performance.
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
         try (EmbeddedBookies cluster = EmbeddedBookies.start(3);
-                AutoCloseable _proxies = this::endProxies) { // while they have a cluster
+                AutoCloseable _proxies = this::stopProxies) {
+                    // The proxies are stopped first, while the cluster is still running.
             for (int i = 0; i < PROXIES; i++) {
                 proxies.add(start(cluster, "0", i));
             }
@@ -129,7 +135,9 @@ class ProxyKillTest {
                 for (boolean kill : ends) {
                     awaitAppends(streams * 10);
                     if (!kill) {
-                        awaitEvery(loads); // streams of a killed proxy wait until its session has ended
+                        // The streams of a killed proxy stall until its session expires. Keep that out of the
+                        // measurement.
+                        awaitEvery(loads);
                     }
                     int victim = random.nextInt(PROXIES);
                     latencies = Collections.synchronizedList(new ArrayList<>());
@@ -144,7 +152,7 @@ class ProxyKillTest {
                     proxies.set(victim, start(cluster, port, victim));
                 }
                 awaitAppends(streams * 10);
-                over = true;
+                finished = true;
                 long records = 0;
                 for (Load load : loads) {
                     records += load.check(daybook);
@@ -170,28 +178,28 @@ class ProxyKillTest {
         while (follower.count() < records && follower.problem().isEmpty()) {
             proxies.get(0).process().waitFor(10, TimeUnit.MILLISECONDS);
         }
-        follower.end();
+        follower.stop();
         assertThat(follower.problem()).isEmpty();
         assertThat(follower.count()).isEqualTo(records);
     }
 
-    private void endProxies() throws Exception {
+    private void stopProxies() throws Exception {
         for (DaybookProcess proxy : proxies) {
             proxy.close();
         }
     }
 
-    /** Waits until each stream has answered an append that begins from now on. */
+    /** Waits until each stream has acknowledged an append that started after this call. */
     private void awaitEvery(List<Load> loads) throws InterruptedException {
         long now = System.nanoTime();
         for (Load load : loads) {
-            while (load.answeredNanos - now < 0) {
+            while (load.lastAcknowledgedStartNanos - now < 0) {
                 proxies.get(0).process().waitFor(10, TimeUnit.MILLISECONDS);
             }
         }
     }
 
-    /** Waits until so many more appends have been answered. */
+    /** Waits until {@code count} more appends have been acknowledged. */
     private void awaitAppends(int count) throws InterruptedException {
         int until = latencies.size() + count;
         while (latencies.size() < until) {

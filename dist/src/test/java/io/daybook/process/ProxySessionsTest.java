@@ -29,11 +29,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A proxy with 256 MiB of heap and many callers who ask little of it, or do not take what they asked for. */
+/** Checks that a proxy with a 256 MiB heap survives thousands of idle sessions, and readers that never consume. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class ProxySessionsTest {
     private static final int SESSIONS = 5_000;
-    private static final int DEAF = 100;
+    private static final int STALLED_READERS = 100;
     private static final int APPENDS = 300;
 
     @TempDir
@@ -67,15 +67,15 @@ class ProxySessionsTest {
                 long before = append(writer);
 
                 openSessions(data);
-                for (int i = 0; i < DEAF; i++) {
-                    data.readSession(ReadRequest.newBuilder().setStream("s").build(), new Deaf());
+                for (int i = 0; i < STALLED_READERS; i++) {
+                    data.readSession(ReadRequest.newBuilder().setStream("s").build(), new StalledReader());
                 }
                 append(writer);
                 long after = append(writer);
 
                 System.out.printf(
                         "p99 of an append of 64 KiB: %d us, and %d us beside %,d idle sessions and %d readers who never read%n",
-                        before, after, SESSIONS, DEAF);
+                        before, after, SESSIONS, STALLED_READERS);
                 assertThat(proxy.process().isAlive()).isTrue();
                 assertThat(proxy.errors()).doesNotContain("OutOfMemory");
                 writer.close().join();
@@ -83,7 +83,7 @@ class ProxySessionsTest {
         }
     }
 
-    /** Appends one after the other; returns the p99 in µs. */
+    /** Appends records sequentially, and returns the p99 latency in microseconds. */
     private static long append(StreamWriter writer) {
         List<Long> nanos = new ArrayList<>();
         for (int i = 0; i < APPENDS; i++) {
@@ -95,7 +95,7 @@ class ProxySessionsTest {
         return nanos.get(APPENDS * 99 / 100) / 1_000;
     }
 
-    /** Each has appended once, and then has nothing to say. */
+    /** Opens append sessions that each append one record and then stay idle. */
     private static void openSessions(DataGrpc.DataStub data) throws InterruptedException {
         CountDownLatch open = new CountDownLatch(SESSIONS);
         AtomicReference<Throwable> failed = new AtomicReference<>();
@@ -125,8 +125,8 @@ class ProxySessionsTest {
         assertThat(failed.get()).isNull();
     }
 
-    /** Asks for a stream and takes nothing of it. */
-    private static final class Deaf implements ClientResponseObserver<ReadRequest, ReadResponse> {
+    /** A reader that opens a read session but never requests a response. */
+    private static final class StalledReader implements ClientResponseObserver<ReadRequest, ReadResponse> {
         @Override
         public void beforeStart(ClientCallStreamObserver<ReadRequest> call) {
             call.disableAutoRequestWithInitial(0);

@@ -40,13 +40,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /**
- * Secrets and records are planted in every input of a bookie, a proxy and the commands, good and bad ones; each process logs all it can. They come out nowhere: not in logs, messages,
- * metrics, pages or names of threads.
+ * Checks that secrets and records are never disclosed in logs, messages, metrics, admin pages or thread names. It
+ * plants a marker in valid and invalid inputs of a bookie, a proxy and the commands, which all log at TRACE level.
  */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class SecretsTest {
-    private static final String MARK = "canary".repeat(6);
-    private static final Map<String, String> TALKATIVE = Map.of("DAYBOOK_LOG_LEVEL", "TRACE");
+    private static final String MARKER = "canary".repeat(6);
+    private static final Map<String, String> TRACE_LOGGING = Map.of("DAYBOOK_LOG_LEVEL", "TRACE");
     private static final Pattern PATH = Pattern.compile("\"(/api/v2/[^\"{]+)\"");
     private static final List<String> STOCK_PATHS = List.of(
             "config/server_config",
@@ -62,7 +62,8 @@ class SecretsTest {
     private Path directory;
 
     private HttpClient http = HttpClient.newHttpClient();
-    private final Map<String, String> seen = new LinkedHashMap<>(); // what anybody gets to see, by where
+    // All captured output, by its source.
+    private final Map<String, String> seen = new LinkedHashMap<>();
     private Path settings = Path.of("");
     private boolean commandsAreProcesses;
     private int commands;
@@ -113,8 +114,8 @@ class SecretsTest {
                       tls: {certificate: %2$s/c/proxy-p1.pem, authorities: %2$s/c/authority.pem}
                       tokens: {keys: [%2$s/tokens.key.pub]}
                     """.formatted(zooKeeper.uri(), directory));
-            secret("zookeeper", "cluster:" + MARK);
-            secret("ledger", MARK);
+            secret("zookeeper", "cluster:" + MARKER);
+            secret("ledger", MARKER);
             command("", "cluster", "init", "--acl").fine();
             String token = run("", "access", "token", "alice", "--key", path("tokens.key"))
                     .fine()
@@ -130,16 +131,17 @@ class SecretsTest {
                 for (String folder : List.of("data/admin-token", "admin-token")) {
                     secrets.add(Files.readString(directory.resolve(folder)).strip());
                 }
-                useIt(address);
-                misuseIt(address);
+                useValidInputs(address);
+                useInvalidInputs(address);
                 post("https://" + address + "/v1/streams/", token);
                 for (String admin : List.of(bookieAdmin, proxyAdmin)) {
-                    look("http://" + admin, secrets);
+                    requestAdminPages("http://" + admin, secrets);
                 }
                 for (DaybookProcess server : List.of(bookie, proxy)) {
                     server.signal("QUIT"); // makes the JVM print all its threads
                 }
-                bookie.process().toHandle().destroy(); // which leaves its output to be read
+                // Unlike Process.destroy(), this keeps the process's output readable.
+                bookie.process().toHandle().destroy();
                 proxy.process().toHandle().destroy();
                 assertThat(seen.put("threads of the bookie", bookie.output())).isNull();
                 assertThat(seen.put("threads of the proxy", proxy.output())).isNull();
@@ -160,9 +162,11 @@ class SecretsTest {
             secrets.add(
                     Files.readString(directory.resolve(key)).lines().toList().get(1));
         }
-        secrets.addAll(List.of("canary", "63616e617279", "63 61 6e 61 72 79")); // as text and as dumps
-        for (int i = 0; i < 3; i++) { // as it stands in longer texts of base 64
-            String text = Base64.getEncoder().encodeToString(MARK.substring(i).getBytes(StandardCharsets.US_ASCII));
+        // Search for the marker as text and in hex dumps.
+        secrets.addAll(List.of("canary", "63616e617279", "63 61 6e 61 72 79"));
+        for (int i = 0; i < 3; i++) {
+            // Also search for it in base64, at each of the three possible alignments.
+            String text = Base64.getEncoder().encodeToString(MARKER.substring(i).getBytes(StandardCharsets.US_ASCII));
             secrets.add(text.substring(0, 16));
         }
         seen.forEach((where, text) -> {
@@ -175,48 +179,48 @@ class SecretsTest {
         });
     }
 
-    /** Records go in and out, through every door. */
-    private void useIt(String proxy) throws Exception {
-        command(MARK + "\n", "ledger", "append", "--replication", "1/1/1", "--password-file", path("ledger"))
+    /** Writes and reads records, both directly and through the proxy. */
+    private void useValidInputs(String proxy) throws Exception {
+        command(MARKER + "\n", "ledger", "append", "--replication", "1/1/1", "--password-file", path("ledger"))
                 .fine();
         command("", "stream", "create", "notes", "--replication", "1/1/1").fine();
-        command(MARK + "\n", "stream", "append", "notes").fine();
+        command(MARKER + "\n", "stream", "append", "notes").fine();
         command("", "access", "allow", "alice", "--streams", "notes", "--to", "append,read")
                 .fine();
-        command(MARK + "\n", "stream", "append", "notes", "--proxy", proxy, "--take-over")
+        command(MARKER + "\n", "stream", "append", "notes", "--proxy", proxy, "--take-over")
                 .fine();
         assertThat(command("", "stream", "read", "notes", "--proxy", proxy).fine())
                 .hasLineCount(2);
     }
 
-    /** Secrets where they do not belong, and wrong ones. */
-    private void misuseIt(String proxy) throws Exception {
-        secret("wrong", MARK + "!");
+    /** Passes wrong secrets, and secrets in the wrong places. */
+    private void useInvalidInputs(String proxy) throws Exception {
+        secret("wrong", MARKER + "!");
         refused("stream", "append", "others", "--proxy", proxy);
         refused("stream", "read", "notes", "--proxy", proxy, "--set", "client.proxy.token-file=" + path("wrong"));
         refused("ledger", "read", "0", "--password-file", path("wrong"));
         refused("stream", "list", "--set", "client.tls.certificate=" + path("wrong"));
         refused("bookie", "start", "--set", "bookie.tls.password-file=" + path("wrong"));
-        refused("bookie", "start", "--set", "bookie.tls.password=" + MARK);
+        refused("bookie", "start", "--set", "bookie.tls.password=" + MARKER);
         refused("proxy", "start", "--set", "proxy.tokens.keys=" + path("wrong"));
-        Path stock = Files.writeString(directory.resolve("stock.conf"), "httpServerKeyStorePassword=" + MARK + "\n");
+        Path stock = Files.writeString(directory.resolve("stock.conf"), "httpServerKeyStorePassword=" + MARKER + "\n");
         run("", "config", "convert", stock.toString()).fine();
     }
 
-    /** Records and rubbish to a proxy, from somebody it knows and from others. */
+    /** Posts valid and malformed bodies to the proxy, with valid and invalid credentials. */
     private void post(String streams, String token) throws Exception {
         List<String> bodies = List.of(
-                MARK,
-                "{\"records\":" + MARK,
-                "{\"records\":[{\"value\":\"" + MARK + "!\"}]}",
-                "{\"records\":[{\"text\":\"" + MARK + "\"}],\"expectedOffset\":99}");
+                MARKER,
+                "{\"records\":" + MARKER,
+                "{\"records\":[{\"value\":\"" + MARKER + "!\"}]}",
+                "{\"records\":[{\"text\":\"" + MARKER + "\"}],\"expectedOffset\":99}");
         for (String authorization :
-                List.of("Bearer " + token, "Bearer " + MARK, "Basic " + MARK, "Bearer a." + MARK + ".c")) {
+                List.of("Bearer " + token, "Bearer " + MARKER, "Basic " + MARKER, "Bearer a." + MARKER + ".c")) {
             for (String path : List.of("notes/records", "notes:truncate", "others/records")) {
                 for (String body : bodies) {
                     answer(HttpRequest.newBuilder(URI.create(streams + path))
                             .header("Authorization", authorization)
-                            .header("Content-Type", body.equals(MARK) ? "text/plain" : "application/json")
+                            .header("Content-Type", body.equals(MARKER) ? "text/plain" : "application/json")
                             .POST(BodyPublishers.ofString(body))
                             .build());
                 }
@@ -227,8 +231,8 @@ class SecretsTest {
                 .anyMatch(answer -> answer.startsWith("401"));
     }
 
-    /** Every page of an admin port, with and without its token, and changes that are not allowed. */
-    private void look(String admin, List<String> tokens) throws Exception {
+    /** Requests every page of an admin port with and without its token, and attempts unauthorized changes. */
+    private void requestAdminPages(String admin, List<String> tokens) throws Exception {
         String description = get(admin + "/api/v2/openapi.json", "");
         List<String> paths = new ArrayList<>(List.of("/metrics", "/readyz", "/console/"));
         STOCK_PATHS.forEach(path -> paths.add("/api/v1/" + path));
@@ -238,14 +242,14 @@ class SecretsTest {
         }
         assertThat(paths).hasSizeGreaterThan(12);
         for (String each : paths) {
-            for (String token : List.of("", MARK, tokens.get(1), tokens.get(2))) {
+            for (String token : List.of("", MARKER, tokens.get(1), tokens.get(2))) {
                 get(admin + each, token);
             }
         }
         for (String each : List.of("/api/v1/bookie/gc", "/api/v1/bookie/state/readonly", "/v1/streams/notes")) {
             answer(HttpRequest.newBuilder(URI.create(admin + each))
-                    .header("Authorization", "Bearer " + MARK)
-                    .PUT(BodyPublishers.ofString(MARK))
+                    .header("Authorization", "Bearer " + MARKER)
+                    .PUT(BodyPublishers.ofString(MARKER))
                     .build());
         }
     }
@@ -261,7 +265,8 @@ class SecretsTest {
     private String answer(HttpRequest request) throws Exception {
         var answer = http.send(request, BodyHandlers.ofLines());
         String body;
-        try (Stream<String> lines = answer.body()) { // of those that never end, some
+        try (Stream<String> lines = answer.body()) {
+            // An event stream never ends, so read only its first lines.
             body = lines.limit(request.uri().getPath().endsWith("/events") ? 2 : Long.MAX_VALUE)
                     .collect(Collectors.joining("\n"));
         }
@@ -284,11 +289,11 @@ class SecretsTest {
         context.init(null, trust.getTrustManagers(), null);
         http = HttpClient.newBuilder().sslContext(context).build();
         store.setKeyEntry(
-                "bookie", bookie.key(), MARK.toCharArray(), bookie.chain().toArray(Certificate[]::new));
-        secret("password", MARK);
+                "bookie", bookie.key(), MARKER.toCharArray(), bookie.chain().toArray(Certificate[]::new));
+        secret("password", MARKER);
         secret("bookie.p12", "");
         try (OutputStream out = Files.newOutputStream(directory.resolve("bookie.p12"))) {
-            store.store(out, MARK.toCharArray());
+            store.store(out, MARKER.toCharArray());
         }
     }
 
@@ -305,44 +310,44 @@ class SecretsTest {
         return start(kind, "", List.of(kind, "start", "--config", settings.toString()));
     }
 
-    private DaybookProcess start(String name, String input, List<String> words) throws IOException {
+    private DaybookProcess start(String name, String input, List<String> arguments) throws IOException {
         Path log = Files.createDirectories(directory.resolve("logs")).resolve(name);
-        DaybookProcess process = DaybookProcess.start(log, TALKATIVE, words);
+        DaybookProcess process = DaybookProcess.start(log, TRACE_LOGGING, arguments);
         try (OutputStream in = process.process().getOutputStream()) {
             in.write(input.getBytes(StandardCharsets.US_ASCII));
         }
         return process;
     }
 
-    private void refused(String... words) throws Exception {
-        Ended ended = command(MARK + "\n", words);
-        assertThat(ended.code).as(String.join(" ", words)).isNotZero();
+    private void refused(String... arguments) throws Exception {
+        CommandResult ended = command(MARKER + "\n", arguments);
+        assertThat(ended.code).as(String.join(" ", arguments)).isNotZero();
     }
 
     /** Runs a command with the settings. */
-    private Ended command(String input, String... words) throws Exception {
+    private CommandResult command(String input, String... arguments) throws Exception {
         return run(
                 input,
-                Stream.concat(Stream.of(words), Stream.of("--config", settings.toString()))
+                Stream.concat(Stream.of(arguments), Stream.of("--config", settings.toString()))
                         .toArray(String[]::new));
     }
 
-    private Ended run(String input, String... words) throws Exception {
+    private CommandResult run(String input, String... arguments) throws Exception {
         if (!commandsAreProcesses) {
-            Ran ran = Ran.daybook(input.getBytes(StandardCharsets.US_ASCII), words);
+            Ran ran = Ran.daybook(input.getBytes(StandardCharsets.US_ASCII), arguments);
             seen.put("command-" + commands++, ran.err());
-            return new Ended(String.join(" ", words), ran.text(), ran.code());
+            return new CommandResult(String.join(" ", arguments), ran.text(), ran.code());
         }
-        try (DaybookProcess process = start("command-" + commands++, input, List.of(words))) {
-            return new Ended(String.join(" ", words), process.output(), process.exitCode());
+        try (DaybookProcess process = start("command-" + commands++, input, List.of(arguments))) {
+            return new CommandResult(String.join(" ", arguments), process.output(), process.exitCode());
         }
     }
 
-    /** How a command ended. */
-    private record Ended(String words, String output, int code) {
-        /** What it printed; it must have gone well. */
+    /** The arguments, output and exit code of a command. */
+    private record CommandResult(String arguments, String output, int code) {
+        /** Asserts that the command succeeded, and returns its output. */
         String fine() {
-            assertThat(code).as(words).isZero();
+            assertThat(code).as(arguments).isZero();
             return output;
         }
     }

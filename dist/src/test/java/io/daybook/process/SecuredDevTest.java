@@ -18,22 +18,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A local cluster on TLS, and commands that find its certificates. */
+/** Runs {@code daybook dev --tls}, and checks that other commands find its certificates. */
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class SecuredDevTest {
     @TempDir
     private Path directory;
 
-    private List<String> run(int expected, String... words) throws Exception {
+    private List<String> run(int expected, String... arguments) throws Exception {
         Map<String, String> runtime = Map.of("XDG_RUNTIME_DIR", directory.toString(), "DAYBOOK_METADATA", "");
-        Path errors = directory.resolve("errors-" + String.join("-", words).replace('/', '_'));
-        try (DaybookProcess command = DaybookProcess.start(errors, runtime, List.of(words))) {
+        Path errors = directory.resolve("errors-" + String.join("-", arguments).replace('/', '_'));
+        try (DaybookProcess command = DaybookProcess.start(errors, runtime, List.of(arguments))) {
             command.process().getOutputStream().write("one\ntwo\n".getBytes(StandardCharsets.UTF_8));
             command.process().getOutputStream().close();
             List<String> lines = command.output().lines().toList();
             assertThat(command.exitCode())
-                    .as("%s: %s", Arrays.toString(words), command.errors())
+                    .as("%s: %s", Arrays.toString(arguments), command.errors())
                     .isEqualTo(expected);
             return lines;
         }
@@ -41,10 +41,10 @@ final class SecuredDevTest {
 
     private DaybookProcess dev(String... more) throws Exception {
         Map<String, String> runtime = Map.of("XDG_RUNTIME_DIR", directory.toString());
-        List<String> words = new ArrayList<>(DaybookProcess.devOnFreePorts(
+        List<String> arguments = new ArrayList<>(DaybookProcess.devOnFreePorts(
                 "--tls", "--data", directory.resolve("data").toString()));
-        words.addAll(List.of(more));
-        DaybookProcess dev = DaybookProcess.start(directory.resolve("dev.log"), runtime, words);
+        arguments.addAll(List.of(more));
+        DaybookProcess dev = DaybookProcess.start(directory.resolve("dev.log"), runtime, arguments);
         dev.awaitReady();
         return dev;
     }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code daybook bookie start} with a configuration file of BookKeeper. */
+/** Runs {@code daybook bookie start} with a BookKeeper configuration file. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("long")
 class StockConfigProcessTest {

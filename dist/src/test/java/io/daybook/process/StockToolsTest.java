@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.support.ui.WebDriverWait;
 
-/** Tools that know nothing of Daybook use a proxy with their default settings. */
+/** Checks that third-party tools work with a proxy in their default configuration. */
 @Tag("external")
 @Timeout(value = 6, unit = TimeUnit.MINUTES)
 class StockToolsTest {
@@ -287,7 +287,7 @@ class StockToolsTest {
                 .until(browser -> ((ChromeDriver) browser).executeScript("return Boolean(" + condition + ")"));
     }
 
-    /** nginx cannot listen on port 0. */
+    /** Finds free ports in advance, because nginx cannot listen on port 0. */
     private static List<Integer> freePorts(int count) throws IOException {
         List<ServerSocket> sockets = new ArrayList<>();
         try {

@@ -21,15 +21,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** ZooKeeper falls silent while a stream is written and read: both go on, also into the segment that was listed as the next. Prints the slowest append. */
+/**
+ * Freezes ZooKeeper while a stream is written and read. Checks that both continue, including into the segment that was
+ * prepared in advance, and prints the slowest append.
+ */
 @Timeout(value = 8, unit = TimeUnit.MINUTES)
 @Tag("benchmark")
 class ZooKeeperAwayTest {
     private static final int BOOKIES = 3;
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
-    private static final Duration SLOWEST = Duration.ofSeconds(5); // half of the shortest silence
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(20);
+    // Half of the shortest outage.
+    private static final Duration LATENCY_MAX = Duration.ofSeconds(5);
     private static final String TEXT = "x".repeat(1_000);
-    private static final String LONG_TEXT = "x".repeat(50_000); // to fill a segment
+    // A large record, to fill a segment quickly.
+    private static final String LONG_TEXT = "x".repeat(50_000);
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // JUnit sets it
@@ -47,16 +52,16 @@ class ZooKeeperAwayTest {
 
     @Test
     @Timeout(value = 2, unit = TimeUnit.MINUTES)
-    void forTenSeconds() throws Exception {
-        silence(Duration.ofSeconds(10));
+    void aStreamSurvivesAnOutageOfTenSeconds() throws Exception {
+        freezeZooKeeper(Duration.ofSeconds(10));
     }
 
     @Test
-    void forFiveMinutes() throws Exception {
-        silence(Duration.ofMinutes(5));
+    void aStreamSurvivesAnOutageOfFiveMinutes() throws Exception {
+        freezeZooKeeper(Duration.ofMinutes(5));
     }
 
-    private void silence(Duration time) throws Exception {
+    private void freezeZooKeeper(Duration time) throws Exception {
         DaybookProcess zooKeeper = start("zookeeper", "--data", path("zk"), "--port", "0");
         String metadata = zooKeeper.awaitReady().split("metadata=")[1].split(" ")[0];
         assertThat(start("cluster", "init", "--metadata", metadata).exitCode()).isZero();
@@ -78,7 +83,8 @@ class ZooKeeperAwayTest {
                 while (daybook.describe("s").segments().size() < 2) {
                     append(writer, reader, LONG_TEXT);
                 }
-                for (int i = 0; i < 50; i++) { // while the next segment's bookies look it up
+                for (int i = 0; i < 50; i++) {
+                    // Give the bookies of the next segment time to look up its ledger in ZooKeeper.
                     append(writer, reader, TEXT);
                 }
                 zooKeeper.signal("STOP");
@@ -94,7 +100,7 @@ class ZooKeeperAwayTest {
                 System.out.printf(
                         "%,d records were appended and read without ZooKeeper; the slowest took %d ms%n",
                         next, slowest / 1_000_000);
-                assertThat(Duration.ofNanos(slowest)).isLessThan(SLOWEST);
+                assertThat(Duration.ofNanos(slowest)).isLessThan(LATENCY_MAX);
                 StreamInfo info = daybook.describe("s");
                 assertThat(info.tail()).isEqualTo(next);
                 assertThat(info.segments().size()).isGreaterThanOrEqualTo(2);
@@ -105,7 +111,7 @@ class ZooKeeperAwayTest {
 
     private void append(LogWriter writer, LogReader reader, String text) {
         assertThat(writer.append(text).firstOffset()).isEqualTo(next);
-        ReadRecord read = reader.next(PATIENCE);
+        ReadRecord read = reader.next(READ_TIMEOUT);
         assertThat(read).as("record %d", next).isNotNull();
         assertThat(read.offset()).isEqualTo(next++);
     }

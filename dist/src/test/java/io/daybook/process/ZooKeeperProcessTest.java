@@ -16,15 +16,17 @@ import org.junit.jupiter.api.io.TempDir;
 class ZooKeeperProcessTest {
 
     @Test
-    void endsWithItsServer(@TempDir Path directory) throws Exception {
+    void exitsWhenItsServerFails(@TempDir Path directory) throws Exception {
         Path data = directory.resolve("zk");
         try (DaybookProcess zooKeeper = DaybookProcess.start(
                 directory.resolve("errors"), List.of("zookeeper", "--data", data.toString(), "--port", "0"))) {
             String uri = zooKeeper.awaitReady().split("metadata=")[1].split(" ")[0];
-            Files.move(data.resolve("data/version-2"), directory.resolve("lost")); // the disk went away
+            // Simulate the failure of the disk.
+            Files.move(data.resolve("data/version-2"), directory.resolve("lost"));
             Files.createFile(data.resolve("data/version-2"));
 
-            Namespaces.connect(uri); // its session is the first thing to be written
+            // Creating a session makes the server write to its transaction log.
+            Namespaces.connect(uri);
 
             assertThat(zooKeeper.exitCode()).as(zooKeeper.errors()).isEqualTo(1);
             assertThat(zooKeeper.errors())

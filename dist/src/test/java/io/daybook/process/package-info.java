@@ -1,4 +1,4 @@
-/** Tests of whole processes: the program's own commands, started, killed and started again. */
+/** Tests that run Daybook's servers and commands as separate processes, and kill and restart them. */
 @NullMarked
 package io.daybook.process;
 

@@ -27,7 +27,7 @@ public final class NamespaceOptions {
         }
     }
 
-    @Option(names = "--namespace", paramLabel = "NAME", description = "the namespace (default: " + DEFAULT_NAME + ")")
+    @Option(names = "--namespace", paramLabel = "NAME", description = "name of the namespace (default: the namespace called '" + DEFAULT_NAME + "')")
     public void name(@Nullable String namespace) {
         if (namespace != null) {
             name = namespace;

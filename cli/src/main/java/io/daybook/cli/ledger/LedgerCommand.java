@@ -326,14 +326,14 @@ public final class LedgerCommand extends CommandGroup {
                 LedgerMetadata ledgerMetadata = Connection.joinUnlessDeleted(pendingMetadata.get(i));
                 if (ledgerMetadata != null) {
                     // Skip a ledger that was deleted after it was listed.
-                    LedgerOwners.Usage use = owners.find(ids.get(i), ledgerMetadata);
+                    LedgerOwners.Usage usage = owners.find(ids.get(i), ledgerMetadata);
                     table.add(new LedgerRow(
                             ids.get(i).value(),
                             ledgerMetadata.state().name(),
                             ledgerMetadata.lastEntry(),
                             ledgerMetadata.length(),
-                            use.stream(),
-                            use.owner()));
+                            usage.stream(),
+                            usage.owner()));
                 }
             }
             output.print(table);
@@ -352,11 +352,11 @@ public final class LedgerCommand extends CommandGroup {
         @Override
         protected int run(Connection connection) {
             LedgerMetadata before = connection.ledgers().metadata(ledger()).join();
-            LedgerOwners.Usage use = new LedgerOwners(connection).find(ledger(), before);
-            if (!before.closed() && use.hasLiveWriter()) {
+            LedgerOwners.Usage usage = new LedgerOwners(connection).find(ledger(), before);
+            if (!before.closed() && usage.hasLiveWriter()) {
                 System.err.printf(
                         "warning: fencing the live writer of %s; it will continue in a new segment%n",
-                        use.describe(ledger()));
+                        usage.describe(ledger()));
             }
             try (LedgerReader reader =
                     connection.ledgers().openAndRecover(ledger(), open()).join()) {
@@ -408,37 +408,37 @@ public final class LedgerCommand extends CommandGroup {
         protected int run(Connection connection) {
             LedgerMetadata ledgerMetadata =
                     connection.ledgers().metadata(ledger()).join();
-            LedgerOwners.Usage use = new LedgerOwners(connection).find(ledger(), ledgerMetadata);
+            LedgerOwners.Usage usage = new LedgerOwners(connection).find(ledger(), ledgerMetadata);
             String description = "ledger %s (%s, last entry %d, %d bytes%s)"
                     .formatted(
                             ledger(),
                             ledgerMetadata.state(),
                             ledgerMetadata.lastEntry(),
                             ledgerMetadata.length(),
-                            use.stream().isEmpty() ? "" : "; " + use.describeStream());
-            if (use.hasLiveWriter()) {
+                            usage.stream().isEmpty() ? "" : "; " + usage.describeStream());
+            if (usage.hasLiveWriter()) {
                 System.err.printf(
                         "warning: %s has a live writer, which stops if acknowledged records are deleted%n",
-                        use.describe(ledger()));
+                        usage.describe(ledger()));
             }
             boolean proceed = confirm.proceed("delete " + description);
             if (proceed) {
                 LedgerClient ledgers = connection.ledgers();
                 (force ? ledgers.deleteUnrecoverable(ledger(), open()) : ledgers.delete(ledger(), open())).join();
-                System.err.println("deleted " + description + consequence(use));
+                System.err.println("deleted " + description + consequence(usage));
             }
             output.printIfJson(new Deletion(ledger().value(), proceed));
             return ExitCode.OK;
         }
 
-        private static String consequence(LedgerOwners.Usage use) {
-            SegmentInfo segment = use.segment();
+        private static String consequence(LedgerOwners.Usage usage) {
+            SegmentInfo segment = usage.segment();
             if (segment == null
                     || !(segment.state() == SegmentInfo.State.OPEN || segment.state() == SegmentInfo.State.CLOSED)) {
                 return "";
             }
             return "; the stream still lists it, so accept the loss with 'daybook stream force-close %s --segment %d'"
-                    .formatted(use.stream(), segment.seq());
+                    .formatted(usage.stream(), segment.seq());
         }
     }
 }

@@ -28,7 +28,7 @@ final class RetentionOptions {
     @Option(
             names = "--retention-unread",
             paramLabel = "BOOL",
-            description = "if true, retention does not delete records that a cursor has not consumed yet")
+            description = "keep records that a cursor has not consumed yet, despite the limits; to turn this off, use --retention-unread=false")
     private @Nullable Boolean unread;
 
     boolean isEmpty() {

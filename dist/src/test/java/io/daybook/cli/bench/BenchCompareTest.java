@@ -9,13 +9,13 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code bench compare} refuses before it starts anything. */
+/** Tests the argument checks of {@code bench compare}, which run before any process is started. */
 final class BenchCompareTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
-    void aLoadThatNobodyCanMakeIsWrongUsage() {
+    void anInvalidWorkloadIsAUsageError() {
         compare("--reps", "0").refused(ExitCode.USAGE, "--reps 0");
         compare("--size", "2MiB").refused(ExitCode.USAGE, "2MiB", "1MiB");
         compare("--size", "1B").refused(ExitCode.USAGE, "size of 1");
@@ -29,24 +29,24 @@ final class BenchCompareTest {
     }
 
     @Test
-    void aPathWithoutAStockReleaseIsWrongUsage() {
-        compare("--stock-class-path", folder + "/*").refused(ExitCode.USAGE, folder.toString(), "bookkeeper-server");
+    void aClassPathWithoutBookKeeperIsAUsageError() {
+        compare("--stock-class-path", directory + "/*").refused(ExitCode.USAGE, directory.toString(), "bookkeeper-server");
     }
 
     @Test
-    void aFolderForDataThatIsNoneIsWrongUsage() throws Exception {
-        Files.createFile(folder.resolve("bookkeeper-server-4.17.3.jar"));
+    void aMissingDataDirectoryIsAUsageError() throws Exception {
+        Files.createFile(directory.resolve("bookkeeper-server-4.17.3.jar"));
 
         compare(
                         "--stock-class-path",
-                        folder + "/*",
+                        directory + "/*",
                         "--data",
-                        folder.resolve("none").toString())
+                        directory.resolve("none").toString())
                 .refused(ExitCode.USAGE, "--data", "none");
     }
 
     @Test
-    void figuresOfAClientAreReadFromItsLineWithoutWhatIsNested() throws Exception {
+    void parsesOnlyTheTopLevelFiguresOfAClient() throws Exception {
         assertThat(ComparisonRunner.figures(
                         "{\"entries\":7,\"P50us\":1.5,\"case\":\"x\",\"environment\":{\"a\":1},\"keep\":true}"))
                 .containsEntry("entries", 7)
@@ -55,11 +55,11 @@ final class BenchCompareTest {
                 .hasSize(3);
     }
 
-    private static Ran compare(String... words) {
-        String[] all = new String[words.length + 2];
+    private static Ran compare(String... arguments) {
+        String[] all = new String[arguments.length + 2];
         all[0] = "bench";
         all[1] = "compare";
-        System.arraycopy(words, 0, all, 2, words.length);
+        System.arraycopy(arguments, 0, all, 2, arguments.length);
         return Ran.daybook(all);
     }
 }

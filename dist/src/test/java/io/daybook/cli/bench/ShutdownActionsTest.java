@@ -11,7 +11,7 @@ final class ShutdownActionsTest {
     private final ShutdownActions stops = new ShutdownActions();
 
     @Test
-    void whatBeganLastStopsFirstAndOnce() {
+    void actionsRunOnceInReverseOrder() {
         stops.add(() -> stopped.add("metadata"));
         stops.add(() -> stopped.add("servers"));
         stops.add(() -> stopped.add("client"));
@@ -23,7 +23,7 @@ final class ShutdownActionsTest {
     }
 
     @Test
-    void whatComesAfterTheProcessWasToldStopsAtOnce() {
+    void anActionAddedDuringShutdownRunsImmediately() {
         stops.run();
 
         stops.add(() -> stopped.add("client"));
@@ -32,7 +32,7 @@ final class ShutdownActionsTest {
     }
 
     @Test
-    void whatEndedByItselfIsNotStopped() {
+    void clearedActionsDoNotRun() {
         stops.add(() -> stopped.add("client"));
         stops.clear();
 

@@ -23,7 +23,7 @@ class YamlFileTest {
     private Path directory;
 
     @Test
-    void handsValuesToTheirSections() throws IOException {
+    void assignsValuesToTheirSections() throws IOException {
         ConfigTree tree = tree("memory: 256MiB\nbookie:\n  port: 4000\n  journal:\n    group-size-max: 256KiB\n");
 
         BookieConfig config = BookieConfig.from(tree);
@@ -35,7 +35,7 @@ class YamlFileTest {
     }
 
     @Test
-    void namesFileAndLineOfEveryProblemAtOnce() throws IOException {
+    void reportsAllProblemsWithFileAndLine() throws IOException {
         ConfigTree tree = tree("memory: 12 bananas\nbookie:\n  prot: 4000\n");
 
         BookieConfig.from(tree);
@@ -51,7 +51,7 @@ class YamlFileTest {
     }
 
     @Test
-    void letsFlagsWinOverTheFile() throws IOException {
+    void flagsOverrideTheFile() throws IOException {
         ConfigTree tree = ConfigFile.open(file("memory: 256MiB\n"), Map.of("memory", "128MiB"))
                 .tree();
 
@@ -59,7 +59,7 @@ class YamlFileTest {
     }
 
     @Test
-    void refusesWhatIsNoConfigurationFile() throws IOException {
+    void rejectsInvalidFiles() throws IOException {
         Path list = file("- a\n- b\n");
         Path broken = Files.writeString(directory.resolve("broken.yaml"), "a: [1, 2\nb: 3\n");
         Path twice = Files.writeString(directory.resolve("twice.yaml"), "memory: 64MiB\nmemory: 65MiB\n");
@@ -77,7 +77,7 @@ class YamlFileTest {
     }
 
     @Test
-    void readsAFileInEveryEncodingThatItShows() throws IOException {
+    void detectsTheEncoding() throws IOException {
         String text = "# d\u00e9p\u00f4t\r\nmemory: 256MiB\r\nbookie:\r\n  folder: /d\u00e9p\u00f4t\r\n";
         List<byte[]> saved = new ArrayList<>();
         for (String charset : List.of("UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE")) {
@@ -97,7 +97,7 @@ class YamlFileTest {
     }
 
     @Test
-    void saysWhatIsWrongWithTextThatLooksRight() throws IOException {
+    void explainsErrorsThatAreInvisibleInAnEditor() throws IOException {
         Path latin = Files.write(
                 directory.resolve("latin.yaml"), "memory: 1GiB\n# caf\u00e9\n".getBytes(StandardCharsets.ISO_8859_1));
         assertThatThrownBy(() -> ConfigFile.open(latin, Map.of()).tree())

@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** A configuration file under fuzz, from its bytes to the settings of a bookie. */
+/** Fuzz targets for configuration files, which cover the whole path from raw bytes to a bookie's settings. */
 public final class YamlTargets implements Targets {
     private static final String SAMPLE = """
             # a bookie

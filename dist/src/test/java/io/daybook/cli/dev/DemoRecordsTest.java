@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class DemoRecordsTest {
 
     @Test
-    void takesTheLinesThatStandardInputHas() throws IOException {
+    void usesTheLinesOfStandardInput() throws IOException {
         DemoRecords records =
                 DemoRecords.find(null, new ByteArrayInputStream("one\ntwo\n".getBytes(StandardCharsets.UTF_8)));
 
@@ -19,7 +19,7 @@ class DemoRecordsTest {
     }
 
     @Test
-    void doesNotWaitForAnInputThatNobodyWrites() throws IOException {
+    void doesNotBlockOnAnIdleInput() throws IOException {
         InputStream terminal = new InputStream() {
             @Override
             public int read() {

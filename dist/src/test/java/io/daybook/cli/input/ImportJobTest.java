@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** An import whose input stays open, as a pipe from a quiet program does. */
+/** Tests an import whose input stays open, like a pipe from an idle program. */
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ImportJobTest {
     private final PipedOutputStream feed = new PipedOutputStream();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class LineReaderTest {
 
     @Test
-    void givesEveryLineWithoutItsLineFeedAndCountsALastLineThatHasNone() throws IOException {
+    void returnsLinesWithoutLineFeedsIncludingAnUnterminatedLastOne() throws IOException {
         assertThat(lines("a\n\nbc\nd")).containsExactly("a", "", "bc", "d");
         assertThat(lines("a\n")).containsExactly("a");
         assertThat(lines("")).isEmpty();
@@ -23,7 +23,7 @@ class LineReaderTest {
     }
 
     @Test
-    void joinsWhatComesInPieces() throws IOException {
+    void joinsLinesThatSpanSeveralReads() throws IOException {
         String text = "x".repeat(200_000) + "\nshort\n";
 
         LineReader reader = new LineReader(inPieces(text), 1 << 20);
@@ -34,7 +34,7 @@ class LineReaderTest {
     }
 
     @Test
-    void refusesALineOverTheLimitByNumber() throws IOException {
+    void rejectsAnOverlongLineWithItsNumber() throws IOException {
         LineReader reader = new LineReader(in("ok\ntoo long\n"), 5);
 
         assertThat(reader.next()).asString().isEqualTo("ok");
@@ -43,9 +43,9 @@ class LineReaderTest {
                 .hasMessageContaining("line 2 is longer than 5 bytes");
     }
 
-    /** A terminal answers each Ctrl-D with one end, and goes on afterwards. */
+    /** A terminal reports the end of input once for each Ctrl-D, and accepts more input afterwards. */
     @Test
-    void endsWithTheFirstEndOfATerminal() throws IOException {
+    void stopsAtTheFirstEndOfInputOfATerminal() throws IOException {
         List<String> typed = new ArrayList<>(List.of("word", "", "typed after the end"));
         LineReader reader = new LineReader(
                 new InputStream() {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class StandardInputTest {
 
     @Test
-    void saysThatItIsClosedOrWhyItCannotBeRead() {
+    void reportsAClosedOrUnreadableInput() {
         assertThatThrownBy(() -> failing("Bad file descriptor").read())
                 .isInstanceOfSatisfying(CommandFailure.class, end -> {
                     assertThat(end.exitCode()).isEqualTo(ExitCode.USAGE);
@@ -28,7 +28,7 @@ class StandardInputTest {
     }
 
     @Test
-    void refusesTextWithLineFeedsInsideItsCharacters() {
+    void rejectsUtf16AndUtf32() {
         for (String charset : List.of("UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE")) {
             byte[] text = "\ufeffone\ntwo\n".getBytes(Charset.forName(charset));
             assertThatThrownBy(() -> new StandardInput(new ByteArrayInputStream(text)).readAllBytes())

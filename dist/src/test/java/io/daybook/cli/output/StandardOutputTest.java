@@ -31,7 +31,9 @@ class StandardOutputTest {
                 });
     }
 
-    /** As {@link StandardOutput#install} makes it, over a file that cannot be written. */
+    /**
+     * Returns a stream like the one that {@link StandardOutput#install} creates, whose writes fail with {@code reason}.
+     */
     private static PrintStream failing(String reason) {
         return new PrintStream(
                 new StandardOutput(new OutputStream() {

@@ -18,7 +18,7 @@ class PropertiesTextTest {
     };
 
     @Test
-    void readsWhatJavaReads() throws IOException {
+    void parsesLikeJavaProperties() throws IOException {
         Random random = new Random(7);
         for (int i = 0; i < 20_000; i++) {
             StringBuilder text = new StringBuilder();
@@ -41,7 +41,8 @@ class PropertiesTextTest {
                 read.put(entry.key(), entry.value());
             }
 
-            wanted.remove(""); // what has no key says nothing
+            // Properties without a key are irrelevant.
+            wanted.remove("");
             read.remove("");
             assertThat(read)
                     .as(text.toString().replace("\n", "<LF>").replace("\r", "<CR>"))
@@ -50,7 +51,7 @@ class PropertiesTextTest {
     }
 
     @Test
-    void tellsLinesAndWhatComesTwice() {
+    void reportsLineNumbersAndDuplicates() {
         assertThat(PropertiesText.read("# c\n\na=1\\\n  2\r\na : 3\nb=\\uZZZZ"))
                 .containsExactly(
                         new Entry("a", "12", 3, true),

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What the stream commands do to records and to streams, beyond appending lines and reading them. */
+/** Tests the stream commands beyond plain appending and reading: formats, positions, imports and administration. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 @SuppressWarnings("NullAway.Init") // JUnit sets them
 class StreamCommandsTest {
@@ -63,7 +63,7 @@ class StreamCommandsTest {
     }
 
     @Test
-    void whatOneCommandPrintsAnotherTakesInTheSameForm() {
+    void appendAcceptsWhatReadPrintsInEachFormat() {
         feed("plain\n", "append", "a", "--create").fine(1);
         feed("marked\n", "append", "a", "--key", "k", "--header", "from=here").fine(1);
         feed("{\"key\":\"gone\",\"value\":null}\n{\"valueBase64\":\"/w==\"}\n", "append", "a", "--format", "json")
@@ -126,7 +126,7 @@ class StreamCommandsTest {
     }
 
     @Test
-    void anInputWithANameIsAppendedOnce() {
+    void anImportWithAProducerNameIsIdempotent() {
         feed("1\n2\n3\n", "append", "once", "--create", "--producer", "file-7").fine(1);
 
         assertThat(feed("1\n2\n3\n4\n", "append", "once", "--producer", "file-7")
@@ -242,7 +242,7 @@ class StreamCommandsTest {
     }
 
     @Test
-    void streamsAreMadeAsTheNamespaceSays() {
+    void newStreamsUseTheNamespaceDefaults() {
         String[] ofTheTeam = {"--namespace", "team"};
         run("defaults", "--retention-age", "7d", ofTheTeam[0], ofTheTeam[1]).fine(0);
 
@@ -313,7 +313,7 @@ class StreamCommandsTest {
     }
 
     @Test
-    void aStreamThatLostALedgerIsFoundAndWrittenOn() {
+    void aStreamThatLostALedgerIsDetectedAndCanBeWrittenAgain() {
         feed("1\n2\n", "append", "broken", "--create").fine(1);
         assertThat(run("check", "broken", "--records").fine(1).err()).contains("2 records", "0 problems");
         Matcher segment = Pattern.compile("\"sequence\":(\\d+),\"ledger\":(\\d+)")

@@ -19,10 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
-class TakingABookieAwayTest {
+class BookieRemovalTest {
 
     @Test
-    void aBookieIsEmptiedStoppedAndForgotten() {
+    void aBookieIsDrainedStoppedAndDecommissioned() {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(4)) {
             String uri = cluster.uri().toString();
             for (int i = 0; i < 4; i++) {
@@ -66,7 +66,7 @@ class TakingABookieAwayTest {
                     .get(0)
                     .value();
             writer.abandon();
-            Heard heard = new Heard("'daybook ledger recover " + writer.ledger() + "'");
+            WatchedOutput heard = new WatchedOutput("'daybook ledger recover " + writer.ledger() + "'");
             System.setErr(new PrintStream(heard, true, StandardCharsets.UTF_8));
 
             CompletableFuture<Integer> drained = CompletableFuture.supplyAsync(() -> Main.execute(
@@ -80,12 +80,12 @@ class TakingABookieAwayTest {
         }
     }
 
-    /** Completes {@link #words} when they have been written. */
-    private static final class Heard extends ByteArrayOutputStream {
+    /** An output stream that completes the future {@link #words} once the expected text has been written. */
+    private static final class WatchedOutput extends ByteArrayOutputStream {
         private final CompletableFuture<String> words = new CompletableFuture<>();
         private final String expected;
 
-        Heard(String expected) {
+        WatchedOutput(String expected) {
             this.expected = expected;
         }
 
