@@ -31,7 +31,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The files of a bookie that crashed, first as it left them, then damaged. */
+/** Runs the offline tools on the files of a crashed bookie, first intact and then damaged. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @SuppressWarnings("NullAway.Init") // JUnit sets them
@@ -40,16 +40,18 @@ class BookieFilesTest {
             IntStream.range(0, 300).mapToObj(i -> i + "x".repeat(1000) + "\n").collect(Collectors.joining());
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static EmbeddedBookies cluster;
-    private static String flushed; // a ledger in the entry log
-    private static String journalled; // one that only the journal has
+    // The id of a ledger whose entries are in an entry log.
+    private static String flushed;
+    // The id of a ledger whose entries are only in the journal.
+    private static String journalled;
     private static Ran running;
 
     @BeforeAll
     static void crash() {
-        cluster = EmbeddedBookies.start(Options.of(1).in(folder));
+        cluster = EmbeddedBookies.start(Options.of(1).in(directory));
         flushed = append();
         cluster.stop(0);
         cluster.restart(0);
@@ -71,7 +73,8 @@ class BookieFilesTest {
                         "--replication",
                         "1/1/1",
                         "--set",
-                        "client.window-entries=100", // it waits for room
+                        // The window is smaller than the input, so the command must apply back-pressure.
+                        "client.window-entries=100",
                         "--metadata",
                         cluster.uri().toString())
                 .text()
@@ -84,7 +87,7 @@ class BookieFilesTest {
 
     private static Ran run(List<String> command, String... more) {
         List<String> words = new ArrayList<>(command);
-        Path home = folder.resolve("bookie-0");
+        Path home = directory.resolve("bookie-0");
         words.addAll(List.of("--journal", home.resolve("journal").toString()));
         words.addAll(List.of("--data", home.resolve("data").toString()));
         words.addAll(List.of("--metadata", cluster.uri().toString()));
@@ -94,7 +97,7 @@ class BookieFilesTest {
 
     @Test
     @Order(1)
-    void tellsWhatAWholeBookieHas() throws IOException {
+    void reportsTheContentsOfAnIntactBookie() throws IOException {
         running.refused(ExitCode.CONFLICT, "running");
         TreeMap<String, Long> before = files();
 
@@ -114,7 +117,7 @@ class BookieFilesTest {
 
     @Test
     @Order(2)
-    void namesTheCommandThatStartsABookieUnderItsOldName() {
+    void suggestsTheCommandThatStartsABookieWithItsOldId() {
         assertThat(inspect("identity", "--port", "1").fine(0).text()).contains("all agree");
         Ran renamed = inspect("identity", "--set", "bookie.id=other");
 
@@ -129,7 +132,7 @@ class BookieFilesTest {
                 "inspect",
                 "identity",
                 "--set",
-                "bookie.folder=" + folder.resolve("nothing"),
+                "bookie.folder=" + directory.resolve("nothing"),
                 "--metadata",
                 cluster.uri().toString());
         assertThat(fresh.fine(0).text()).contains("no such directory").contains("a new bookie will be created");
@@ -137,12 +140,13 @@ class BookieFilesTest {
 
     @Test
     @Order(3)
-    void tellsAnUnfinishedGroupFromALoss() throws IOException {
+    void distinguishesATornWriteFromDataLoss() throws IOException {
         List<String> lines = inspect("journal").fine(0).lines();
         String[] end = lines.get(lines.size() - 1).split(" +");
-        Path journal = folder.resolve("bookie-0/journal/journal-000000000%s.log".formatted(end[1]));
+        Path journal = directory.resolve("bookie-0/journal/journal-000000000%s.log".formatted(end[1]));
 
-        flip(journal, Long.parseLong(end[2]) - 4096 + 5); // the checksum of the last group, which has no records
+        // Corrupt the checksum of the last group, which has no records.
+        flip(journal, Long.parseLong(end[2]) - 4096 + 5);
         assertThat(inspect("journal").fine(0).text()).contains("TORN");
     }
 
@@ -157,10 +161,11 @@ class BookieFilesTest {
 
     @Test
     @Order(4)
-    void savesWhatADamagedOneStillHas() throws IOException {
-        flip(folder.resolve("bookie-0/data/entries/entries-000000000001.log"), 100_000); // in the second block
+    void salvagesTheIntactEntriesOfADamagedBookie() throws IOException {
+        // Corrupt the second block.
+        flip(directory.resolve("bookie-0/data/entries/entries-000000000001.log"), 100_000);
         TreeMap<String, Long> before = files();
-        Path into = folder.resolve("saved");
+        Path into = directory.resolve("saved");
 
         Ran found = inspect("entrylog");
         assertThat(found.code()).isEqualTo(ExitCode.PROBLEMS);
@@ -200,10 +205,10 @@ class BookieFilesTest {
         return Ran.daybook(words.toArray(String[]::new));
     }
 
-    /** Every file of the bookie with its time of change. */
+    /** Returns the modification time of each of the bookie's files. */
     private static TreeMap<String, Long> files() throws IOException {
         TreeMap<String, Long> files = new TreeMap<>();
-        try (Stream<Path> all = Files.walk(folder.resolve("bookie-0"))) {
+        try (Stream<Path> all = Files.walk(directory.resolve("bookie-0"))) {
             for (Path file : all.toList()) {
                 files.put(file.toString(), Files.getLastModifiedTime(file).toMillis());
             }

@@ -21,24 +21,24 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Bookies whose disks are gone: one comes back under its name, the place of another is taken by the rest. */
+/** Tests the commands for a bookie that has lost its disks: {@code rejoin} with the same id, and {@code replace}. */
 @Timeout(120)
 class LosingABookieTest {
     @TempDir
     @SuppressWarnings("NullAway.Init") // JUnit sets it
-    private Path folder;
+    private Path directory;
 
     @Test
     void aBookieThatLostADiskComesBackOnceOthersHaveItsEntries() throws IOException {
         try (EmbeddedBookies cluster =
-                EmbeddedBookies.start(EmbeddedBookies.Options.of(3).in(folder))) {
+                EmbeddedBookies.start(EmbeddedBookies.Options.of(3).in(directory))) {
             String uri = cluster.uri().toString();
             append(uri, "3/3/2");
             String bookie = cluster.id(0).value();
             onMachine(cluster, "rejoin", bookie).refused(ExitCode.CONFLICT, "a bookie is running");
             cluster.stop(0);
             assertThat(onMachine(cluster, "rejoin", bookie).fine(1).err()).contains("has all its directories");
-            FileTrees.delete(folder.resolve("bookie-0/data"));
+            FileTrees.delete(directory.resolve("bookie-0/data"));
 
             Ran refused = onMachine(cluster, "start");
             assertThat(refused.code()).isEqualTo(ExitCode.FAILED);
@@ -48,7 +48,8 @@ class LosingABookieTest {
                     .containsPattern("bookie-0/data +none")
                     .containsPattern("metadata +" + bookie);
             cluster.stop(1);
-            onMachine(cluster, "rejoin", bookie).fine(2); // the third has everything
+            // The third bookie has a copy of every entry.
+            onMachine(cluster, "rejoin", bookie).fine(2);
             onMachine(cluster, "rejoin", bookie, "--off").fine(1);
             cluster.stop(2);
             Ran unsure = onMachine(cluster, "rejoin", bookie);
@@ -66,19 +67,20 @@ class LosingABookieTest {
             assertThat(cluster.bookie(0).id()).hasToString(bookie);
             assertThat(operations(uri)).doesNotContain("rejoins");
             cluster.stop(0);
-            FileTrees.delete(folder.resolve("bookie-0"));
-            assertThatThrownBy(() -> cluster.restart(0)) // what was allowed was that one loss
+            FileTrees.delete(directory.resolve("bookie-0"));
+            // The permission covered only the earlier loss.
+            assertThatThrownBy(() -> cluster.restart(0))
                     .isInstanceOf(BookieException.Refused.class)
                     .hasMessageContaining("though bookie " + bookie + " keeps data there");
         }
     }
 
     @Test
-    void aBookieAsksTheOthersWithItsOwnCertificateWhereTheyWantOne() throws IOException {
-        DevCertificates certificates = DevCertificates.openOrCreate(folder.resolve("certificates"));
+    void rejoinUsesTheBookiesCertificateWhenTlsIsRequired() throws IOException {
+        DevCertificates certificates = DevCertificates.openOrCreate(directory.resolve("certificates"));
         List<Map<String, String>> secured = new ArrayList<>();
         EmbeddedBookies.Options options = EmbeddedBookies.Options.of(3)
-                .in(folder)
+                .in(directory)
                 .tuned(chosen -> {
                     secured.add(certificates.nextBookieSettings(chosen.layout()));
                     Map<String, String> settings = new LinkedHashMap<>(secured.get(secured.size() - 1));
@@ -106,7 +108,7 @@ class LosingABookieTest {
                     "--set",
                     "client.tls.authorities=" + commands.authorities());
             cluster.stop(0);
-            FileTrees.delete(folder.resolve("bookie-0/data"));
+            FileTrees.delete(directory.resolve("bookie-0/data"));
             List<String> words = new ArrayList<>(List.of(cluster.id(0).value()));
             secured.get(0).forEach((key, value) -> words.addAll(List.of("--set", key + "=" + value)));
 
@@ -118,7 +120,7 @@ class LosingABookieTest {
     }
 
     @Test
-    void theCopiesOfAMachineThatIsGoneAreMadeAnewAndItIsForgotten() {
+    void aLostBookieIsReReplicatedAndDecommissioned() {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(4)) {
             String uri = cluster.uri().toString();
             for (int i = 0; i < 4; i++) {
@@ -172,12 +174,12 @@ class LosingABookieTest {
         return Ran.daybook(all.toArray(String[]::new));
     }
 
-    /** A command about bookie 0, with its directories and its port. */
+    /** Runs a command for bookie 0, with that bookie's directories and port. */
     private Ran onMachine(EmbeddedBookies cluster, String command, String... more) {
         List<String> words = new ArrayList<>(List.of("bookie", command));
         words.addAll(List.of(more));
-        words.addAll(List.of("--journal", folder.resolve("bookie-0/journal").toString()));
-        words.addAll(List.of("--data", folder.resolve("bookie-0/data").toString()));
+        words.addAll(List.of("--journal", directory.resolve("bookie-0/journal").toString()));
+        words.addAll(List.of("--data", directory.resolve("bookie-0/data").toString()));
         words.addAll(List.of("--port", Integer.toString(cluster.address(0).port())));
         return daybook(cluster.uri().toString(), words.toArray(String[]::new));
     }

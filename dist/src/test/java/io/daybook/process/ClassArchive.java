@@ -55,7 +55,8 @@ final class ClassArchive {
     }
 
     private static void run(Path directory, String... arguments) throws IOException {
-        List<String> command = new ArrayList<>(List.of(JAVA, "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + directory));
+        List<String> command =
+                new ArrayList<>(List.of(JAVA, "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + directory));
         command.addAll(List.of(arguments));
         Path log = directory.resolve("java.log");
         Process process = new ProcessBuilder(command)

@@ -43,8 +43,7 @@ class CollectionUnderLoadTest {
     private Path directory;
 
     // The append latencies without (index 0) and with (index 1) garbage collection. Guarded by this.
-    private final LongStream.Builder[] latencies = {LongStream.builder(), LongStream.builder()
-    };
+    private final LongStream.Builder[] latencies = {LongStream.builder(), LongStream.builder()};
     // The index into {@code latencies}, or -1 between measurements. Guarded by this.
     private int phase = -1;
     private boolean finished; // guarded by this

@@ -81,7 +81,8 @@ final class DaybookProcess implements AutoCloseable {
     }
 
     /** Starts {@code daybook} with {@code environment} added to the environment of the tests. */
-    static DaybookProcess start(Path errors, Map<String, String> environment, List<String> arguments) throws IOException {
+    static DaybookProcess start(Path errors, Map<String, String> environment, List<String> arguments)
+            throws IOException {
         return start(errors, environment, ProcessBuilder.Redirect.PIPE, arguments);
     }
 

@@ -36,7 +36,8 @@ final class HttpFollower {
         this.stream = stream;
         this.proxies = proxies;
         this.proxyIndex = proxyIndex;
-        this.reconnectDelay = CompletableFuture.delayedExecutor(proxyIndex * 997L % RECONNECT_DELAY_MILLIS_MAX, TimeUnit.MILLISECONDS);
+        this.reconnectDelay = CompletableFuture.delayedExecutor(
+                proxyIndex * 997L % RECONNECT_DELAY_MILLIS_MAX, TimeUnit.MILLISECONDS);
     }
 
     void follow() {

@@ -86,7 +86,9 @@ class OverloadTest {
                 clients.add(LedgerClients.connect(zooKeeper.uri().toString()).join());
                 writers.add(create(clients.get(i)));
                 // Establish the connection now, before the client's loop is overloaded.
-                writers.get(i).append(Unpooled.wrappedBuffer(new byte[ENTRY_BYTES])).join();
+                writers.get(i)
+                        .append(Unpooled.wrappedBuffer(new byte[ENTRY_BYTES]))
+                        .join();
             }
             long sustained = load(clients, writers, UNLIMITED);
             assertThat(sustained).as("entries/s; refused: %s", refusals).isPositive();

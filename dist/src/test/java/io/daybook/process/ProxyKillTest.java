@@ -113,7 +113,7 @@ class ProxyKillTest {
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
         try (EmbeddedBookies cluster = EmbeddedBookies.start(3);
                 AutoCloseable _proxies = this::stopProxies) {
-                    // The proxies are stopped first, while the cluster is still running.
+            // The proxies are stopped first, while the cluster is still running.
             for (int i = 0; i < PROXIES; i++) {
                 proxies.add(start(cluster, "0", i));
             }

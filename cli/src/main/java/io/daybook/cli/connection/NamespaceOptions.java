@@ -27,7 +27,10 @@ public final class NamespaceOptions {
         }
     }
 
-    @Option(names = "--namespace", paramLabel = "NAME", description = "name of the namespace (default: the namespace called '" + DEFAULT_NAME + "')")
+    @Option(
+            names = "--namespace",
+            paramLabel = "NAME",
+            description = "name of the namespace (default: the namespace called '" + DEFAULT_NAME + "')")
     public void name(@Nullable String namespace) {
         if (namespace != null) {
             name = namespace;

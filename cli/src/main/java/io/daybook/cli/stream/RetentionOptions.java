@@ -28,7 +28,8 @@ final class RetentionOptions {
     @Option(
             names = "--retention-unread",
             paramLabel = "BOOL",
-            description = "keep records that a cursor has not consumed yet, despite the limits; to turn this off, use --retention-unread=false")
+            description =
+                    "keep records that a cursor has not consumed yet, despite the limits; to turn this off, use --retention-unread=false")
     private @Nullable Boolean unread;
 
     boolean isEmpty() {

@@ -30,7 +30,8 @@ final class BenchCompareTest {
 
     @Test
     void aClassPathWithoutBookKeeperIsAUsageError() {
-        compare("--stock-class-path", directory + "/*").refused(ExitCode.USAGE, directory.toString(), "bookkeeper-server");
+        compare("--stock-class-path", directory + "/*")
+                .refused(ExitCode.USAGE, directory.toString(), "bookkeeper-server");
     }
 
     @Test
