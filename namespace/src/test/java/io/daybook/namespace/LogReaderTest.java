@@ -178,7 +178,7 @@ class LogReaderTest {
                 public void onNext(Records records) {
                     try {
                         copy.append("from the subscriber");
-                        onIoThread.complete(Threads.serving());
+                        onIoThread.complete(Threads.onIoThread());
                     } catch (RuntimeException failure) {
                         onIoThread.completeExceptionally(failure);
                     }

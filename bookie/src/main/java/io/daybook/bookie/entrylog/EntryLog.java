@@ -350,7 +350,7 @@ public final class EntryLog {
         for (Path directory : directories.all()) {
             // The process that created the directory may have crashed before syncing its parent.
             listed = listed.thenCompose(before -> durable.createDirectories(directory))
-                    .thenCompose(made -> syncParent(directory))
+                    .thenCompose(created -> syncParent(directory))
                     .thenCompose(synced -> disk.list(directory, loop))
                     .thenAccept(names -> names.forEach(name -> classify(directory, name, found)));
         }

@@ -113,7 +113,7 @@ public final class EntryLogFormat {
     /**
      * Verifies the block at index {@code at}. Returns null if it is valid, or else the reason. Borrows {@code buffer}.
      */
-    public static @Nullable String problem(ByteBuf buffer, int at, long file, long offset) {
+    public static @Nullable String verifyBlock(ByteBuf buffer, int at, long file, long offset) {
         BlockHeader header = header(buffer, at, file, offset);
         if (header == null) {
             return "no valid block header at offset %d of entry-log file %d".formatted(offset, file);

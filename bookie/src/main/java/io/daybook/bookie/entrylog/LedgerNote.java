@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * entries. The current state is obtained by combining all notes in order with {@link #merge}, which is associative. The
  * byte arrays must not be modified.
  *
- * @param forgotten whether the ledger was deleted, which voids all earlier notes and entries
+ * @param deleted whether the ledger was deleted, which voids all earlier notes and entries
  * @param masterKey the stored key record, or null for no change
  * @param fenced true if the ledger is fenced; false means no change, because a fence is never removed (R26)
  * @param suspect the change to the suspect flag, if any
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record LedgerNote(
         long ledgerId,
-        boolean forgotten,
+        boolean deleted,
         byte @Nullable [] masterKey,
         boolean fenced,
         Suspicion suspect,
@@ -37,7 +37,7 @@ public record LedgerNote(
     }
 
     private static final int BLOB_BYTES_MAX = 1 << 16;
-    private static final int FORGOTTEN = 1;
+    private static final int DELETED = 1;
     private static final int FENCED = 2;
     private static final int KEY = 4;
     private static final int LAC = 8;
@@ -77,7 +77,7 @@ public record LedgerNote(
         return new LedgerNote(ledgerId, false, null, false, Suspicion.UNCHANGED, packet, -1, lacOf(packet));
     }
 
-    public static LedgerNote forget(long ledgerId) {
+    public static LedgerNote deletion(long ledgerId) {
         return new LedgerNote(ledgerId, true, null, false, Suspicion.UNCHANGED, null, -1, -1);
     }
 
@@ -85,13 +85,13 @@ public record LedgerNote(
      * Combines this note with a later one. Values in {@code newer} take precedence, but ids and the LAC never decrease.
      */
     public LedgerNote merge(LedgerNote newer) {
-        if (newer.forgotten) {
+        if (newer.deleted) {
             return newer;
         }
         boolean lacIsNewer = newer.explicitLac != null && lacOf(newer.explicitLac) >= lacOf(explicitLac);
         return new LedgerNote(
                 ledgerId,
-                forgotten,
+                deleted,
                 newer.masterKey != null ? newer.masterKey : masterKey,
                 fenced || newer.fenced,
                 newer.suspect != Suspicion.UNCHANGED ? newer.suspect : suspect,
@@ -107,7 +107,7 @@ public record LedgerNote(
         }
         return new LedgerNote(
                 ledgerId,
-                forgotten,
+                deleted,
                 masterKey,
                 fenced,
                 suspect,
@@ -116,16 +116,16 @@ public record LedgerNote(
                 Math.max(maxLac, maxLacAtLeast));
     }
 
-    /** Returns this note with the {@code forgotten} flag cleared. */
-    public LedgerNote withoutForgotten() {
-        return forgotten
+    /** Returns this note with the {@code deleted} flag cleared. */
+    public LedgerNote withoutDeletion() {
+        return deleted
                 ? new LedgerNote(ledgerId, false, masterKey, fenced, suspect, explicitLac, lastEntry, maxLac)
                 : this;
     }
 
     /** Returns whether this note changes nothing. */
     public boolean isEmpty() {
-        return !forgotten
+        return !deleted
                 && masterKey == null
                 && !fenced
                 && suspect == Suspicion.UNCHANGED
@@ -146,7 +146,7 @@ public record LedgerNote(
 
     /** Encodes this note as {@code flags(1) [key] [lac] lastEntry(8) maxLac(8)}. The ledger id is stored separately. */
     public void writeTo(ByteBuf into) {
-        into.writeByte((forgotten ? FORGOTTEN : 0)
+        into.writeByte((deleted ? DELETED : 0)
                 | (fenced ? FENCED : 0)
                 | (masterKey == null ? 0 : KEY)
                 | (explicitLac == null ? 0 : LAC)
@@ -179,7 +179,7 @@ public record LedgerNote(
         long maxLac = from.readLong();
         return new LedgerNote(
                 ledgerId,
-                (flags & FORGOTTEN) != 0,
+                (flags & DELETED) != 0,
                 key,
                 (flags & FENCED) != 0,
                 Suspicion.values()[suspect],
@@ -217,7 +217,7 @@ public record LedgerNote(
     public boolean equals(@Nullable Object other) {
         return other instanceof LedgerNote note
                 && note.ledgerId == ledgerId
-                && note.forgotten == forgotten
+                && note.deleted == deleted
                 && Arrays.equals(note.masterKey, masterKey)
                 && note.fenced == fenced
                 && note.suspect == suspect

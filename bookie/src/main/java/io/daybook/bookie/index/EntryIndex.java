@@ -376,11 +376,11 @@ public final class EntryIndex implements AutoCloseable {
     /**
      * Removes the row of a retired file after the file has been deleted.
      *
-     * @param forgotten deleted ledgers that no remaining file has data of; their rows are removed too
+     * @param deletedLedgers deleted ledgers that no remaining file has data of; their rows are removed too
      */
-    public void dropped(long file, List<Long> forgotten) {
+    public void dropped(long file, List<Long> deletedLedgers) {
         BatchedChanges batch = new BatchedChanges();
-        forgotten.forEach(ledgerId -> batch.add(new Rows.Change(ledgerKey(ledgerId), null)));
+        deletedLedgers.forEach(ledgerId -> batch.add(new Rows.Change(ledgerKey(ledgerId), null)));
         batch.add(new Rows.Change(fileKey(file), null));
         batch.write();
     }
@@ -406,13 +406,13 @@ public final class EntryIndex implements AutoCloseable {
         TreeMap<Long, Long> lastBefore = new TreeMap<>();
         for (LedgerNote note : ledgers.values()) {
             LedgerRow before = ledgerRow(note.ledgerId());
-            if (note.forgotten()) {
+            if (note.deleted()) {
                 removals.removeRuns(note.ledgerId());
             }
             LedgerRow after = LedgerRow.join(before, note, contents.file());
             lastBefore.put(
                     note.ledgerId(),
-                    before == null || before.isDeleted() || note.forgotten()
+                    before == null || before.isDeleted() || note.deleted()
                             ? -1
                             : before.note().lastEntry());
             changes.add(new Rows.Change(ledgerKey(note.ledgerId()), after == null ? null : after.encode()));

@@ -21,7 +21,7 @@ record LedgerRow(LedgerNote note, long firstFile, long lastFile) {
     /** Applies a note from {@code file} to the existing row. Returns null if no row needs to be kept. */
     static @Nullable LedgerRow join(@Nullable LedgerRow before, LedgerNote update, long file) {
         LedgerNote known = before == null || before.isDeleted() ? update : before.note.merge(update);
-        LedgerNote after = known.withoutForgotten();
+        LedgerNote after = known.withoutDeletion();
         if (!after.isEmpty()) {
             return new LedgerRow(after, before == null ? file : before.firstFile, file);
         }
@@ -29,11 +29,11 @@ record LedgerRow(LedgerNote note, long firstFile, long lastFile) {
         // rebuilding the index would bring the ledger back.
         return before == null
                 ? null
-                : new LedgerRow(LedgerNote.forget(update.ledgerId()), before.firstFile, before.lastFile);
+                : new LedgerRow(LedgerNote.deletion(update.ledgerId()), before.firstFile, before.lastFile);
     }
 
     boolean isDeleted() {
-        return note.forgotten();
+        return note.deleted();
     }
 
     /** Encodes the note, followed by {@code firstFile} and {@code lastFile - firstFile} as varints. */

@@ -52,7 +52,7 @@ final class RocksRows implements Rows {
 
     private static final int CLEAR_BATCH = 10_000;
 
-    private final Path folder;
+    private final Path directory;
     private final LRUCache cache;
     private final Options options;
     private final WriteOptions writeOptions = new WriteOptions().setDisableWAL(true);
@@ -61,42 +61,42 @@ final class RocksRows implements Rows {
     // Checked before each call, because using a closed RocksDB handle crashes the JVM.
     private volatile boolean closed;
 
-    private RocksRows(Path folder, LRUCache cache, Options options) throws RocksDBException {
-        this.folder = folder;
+    private RocksRows(Path directory, LRUCache cache, Options options) throws RocksDBException {
+        this.directory = directory;
         this.cache = cache;
         this.options = options;
-        db = RocksDB.open(options, folder.toString());
+        db = RocksDB.open(options, directory.toString());
     }
 
     /** Opens the database, or an empty one if it is damaged. {@code memory} limits its cache and write buffers. */
-    static RocksRows open(Path folder, DataSize memory, int openFiles) {
+    static RocksRows open(Path directory, DataSize memory, int openFiles) {
         RocksLibrary.load();
-        if (Files.exists(folder.resolve(DAMAGED_MARK))) {
-            log.warn("the index in {} was marked as damaged; rebuilding it from the entry logs", folder);
-            deleteAll(folder);
+        if (Files.exists(directory.resolve(DAMAGED_MARK))) {
+            log.warn("the index in {} was marked as damaged; rebuilding it from the entry logs", directory);
+            deleteAll(directory);
         }
-        createDirectory(folder);
+        createDirectory(directory);
         try {
-            return openOnce(folder, memory, openFiles);
+            return openOnce(directory, memory, openFiles);
         } catch (RocksDBException failure) {
             if (!isDamage(failure)) {
-                throw unusable(folder, failure);
+                throw unusable(directory, failure);
             }
-            log.error("the index in {} is damaged; rebuilding it from the entry logs", folder, failure);
-            deleteAll(folder);
-            createDirectory(folder);
+            log.error("the index in {} is damaged; rebuilding it from the entry logs", directory, failure);
+            deleteAll(directory);
+            createDirectory(directory);
         }
         try {
-            return openOnce(folder, memory, openFiles);
+            return openOnce(directory, memory, openFiles);
         } catch (RocksDBException failure) {
-            throw unusable(folder, failure);
+            throw unusable(directory, failure);
         }
     }
 
-    private static BookieException.Refused unusable(Path folder, RocksDBException failure) {
+    private static BookieException.Refused unusable(Path directory, RocksDBException failure) {
         return new BookieException.Refused(
                 "the index in %s cannot be opened: %s; check free space, permissions and the limit on open files, then start again (if the disk has lost the index, delete that directory to have it rebuilt from the entry logs)"
-                        .formatted(folder, failure.getMessage()),
+                        .formatted(directory, failure.getMessage()),
                 failure);
     }
 
@@ -121,7 +121,7 @@ final class RocksRows implements Rows {
         return status != null && status.getSubCode() == Status.SubCode.NoSpace;
     }
 
-    private static RocksRows openOnce(Path folder, DataSize memory, int openFiles) throws RocksDBException {
+    private static RocksRows openOnce(Path directory, DataSize memory, int openFiles) throws RocksDBException {
         LRUCache cache = new LRUCache(memory.bytes() / 2);
         BlockBasedTableConfig table = new BlockBasedTableConfig();
         table.setBlockCache(cache).setCacheIndexAndFilterBlocks(true);
@@ -140,7 +140,7 @@ final class RocksRows implements Rows {
                 .setKeepLogFileNum(2)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL);
         try {
-            return new RocksRows(folder, cache, options);
+            return new RocksRows(directory, cache, options);
         } catch (RocksDBException failure) {
             options.close();
             cache.close();
@@ -217,7 +217,7 @@ final class RocksRows implements Rows {
     }
 
     private void checkOpen() {
-        Check.state(!closed, "the index in %s was used after it was closed", folder);
+        Check.state(!closed, "the index in %s was used after it was closed", directory);
     }
 
     @Override
@@ -228,7 +228,7 @@ final class RocksRows implements Rows {
             db.closeE();
         } catch (RocksDBException failure) {
             log.warn(
-                    "the index in {} did not close cleanly; the next start restores any missing rows", folder, failure);
+                    "the index in {} did not close cleanly; the next start restores any missing rows", directory, failure);
         } finally {
             db.close();
             readOptions.close();
@@ -242,32 +242,32 @@ final class RocksRows implements Rows {
         if (!isDamage(failure)) {
             return new BookieException.Damaged(
                     "the index in %s cannot be used: %s; check free space, permissions and the limit on open files"
-                            .formatted(folder, failure.getMessage()),
+                            .formatted(directory, failure.getMessage()),
                     isFull(failure) ? new DiskFullException(String.valueOf(failure.getMessage()), failure) : failure);
         }
         try {
-            Files.write(folder.resolve(DAMAGED_MARK), new byte[0]);
+            Files.write(directory.resolve(DAMAGED_MARK), new byte[0]);
         } catch (IOException markFailure) {
             failure.addSuppressed(markFailure);
         }
         return new BookieException.Damaged(
                 "the index in %s is damaged: %s; restart the bookie to rebuild it"
-                        .formatted(folder, failure.getMessage()),
+                        .formatted(directory, failure.getMessage()),
                 failure);
     }
 
-    private static void createDirectory(Path folder) {
+    private static void createDirectory(Path directory) {
         try {
-            Directories.make(folder);
+            Directories.make(directory);
         } catch (IOException failure) {
             throw new BookieException.Refused(
-                    "cannot create the index directory %s: %s".formatted(folder, failure.getMessage()), failure);
+                    "cannot create the index directory %s: %s".formatted(directory, failure.getMessage()), failure);
         }
     }
 
-    private static void deleteAll(Path folder) {
+    private static void deleteAll(Path directory) {
         try {
-            Files.walkFileTree(folder, new SimpleFileVisitor<>() {
+            Files.walkFileTree(directory, new SimpleFileVisitor<>() {
                 @Override
                 public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
                     Files.delete(file);

@@ -128,10 +128,10 @@ final class JournalDirectory {
         Path directory = config.directory();
         Path parent = directory.toAbsolutePath().getParent();
         return disk.createDirectories(directory, loop)
-                .thenCompose(made -> parent == null
+                .thenCompose(created -> parent == null
                         ? CompletableFuture.<Void>completedFuture(null)
                         : disk.syncDirectory(parent, loop))
-                .thenCompose(made -> JournalContents.read(disk, directory, loop))
+                .thenCompose(created -> JournalContents.read(disk, directory, loop))
                 .thenCompose(contents ->
                         deleteAll(contents.unfinished(), disk, directory, loop).thenApply(deleted -> contents))
                 .thenCompose(contents -> {
@@ -477,9 +477,9 @@ final class JournalDirectory {
             inUse.remove(number);
             Path path = Layout.journalFile(config.directory(), number);
             if (damaged.remove(number)) {
-                Path kept = Layout.damagedJournalFile(config.directory(), number);
+                Path salvagePath = Layout.damagedJournalFile(config.directory(), number);
                 // Without this sync, a crash could undo the rename, and the file would be recycled.
-                done = done.thenCompose(before -> disk.rename(path, kept, loop))
+                done = done.thenCompose(before -> disk.rename(path, salvagePath, loop))
                         .thenCompose(renamed -> disk.syncDirectory(config.directory(), loop));
             } else if (spares.size() < SPARES_MAX && !lowOnSpace) {
                 spares.add(number);

@@ -50,7 +50,7 @@ public final class SuspectReview {
     private final LedgerMetadataStore ledgers;
     private final BookieId self;
     private final Loops owners;
-    private final LongConsumer trust;
+    private final LongConsumer clearSuspect;
     private final Cluster cluster;
     private final Loop loop;
     private final PeriodicTask rounds;
@@ -81,14 +81,14 @@ public final class SuspectReview {
             LedgerMetadataStore ledgers,
             BookieId self,
             Loops owners,
-            LongConsumer trust,
+            LongConsumer clearSuspect,
             Cluster cluster,
             Loop loop) {
         this.store = store;
         this.ledgers = ledgers;
         this.self = self;
         this.owners = owners;
-        this.trust = trust;
+        this.clearSuspect = clearSuspect;
         this.cluster = cluster;
         this.loop = loop;
         this.rounds = new PeriodicTask(loop, "the review of suspect ledgers", () -> interval, this::runRound);
@@ -133,7 +133,7 @@ public final class SuspectReview {
                         () -> suspects.stream().iterator(),
                         1,
                         () -> !rounds.isClosed(),
-                        (Long id) -> reviewAndRest(id, remaining)))
+                        (Long id) -> reviewAndPause(id, remaining)))
                 .thenCompose(done -> rounds.isClosed() ? loop.<Void>completed(null) : endRound(remaining));
     }
 
@@ -169,7 +169,7 @@ public final class SuspectReview {
         });
     }
 
-    private Promise<Void> reviewAndRest(long id, LedgerSet remaining) {
+    private Promise<Void> reviewAndPause(long id, LedgerSet remaining) {
         long startNanos = loop.clock().nanos();
         return review(id)
                 .recover(MalformedMetadataException.class, failure -> {
@@ -207,7 +207,7 @@ public final class SuspectReview {
         return complete.thenCompose(readable -> {
             if (readable && !damagedDuringRound.contains(id)) {
                 cleared++;
-                owner.execute(() -> trust.accept(id));
+                owner.execute(() -> clearSuspect.accept(id));
                 return loop.completed(false);
             }
             return LedgersByBookie.listsBookie(metadata, self)

@@ -82,7 +82,7 @@ final class CacheShard {
     void note(LedgerNote update) {
         boolean first = active.isEmpty();
         active.note(update);
-        if (update.forgotten()) {
+        if (update.deleted()) {
             reads.cache().invalidateLedger(update.ledgerId());
         }
         afterWrite(first);
@@ -268,7 +268,7 @@ final class CacheShard {
 
     private static boolean recordsDeletion(WriteCache cache, long ledgerId) {
         WriteCache.CachedLedger ledger = cache.find(ledgerId);
-        return ledger != null && ledger.forgotten();
+        return ledger != null && ledger.hasDeletion();
     }
 
     // ---- ledgers
@@ -302,7 +302,7 @@ final class CacheShard {
             WriteCache.CachedLedger ledger = cache == null ? null : cache.find(ledgerId);
             all = ledger == null ? all : all.merge(ledger.note());
         }
-        all = all.withoutForgotten();
+        all = all.withoutDeletion();
         if (suspect.getAsBoolean()) {
             // Files may have been lost, so every ledger is suspect (R81).
             all = all.merge(LedgerNote.suspect(ledgerId));
@@ -349,7 +349,7 @@ final class CacheShard {
         for (WriteCache cache : Arrays.asList(flushing, active)) {
             WriteCache.CachedLedger ledger = cache == null ? null : cache.find(ledgerId);
             if (ledger != null) {
-                if (cache == active && ledger.forgotten()) {
+                if (cache == active && ledger.hasDeletion()) {
                     count = 0;
                 }
                 all = Arrays.copyOf(all, count + ledger.size());

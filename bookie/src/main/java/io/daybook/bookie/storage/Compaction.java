@@ -277,7 +277,7 @@ final class Compaction {
          */
         private CompletionStage<Void> deleteWithoutManifest(FileContents contents) {
             long file = contents.file();
-            return entryLog.deleteListed(file).handle((gone, failure) -> {
+            return entryLog.deleteListed(file).handle((removed, failure) -> {
                 if (failure != null) {
                     warnSkipped(file, String.valueOf(Futures.cause(failure).getMessage()));
                 } else {
@@ -306,7 +306,7 @@ final class Compaction {
         private boolean isObsolete(LedgerNote note, ListedFile file, Set<Long> unflushedDeletions) {
             long ledgerId = note.ledgerId();
             return (unflushedDeletions.contains(ledgerId) || index.ledger(ledgerId) == null)
-                    && !(note.forgotten() && isListed(index.filesOf(ledgerId), file.number() - 1));
+                    && !(note.deleted() && isListed(index.filesOf(ledgerId), file.number() - 1));
         }
 
         /**
@@ -317,7 +317,7 @@ final class Compaction {
             Map<Long, ListedFile> listed = new TreeMap<>();
             entryLog.files().forEach(file -> listed.put(file.number(), file));
             List<FileUse> candidates = new ArrayList<>();
-            List<ListedFile> alive = new ArrayList<>();
+            List<ListedFile> liveFiles = new ArrayList<>();
             boolean canCopy = !flusher.isBlockedByFullDisk();
             for (FileUse use : index.uses()) {
                 ListedFile file = listed.get(use.file());
@@ -331,11 +331,11 @@ final class Compaction {
                 if (use.live() < use.bytes() && use.live() <= liveMax) {
                     candidates.add(use);
                 } else if (canCopy) {
-                    alive.add(file);
+                    liveFiles.add(file);
                 }
             }
             candidates.sort(Comparator.comparingLong(FileUse::live));
-            smallFiles.begin(alive);
+            smallFiles.begin(liveFiles);
             return candidates.stream()
                     .map(use -> Objects.requireNonNull(listed.get(use.file())))
                     .toList();
@@ -428,7 +428,7 @@ final class Compaction {
         private @Nullable Promise<Boolean> copy(SourceFile file, LedgerNote note) {
             long ledgerId = note.ledgerId();
             CacheShard shard = shardOf.apply(ledgerId);
-            boolean tombstoneNeeded = note.forgotten() && isListed(index.filesOf(ledgerId), file.file() - 1);
+            boolean tombstoneNeeded = note.deleted() && isListed(index.filesOf(ledgerId), file.file() - 1);
             if (index.ledger(ledgerId) == null) {
                 return tombstoneNeeded ? rewriteTombstone(shard, ledgerId) : null;
             }
@@ -445,16 +445,16 @@ final class Compaction {
 
         /** Writes a ledger's tombstone again, because older files still hold data of the ledger. */
         private Promise<Boolean> rewriteTombstone(CacheShard shard, long ledgerId) {
-            Promise<Boolean> noted = loop.promise();
+            Promise<Boolean> written = loop.promise();
             shard.loop().execute(() -> {
                 // If a write cache has the ledger, its id is being reused, and a tombstone would delete the new data.
                 boolean free = !shard.hasLedger(ledgerId);
                 if (free) {
-                    shard.note(LedgerNote.forget(ledgerId));
+                    shard.note(LedgerNote.deletion(ledgerId));
                 }
-                noted.complete(free);
+                written.complete(free);
             });
-            return noted;
+            return written;
         }
 
         /** Returns whether the manifest lists a file within {@code range} whose number is at most {@code last}. */

@@ -329,7 +329,7 @@ final class EntryReader {
         String problem = null;
         for (EntryRun run : range.runs()) {
             int at = start + (int) (run.blockOffset() - range.offset());
-            problem = EntryLogFormat.problem(bytes, at, run.file(), run.blockOffset());
+            problem = EntryLogFormat.verifyBlock(bytes, at, run.file(), run.blockOffset());
             if (problem != null) {
                 // The entries of the earlier blocks are still valid.
                 break;

@@ -455,9 +455,9 @@ public final class Flusher {
          * Returns how long to pause after a write. The pause is at least as long as the write, which leaves the journal
          * at least half of the disk's time. There is no pause if the flush is urgent.
          */
-        private long pause(WriteRateLimiter rate, long bytesOfFile, long writeBegun) {
+        private long pause(WriteRateLimiter rate, long bytesOfFile, long writeStart) {
             long now = loop.clock().nanos();
-            long writeNanos = now - writeBegun;
+            long writeNanos = now - writeStart;
             if (urgent) {
                 return 0;
             } else if (spedUp) {

@@ -25,9 +25,9 @@ final class SmallFiles {
     // The number of files selected since a flush last created a small file.
     private int selected;
 
-    /** Starts a round. {@code alive} are the files that compaction has not selected for their dead data. */
-    void begin(List<ListedFile> alive) {
-        List<ListedFile> small = alive.stream()
+    /** Starts a round. {@code liveFiles} are the files that compaction has not selected for their dead data. */
+    void begin(List<ListedFile> liveFiles) {
+        List<ListedFile> small = liveFiles.stream()
                 .filter(SmallFiles::isSmall)
                 .sorted(Comparator.comparingLong(ListedFile::size))
                 .toList();

@@ -178,7 +178,7 @@ public final class StoreReplay {
                 case KEY -> {
                     byte[] key = ByteBufUtil.getBytes(item.payload());
                     if (StoredLedger.isTombstone(key)) {
-                        shard.note(LedgerNote.forget(item.ledgerId()));
+                        shard.note(LedgerNote.deletion(item.ledgerId()));
                     }
                     shard.note(LedgerNote.key(item.ledgerId(), key));
                 }

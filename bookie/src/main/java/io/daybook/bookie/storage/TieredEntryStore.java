@@ -362,7 +362,7 @@ public final class TieredEntryStore implements EntryStore {
 
     @Override
     public void remove(long ledgerId, Loop owner) {
-        shard(owner).note(LedgerNote.forget(ledgerId));
+        shard(owner).note(LedgerNote.deletion(ledgerId));
     }
 
     /**

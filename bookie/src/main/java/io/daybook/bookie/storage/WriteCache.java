@@ -61,13 +61,13 @@ final class WriteCache {
         }
 
         /** Returns whether the ledger was deleted, which voids all data from before this cache. */
-        boolean forgotten() {
-            return note != null && note.forgotten();
+        boolean hasDeletion() {
+            return note != null && note.deleted();
         }
 
         /** Returns whether the cache holds nothing for the ledger except its deletion. */
         boolean isDeleted() {
-            return forgotten() && size() == 0 && note().withoutForgotten().isEmpty();
+            return hasDeletion() && size() == 0 && note().withoutDeletion().isEmpty();
         }
 
         /** Returns the ledger's cached state, including its last entry id and LAC. */
@@ -156,7 +156,7 @@ final class WriteCache {
     /** Applies an update to a ledger's state. */
     void note(LedgerNote update) {
         CachedLedger ledger = ledger(update.ledgerId());
-        if (update.forgotten()) {
+        if (update.deleted()) {
             ledger.clear();
             ledger.maxLac = -1;
         }

@@ -132,6 +132,6 @@ public final class EntryLogFiles {
             // A read error, such as a bad sector, is reported like a checksum failure.
             return null;
         }
-        return EntryLogFormat.problem(block, 0, run.file(), run.blockOffset()) == null ? block : null;
+        return EntryLogFormat.verifyBlock(block, 0, run.file(), run.blockOffset()) == null ? block : null;
     }
 }

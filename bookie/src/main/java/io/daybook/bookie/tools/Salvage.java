@@ -164,7 +164,7 @@ public final class Salvage implements AutoCloseable {
         }
         for (EntryFile file : files.inUse()) {
             for (LedgerNote note : files.contents(file).notes()) {
-                if (note.forgotten()) {
+                if (note.deleted()) {
                     discardedIn.put(note.ledgerId(), file.number());
                 }
             }

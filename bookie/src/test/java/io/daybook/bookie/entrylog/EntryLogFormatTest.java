@@ -213,15 +213,15 @@ final class EntryLogFormatTest {
         block.ensureWritable(8);
         int length = EntryLogFormat.finishBlock(block, 0, 301, 5, 4096, EntryLogFormat.KIND_DATA, 1);
         block.writerIndex(length);
-        assertThat(EntryLogFormat.problem(block, 0, 5, 4096)).isNull();
-        assertThat(EntryLogFormat.problem(block, 0, 6, 4096)).isNotNull();
-        assertThat(EntryLogFormat.problem(block, 0, 5, 4104)).isNotNull();
+        assertThat(EntryLogFormat.verifyBlock(block, 0, 5, 4096)).isNull();
+        assertThat(EntryLogFormat.verifyBlock(block, 0, 6, 4096)).isNotNull();
+        assertThat(EntryLogFormat.verifyBlock(block, 0, 5, 4104)).isNotNull();
 
         int padding = length - EntryLogFormat.BLOCK_HEADER_BYTES - 301;
         for (int bit = 0; bit < length * 8; bit++) {
             block.setByte(bit / 8, block.getByte(bit / 8) ^ 1 << bit % 8);
             boolean inPadding = bit / 8 >= length - padding;
-            assertThat(EntryLogFormat.problem(block, 0, 5, 4096) == null)
+            assertThat(EntryLogFormat.verifyBlock(block, 0, 5, 4096) == null)
                     .as("bit %d", bit)
                     .isEqualTo(inPadding);
             block.setByte(bit / 8, block.getByte(bit / 8) ^ 1 << bit % 8);

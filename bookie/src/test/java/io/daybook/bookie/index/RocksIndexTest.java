@@ -59,7 +59,7 @@ final class RocksIndexTest extends EntryIndexContract {
             index.publish(new FileContents(
                     2,
                     true,
-                    LongStream.range(0, deleted).mapToObj(LedgerNote::forget).toList(),
+                    LongStream.range(0, deleted).mapToObj(LedgerNote::deletion).toList(),
                     List.of()));
 
             for (long id = 0; id < deleted && !Thread.currentThread().isInterrupted(); id++) {

@@ -51,7 +51,7 @@ final class AddGroupTest {
 
         Group group = group(0, 5);
         bench.settle();
-        LedgerBench.Look look = bench.read(5, 3);
+        LedgerBench.RecordedRead look = bench.read(5, 3);
         bench.settle();
         boolean early = group.outcomes.get(0) != null;
         bench.log.hold(false);
@@ -103,8 +103,8 @@ final class AddGroupTest {
         Group group = group(
                 LedgerBench.KEY, bench.entry(5, 4, 0, "p4"), bench.entry(5, 1, 0, "p1"), bench.entry(5, 3, 0, "p3"));
         bench.settle();
-        LedgerBench.Look one = bench.read(5, 1);
-        LedgerBench.Look four = bench.read(5, 4);
+        LedgerBench.RecordedRead one = bench.read(5, 1);
+        LedgerBench.RecordedRead four = bench.read(5, 4);
         bench.settle();
 
         assertThat(group.outcomes).hasSize(3).containsOnly(Status.OK);
@@ -187,7 +187,7 @@ final class AddGroupTest {
         groups.clear();
 
         bench.crashAndRestart();
-        LedgerBench.Look look = bench.read(5, 1);
+        LedgerBench.RecordedRead look = bench.read(5, 1);
         bench.settle();
 
         assertThat(group.outcomes).containsOnlyNulls();
@@ -212,7 +212,7 @@ final class AddGroupTest {
                 bench.entry(5, 2, 1, "p2"),
                 bench.entry(7, 2, 1, "p2"));
         bench.settle();
-        LedgerBench.Look look = bench.read(5, 2);
+        LedgerBench.RecordedRead look = bench.read(5, 2);
         bench.settle();
         boolean early = parts.stream().anyMatch(part -> part != parts.get(2) && part.outcomes.get(0) != null);
         bench.log.hold(false);

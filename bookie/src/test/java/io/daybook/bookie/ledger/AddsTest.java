@@ -28,7 +28,7 @@ final class AddsTest {
     @Test
     void acknowledgesAnAddOnlyWhenEntryAndKeyAreDurable() {
         bench.log.hold(true);
-        LedgerBench.Call call = bench.add(7, 0, "a");
+        LedgerBench.RecordedAdd call = bench.add(7, 0, "a");
         bench.settle();
         assertThat(call.status).isNull();
 
@@ -43,12 +43,12 @@ final class AddsTest {
 
     @Test
     void acceptsEntriesInAnyOrderAndWithGaps() {
-        LedgerBench.Call fifth = bench.add(7, 5, "f");
-        LedgerBench.Call second = bench.add(7, 2, "c");
+        LedgerBench.RecordedAdd fifth = bench.add(7, 5, "f");
+        LedgerBench.RecordedAdd second = bench.add(7, 2, "c");
         bench.settle();
 
-        LedgerBench.Look last = bench.read(7, -1);
-        LedgerBench.Look hole = bench.read(7, 3);
+        LedgerBench.RecordedRead last = bench.read(7, -1);
+        LedgerBench.RecordedRead hole = bench.read(7, 3);
         bench.settle();
 
         assertThat(List.of(fifth.status, second.status)).containsOnly(Status.OK);
@@ -61,7 +61,7 @@ final class AddsTest {
         bench.add(7, 0, "a");
         bench.settle();
 
-        LedgerBench.Call stranger = bench.add(bench.entry(7, 1, 0, "b"), 7, 1, LedgerBench.OTHER_KEY, false);
+        LedgerBench.RecordedAdd stranger = bench.add(bench.entry(7, 1, 0, "b"), 7, 1, LedgerBench.OTHER_KEY, false);
         bench.settle();
 
         assertThat(stranger.status).isEqualTo(Status.UNAUTHORIZED);
@@ -73,8 +73,8 @@ final class AddsTest {
         bench.settle();
         bench.crashAndRestart();
 
-        LedgerBench.Call stranger = bench.add(bench.entry(7, 1, 0, "b"), 7, 1, LedgerBench.OTHER_KEY, true);
-        LedgerBench.Call owner = bench.add(7, 1, "b");
+        LedgerBench.RecordedAdd stranger = bench.add(bench.entry(7, 1, 0, "b"), 7, 1, LedgerBench.OTHER_KEY, true);
+        LedgerBench.RecordedAdd owner = bench.add(7, 1, "b");
         bench.settle();
 
         assertThat(stranger.status).isEqualTo(Status.UNAUTHORIZED);
@@ -83,8 +83,8 @@ final class AddsTest {
 
     @Test
     void refusesANormalAddWhoseLastConfirmedIdIsNotBelowItsOwn() {
-        LedgerBench.Call normal = bench.add(bench.entry(7, 3, 3, "a"), 7, 3, LedgerBench.KEY, false);
-        LedgerBench.Call recovery = bench.add(bench.entry(7, 3, 9, "a"), 7, 3, LedgerBench.KEY, true);
+        LedgerBench.RecordedAdd normal = bench.add(bench.entry(7, 3, 3, "a"), 7, 3, LedgerBench.KEY, false);
+        LedgerBench.RecordedAdd recovery = bench.add(bench.entry(7, 3, 9, "a"), 7, 3, LedgerBench.KEY, true);
         bench.settle();
 
         assertThat(normal.status).isEqualTo(Status.BAD_REQUEST);
@@ -96,7 +96,7 @@ final class AddsTest {
         ByteBuf damaged = bench.entry(7, 0, -1, "payload");
         damaged.setByte(damaged.writerIndex() - 1, 'X');
 
-        LedgerBench.Call call = bench.add(damaged, 7, 0, LedgerBench.KEY, false);
+        LedgerBench.RecordedAdd call = bench.add(damaged, 7, 0, LedgerBench.KEY, false);
         bench.settle();
 
         assertThat(call.status).isEqualTo(Status.BAD_REQUEST);
@@ -109,7 +109,7 @@ final class AddsTest {
         ByteBuf ids = Unpooled.buffer().writeLong(7).writeLong(0).writeLong(50);
         ByteBuf negative = Unpooled.buffer().writeLong(7).writeLong(-1).writeLong(-1);
 
-        List<LedgerBench.Call> calls = List.of(
+        List<LedgerBench.RecordedAdd> calls = List.of(
                 bench.add(ids, 7, 0, LedgerBench.KEY, false), bench.add(negative, 7, -1, LedgerBench.KEY, false));
         bench.settle();
 
@@ -119,14 +119,14 @@ final class AddsTest {
     @Test
     void aDuplicateIsAcknowledgedOnlyWhenTheStoredCopyIsDurable_X12() {
         bench.log.hold(true);
-        LedgerBench.Call first = bench.add(7, 3, "d");
-        LedgerBench.Call again = bench.add(7, 3, "d");
+        LedgerBench.RecordedAdd first = bench.add(7, 3, "d");
+        LedgerBench.RecordedAdd again = bench.add(7, 3, "d");
         bench.settle();
         // A copy that is only in memory is not durable.
         assertThat(again.status).isNull();
 
         bench.crashAndRestart();
-        LedgerBench.Look look = bench.read(7, 3);
+        LedgerBench.RecordedRead look = bench.read(7, 3);
         bench.settle();
 
         assertThat(first.status).isNull();
@@ -139,8 +139,8 @@ final class AddsTest {
             // One entry is read from the cache, and the other from disk.
             bench.add(7, entryId, "d");
             bench.settle();
-            LedgerBench.Call again = bench.add(7, entryId, "d");
-            LedgerBench.Call repackaged = bench.add(bench.entry(7, entryId, 9, "d"), 7, entryId, LedgerBench.KEY, true);
+            LedgerBench.RecordedAdd again = bench.add(7, entryId, "d");
+            LedgerBench.RecordedAdd repackaged = bench.add(bench.entry(7, entryId, 9, "d"), 7, entryId, LedgerBench.KEY, true);
             bench.settle();
 
             assertThat(again.status).isEqualTo(Status.OK);
@@ -153,10 +153,10 @@ final class AddsTest {
         for (long entryId : new long[] {2, 3}) {
             bench.add(7, entryId, "old");
             bench.settle();
-            LedgerBench.Call other = bench.add(7, entryId, "new");
-            LedgerBench.Call recovery = bench.recoveryAdd(7, entryId, "new");
+            LedgerBench.RecordedAdd other = bench.add(7, entryId, "new");
+            LedgerBench.RecordedAdd recovery = bench.recoveryAdd(7, entryId, "new");
             bench.settle();
-            LedgerBench.Look look = bench.read(7, entryId);
+            LedgerBench.RecordedRead look = bench.read(7, entryId);
             bench.settle();
 
             assertThat(other.status).isEqualTo(Status.BAD_REQUEST);
@@ -171,11 +171,11 @@ final class AddsTest {
         bench.add(7, 3, "old");
         bench.settle();
 
-        LedgerBench.Call other = bench.add(7, 3, "newer");
+        LedgerBench.RecordedAdd other = bench.add(7, 3, "newer");
         bench.settle();
-        LedgerBench.Look look = bench.read(7, 3);
+        LedgerBench.RecordedRead look = bench.read(7, 3);
         bench.crashAndRestart();
-        LedgerBench.Look afterwards = bench.read(7, 3);
+        LedgerBench.RecordedRead afterwards = bench.read(7, 3);
         bench.settle();
 
         assertThat(other.status).isEqualTo(Status.OK);
@@ -189,8 +189,8 @@ final class AddsTest {
         bench.settle();
         bench.store.damage(7, 2, "checksum");
 
-        LedgerBench.Look damaged = bench.read(7, 2);
-        LedgerBench.Call again = bench.add(7, 2, "a");
+        LedgerBench.RecordedRead damaged = bench.read(7, 2);
+        LedgerBench.RecordedAdd again = bench.add(7, 2, "a");
         bench.settle();
 
         // Damage is never reported as an absent entry (R27).
@@ -201,8 +201,8 @@ final class AddsTest {
     @Test
     void addsWaitForCacheSpaceInsteadOfBeingRejected() {
         bench.open(100);
-        LedgerBench.Call first = bench.add(7, 0, "0123456789012345678901234567890123456789");
-        LedgerBench.Call second = bench.add(7, 1, "0123456789012345678901234567890123456789");
+        LedgerBench.RecordedAdd first = bench.add(7, 0, "0123456789012345678901234567890123456789");
+        LedgerBench.RecordedAdd second = bench.add(7, 1, "0123456789012345678901234567890123456789");
         bench.settle();
         assertThat(first.status).isEqualTo(Status.OK);
         assertThat(second.status).isNull();
@@ -217,12 +217,12 @@ final class AddsTest {
     void noAddOvertakesThoseWaitingForCacheSpace() {
         bench.open(60);
         bench.add(7, 0, "012345678901234");
-        LedgerBench.Call waiting = bench.add(7, 1, "012345678901234");
+        LedgerBench.RecordedAdd waiting = bench.add(7, 1, "012345678901234");
         bench.settle();
 
         // This frees space for one entry.
         bench.store.flushed();
-        LedgerBench.Call later = bench.add(7, 2, "012345678901234");
+        LedgerBench.RecordedAdd later = bench.add(7, 2, "012345678901234");
         bench.settle();
 
         assertThat(waiting.status).isEqualTo(Status.OK);
@@ -236,7 +236,7 @@ final class AddsTest {
     void aWaitingAddIsRejectedIfTheLedgerIsFencedMeanwhile() {
         bench.open(100);
         bench.add(7, 0, "0123456789012345678901234567890123456789");
-        LedgerBench.Call late = bench.add(7, 1, "0123456789012345678901234567890123456789");
+        LedgerBench.RecordedAdd late = bench.add(7, 1, "0123456789012345678901234567890123456789");
         bench.settle();
 
         LedgerBench.Fence fence = bench.fence(7, 1, LedgerBench.KEY);
@@ -251,7 +251,7 @@ final class AddsTest {
     void anAddTimesOutWaitingForCacheSpace() {
         bench.open(60);
         bench.add(7, 0, "012345678901234");
-        LedgerBench.Call late = bench.add(7, 1, "012345678901234");
+        LedgerBench.RecordedAdd late = bench.add(7, 1, "012345678901234");
 
         bench.world.runFor(Duration.ofSeconds(5));
 
@@ -264,9 +264,9 @@ final class AddsTest {
         bench.open(60);
         bench.store.missesAtOnce(missesAtOnce);
         bench.add(7, 5, "012345678901234");
-        LedgerBench.Call first = bench.add(7, 1, "012345678901234");
+        LedgerBench.RecordedAdd first = bench.add(7, 1, "012345678901234");
         bench.world.runFor(Duration.ofSeconds(3));
-        LedgerBench.Call second = bench.add(7, laterEntry, "012345678901234");
+        LedgerBench.RecordedAdd second = bench.add(7, laterEntry, "012345678901234");
 
         bench.world.runFor(Duration.ofSeconds(2));
         assertThat(first.status).isEqualTo(Status.BUSY);
@@ -282,9 +282,9 @@ final class AddsTest {
         bench.settle();
         bench.log.failNextSync("no space left on device");
 
-        LedgerBench.Call lost = bench.add(7, 1, "b");
+        LedgerBench.RecordedAdd lost = bench.add(7, 1, "b");
         bench.settle();
-        LedgerBench.Call later = bench.add(7, 2, "c");
+        LedgerBench.RecordedAdd later = bench.add(7, 2, "c");
         LedgerBench.Fence fence = bench.fence(7, -1, LedgerBench.KEY);
         bench.settle();
 
@@ -297,8 +297,8 @@ final class AddsTest {
     void aReadOnlyBookieAcceptsOnlyHighPriorityRecoveryAdds() {
         bench.gate.readOnly(true);
 
-        LedgerBench.Call normal = bench.add(7, 0, "a");
-        LedgerBench.Call recovery = bench.recoveryAdd(7, 0, "a");
+        LedgerBench.RecordedAdd normal = bench.add(7, 0, "a");
+        LedgerBench.RecordedAdd recovery = bench.recoveryAdd(7, 0, "a");
         LedgerBench.Outcome lac = bench.writeLac(7, 0);
         LedgerBench.Fence fence = bench.fence(7, -1, LedgerBench.KEY);
         bench.settle();

@@ -42,9 +42,9 @@ final class BookieLessonsTest {
             // Damage an entry that is not cached.
             bench.store.damage(7, 2, "checksum");
 
-            LedgerBench.Look plain = bench.read(7, 2);
+            LedgerBench.RecordedRead plain = bench.read(7, 2);
             LedgerBench.Fence fence = bench.fence(7, 2, LedgerBench.KEY);
-            LedgerBench.Look whole = bench.read(7, 0);
+            LedgerBench.RecordedRead whole = bench.read(7, 0);
             bench.settle();
 
             assertThat(List.of(plain.status, fence.look.status))
@@ -72,16 +72,16 @@ final class BookieLessonsTest {
                 LedgerBench bench = bench(SEED + race);
                 bench.add(7, 0, "a");
                 bench.settle();
-                LedgerBench.Call add = null;
+                LedgerBench.RecordedAdd add = null;
                 if (race % 2 == 0) {
                     add = bench.add(7, 1, "b");
                 }
-                bench.forgetIdle();
+                bench.evictIdle();
                 LedgerBench.Fence fence = bench.fence(7, 1, LedgerBench.KEY);
-                bench.forgetIdle();
+                bench.evictIdle();
                 if (add == null) {
                     bench.world.runFor(Duration.ofNanos(race * 997L));
-                    bench.forgetIdle();
+                    bench.evictIdle();
                     add = bench.add(7, 1, "b");
                 }
                 bench.settle();
@@ -90,7 +90,7 @@ final class BookieLessonsTest {
                 assertThat(add.status == Status.OK ? fence.look.status : Status.OK)
                         .as("what the fence saw of an acknowledged add, race %d", race)
                         .isEqualTo(Status.OK);
-                LedgerBench.Call late = bench.add(7, 2, "c");
+                LedgerBench.RecordedAdd late = bench.add(7, 2, "c");
                 bench.settle();
                 assertThat(late.status).isEqualTo(Status.FENCED);
             }
@@ -117,8 +117,8 @@ final class BookieLessonsTest {
             bench.settle();
             assertThat(fence.durable).isEqualTo(Status.OK);
             for (int life = 0; life < 3; life++) {
-                bench.forgetIdle();
-                LedgerBench.Call late = bench.add(7, 1, "b");
+                bench.evictIdle();
+                LedgerBench.RecordedAdd late = bench.add(7, 1, "b");
                 bench.settle();
                 assertThat(late.status).as("a late add in life %d", life).isEqualTo(Status.FENCED);
                 bench.crashAndRestart();
@@ -140,8 +140,8 @@ final class BookieLessonsTest {
                     LedgerBench.Fence known = bench.fence(8, -1, LedgerBench.OTHER_KEY);
                     LedgerBench.Fence unknown = bench.fence(7, -1, LedgerBench.OTHER_KEY);
                     bench.settle();
-                    LedgerBench.Call writer = bench.add(8, 1, "b");
-                    LedgerBench.Call first = bench.add(7, 0, "a");
+                    LedgerBench.RecordedAdd writer = bench.add(8, 1, "b");
+                    LedgerBench.RecordedAdd first = bench.add(7, 0, "a");
                     bench.settle();
 
                     assertThat(known.refused).isEqualTo(Status.UNAUTHORIZED);
@@ -175,9 +175,9 @@ final class BookieLessonsTest {
 
                     deletion.on(bench);
                     for (int life = 0; life < 2; life++) {
-                        bench.forgetIdle();
-                        LedgerBench.Call late = bench.add(7, 1, "b");
-                        LedgerBench.Call recovery = bench.recoveryAdd(7, 1, "b");
+                        bench.evictIdle();
+                        LedgerBench.RecordedAdd late = bench.add(7, 1, "b");
+                        LedgerBench.RecordedAdd recovery = bench.recoveryAdd(7, 1, "b");
                         bench.settle();
                         assertThat(List.of(late.status, recovery.status))
                                 .as("late adds to a deleted ledger in life %d", life)
@@ -194,7 +194,7 @@ final class BookieLessonsTest {
                 .fails(
                         "a deleted ledger is forgotten",
                         bench -> {
-                            bench.forgetIdle();
+                            bench.evictIdle();
                             bench.store.remove(7, bench.loop);
                         },
                         "late adds to a deleted ledger in life 0");

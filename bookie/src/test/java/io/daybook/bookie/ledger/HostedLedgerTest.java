@@ -33,7 +33,7 @@ final class HostedLedgerTest {
     void fencesALedgerItHasNeverSeen_X7() {
         LedgerBench.Fence fence = bench.fence(7, -1, LedgerBench.KEY);
         bench.settle();
-        LedgerBench.Call late = bench.add(7, 0, "a");
+        LedgerBench.RecordedAdd late = bench.add(7, 0, "a");
         bench.settle();
 
         assertThat(fence.look.status).isEqualTo(Status.NO_SUCH_ENTRY);
@@ -50,7 +50,7 @@ final class HostedLedgerTest {
             if (seed % 2 == 0) {
                 bench.settle();
             }
-            LedgerBench.Call[] race = new LedgerBench.Call[1];
+            LedgerBench.RecordedAdd[] race = new LedgerBench.RecordedAdd[1];
             LedgerBench.Fence[] fence = new LedgerBench.Fence[1];
             boolean addFirst = seed % 3 == 0;
             bench.world.runFor(Duration.ofNanos(seed * 997L));
@@ -78,11 +78,11 @@ final class HostedLedgerTest {
         bench.settle();
         LedgerBench.Fence fence = bench.fence(7, 1, LedgerBench.KEY);
         // A ledger whose fence is not yet durable must not be evicted.
-        bench.forgetIdle();
-        LedgerBench.Call late = bench.add(7, 1, "b");
+        bench.evictIdle();
+        LedgerBench.RecordedAdd late = bench.add(7, 1, "b");
         bench.settle();
-        bench.forgetIdle();
-        LedgerBench.Call later = bench.add(7, 1, "b");
+        bench.evictIdle();
+        LedgerBench.RecordedAdd later = bench.add(7, 1, "b");
         bench.settle();
 
         assertThat(fence.durable).isEqualTo(Status.OK);
@@ -95,11 +95,11 @@ final class HostedLedgerTest {
         bench.add(7, 0, "a");
         LedgerBench.Fence fence = bench.fence(7, -1, LedgerBench.KEY);
         bench.settle();
-        bench.forgetIdle();
-        LedgerBench.Call afterEviction = bench.add(7, 1, "b");
+        bench.evictIdle();
+        LedgerBench.RecordedAdd afterEviction = bench.add(7, 1, "b");
         bench.settle();
         bench.crashAndRestart();
-        LedgerBench.Call afterRestart = bench.add(7, 1, "b");
+        LedgerBench.RecordedAdd afterRestart = bench.add(7, 1, "b");
         bench.settle();
 
         assertThat(fence.durable).isEqualTo(Status.OK);
@@ -113,7 +113,7 @@ final class HostedLedgerTest {
         bench.settle();
 
         LedgerBench.Fence stranger = bench.fence(7, -1, LedgerBench.OTHER_KEY);
-        LedgerBench.Call next = bench.add(7, 1, "b");
+        LedgerBench.RecordedAdd next = bench.add(7, 1, "b");
         bench.settle();
 
         assertThat(stranger.refused).isEqualTo(Status.UNAUTHORIZED);
@@ -132,7 +132,7 @@ final class HostedLedgerTest {
         // No response has been sent, so a crash at this point may lose the fence.
         assertThat(fence.durable).isNull();
         bench.crashAndRestart();
-        LedgerBench.Call writer = bench.add(7, 1, "b");
+        LedgerBench.RecordedAdd writer = bench.add(7, 1, "b");
         bench.settle();
         assertThat(writer.status).isEqualTo(Status.OK);
     }
@@ -162,8 +162,8 @@ final class HostedLedgerTest {
         bench.add(7, 0, "a");
         bench.settle();
         bench.fence(7, -1, LedgerBench.KEY);
-        LedgerBench.Call duplicate = bench.add(7, 0, "a");
-        LedgerBench.Call recovery = bench.recoveryAdd(7, 1, "b");
+        LedgerBench.RecordedAdd duplicate = bench.add(7, 0, "a");
+        LedgerBench.RecordedAdd recovery = bench.recoveryAdd(7, 1, "b");
         bench.settle();
 
         assertThat(duplicate.status).isEqualTo(Status.FENCED);
@@ -172,8 +172,8 @@ final class HostedLedgerTest {
 
     @Test
     void recoveryAddsDoNotFence() {
-        LedgerBench.Call copied = bench.recoveryAdd(7, 0, "a");
-        LedgerBench.Call writer = bench.add(7, 1, "b");
+        LedgerBench.RecordedAdd copied = bench.recoveryAdd(7, 0, "a");
+        LedgerBench.RecordedAdd writer = bench.add(7, 1, "b");
         bench.settle();
 
         assertThat(List.of(copied.status, writer.status)).containsOnly(Status.OK);
@@ -183,8 +183,8 @@ final class HostedLedgerTest {
 
     @Test
     void looksUpALedgerOnceBeforeStoringAnything() {
-        LedgerBench.Call first = bench.add(7, 0, "a");
-        LedgerBench.Call second = bench.add(7, 1, "b");
+        LedgerBench.RecordedAdd first = bench.add(7, 0, "a");
+        LedgerBench.RecordedAdd second = bench.add(7, 1, "b");
         assertThat(bench.store.knows(7)).isFalse();
         bench.settle();
         bench.add(7, 2, "c");
@@ -197,9 +197,9 @@ final class HostedLedgerTest {
     @Test
     void storesNothingForALedgerThatDoesNotExist() {
         bench = LedgerBench.withFacts(SEED, null);
-        HostedLedger before = bench.inCharge(7);
-        LedgerBench.Call add = bench.add(7, 0, "a");
-        LedgerBench.Call recovery = bench.recoveryAdd(7, 0, "a");
+        HostedLedger before = bench.current(7);
+        LedgerBench.RecordedAdd add = bench.add(7, 0, "a");
+        LedgerBench.RecordedAdd recovery = bench.recoveryAdd(7, 0, "a");
         LedgerBench.Fence fence = bench.fence(7, -1, LedgerBench.KEY);
         LedgerBench.Outcome lac = bench.writeLac(7, 0);
         bench.settle();
@@ -211,18 +211,18 @@ final class HostedLedgerTest {
         bench.settle();
         assertThat(bench.store.knows(7)).isFalse();
         assertThat(bench.platter.records()).isEmpty();
-        assertThat(bench.inCharge(7)).isNotSameAs(before);
+        assertThat(bench.current(7)).isNotSameAs(before);
     }
 
     @Test
     void aWriterNeedsAnOpenLedgerWithThisBookieInItsEnsemble() {
         bench = LedgerBench.withFacts(SEED, SEALED);
-        LedgerBench.Call sealed = bench.add(7, 0, "a");
+        LedgerBench.RecordedAdd sealed = bench.add(7, 0, "a");
         bench.settle();
         bench = LedgerBench.withFacts(SEED, ELSEWHERE);
-        LedgerBench.Call elsewhere = bench.add(7, 0, "a");
-        LedgerBench.Call copied = bench.recoveryAdd(7, 0, "a");
-        LedgerBench.Call stranger = bench.add(bench.entry(7, 1, 0, "b"), 7, 1, LedgerBench.OTHER_KEY, true);
+        LedgerBench.RecordedAdd elsewhere = bench.add(7, 0, "a");
+        LedgerBench.RecordedAdd copied = bench.recoveryAdd(7, 0, "a");
+        LedgerBench.RecordedAdd stranger = bench.add(bench.entry(7, 1, 0, "b"), 7, 1, LedgerBench.OTHER_KEY, true);
         bench.settle();
 
         assertThat(sealed.status).isEqualTo(Status.FENCED);
@@ -237,7 +237,7 @@ final class HostedLedgerTest {
         bench.settle();
         bench.crashAndRestart();
 
-        LedgerBench.Call bad = bench.add(bench.entry(7, 3, 3, "a"), 7, 3, LedgerBench.KEY, false);
+        LedgerBench.RecordedAdd bad = bench.add(bench.entry(7, 3, 3, "a"), 7, 3, LedgerBench.KEY, false);
         bench.settle();
 
         assertThat(bad.status).isEqualTo(Status.BAD_REQUEST);
@@ -252,12 +252,12 @@ final class HostedLedgerTest {
         bench.recoveryAdd(7, 1, "b");
         bench.settle();
 
-        LedgerBench.Look present = bench.read(7, 1);
-        LedgerBench.Look absent = bench.read(7, 0);
-        LedgerBench.Call writer = bench.add(7, 2, "c");
+        LedgerBench.RecordedRead present = bench.read(7, 1);
+        LedgerBench.RecordedRead absent = bench.read(7, 0);
+        LedgerBench.RecordedAdd writer = bench.add(7, 2, "c");
         LedgerBench.Fence fence = bench.fence(7, 0, LedgerBench.KEY);
         bench.settle();
-        LedgerBench.Call fencedWriter = bench.add(7, 2, "c");
+        LedgerBench.RecordedAdd fencedWriter = bench.add(7, 2, "c");
         bench.settle();
 
         assertThat(present.status).isEqualTo(Status.OK);
@@ -273,7 +273,7 @@ final class HostedLedgerTest {
         bench.loop.enter(() -> bench.store.putState(7, new StoredLedger(null, false, true, null, -1, -1), bench.loop));
 
         LedgerBench.Fence fence = bench.fence(7, -1, LedgerBench.KEY);
-        LedgerBench.Look look = bench.read(7, -1);
+        LedgerBench.RecordedRead look = bench.read(7, -1);
         bench.settle();
 
         assertThat(fence.durable).isEqualTo(Status.OK);
@@ -289,7 +289,7 @@ final class HostedLedgerTest {
         LedgerBench bench = asksMetadata ? this.bench : new LedgerBench(1);
         bench.add(7, 0, "a");
         bench.settle();
-        LedgerBench.Wait wait = bench.poll(7, -1, 5_000, this);
+        LedgerBench.RecordedPoll wait = bench.poll(7, -1, 5_000, this);
         LedgerBench.Outcome deleted = new LedgerBench.Outcome();
         bench.facts = null;
         bench.loop.enter(() -> bench.registry.ledger(7).markDeleted(deleted));
@@ -299,9 +299,9 @@ final class HostedLedgerTest {
         assertThat(bench.store.bodies(7)).isEmpty();
 
         for (int life = 0; life < 2; life++) {
-            LedgerBench.Call add = bench.add(7, 1, "b");
-            LedgerBench.Call recovery = bench.recoveryAdd(7, 1, "b");
-            LedgerBench.Look look = bench.read(7, 0);
+            LedgerBench.RecordedAdd add = bench.add(7, 1, "b");
+            LedgerBench.RecordedAdd recovery = bench.recoveryAdd(7, 1, "b");
+            LedgerBench.RecordedRead look = bench.read(7, 0);
             LedgerBench.Fence fence = bench.fence(7, 0, LedgerBench.KEY);
             LedgerBench.Outcome lac = bench.writeLac(7, 0);
             bench.settle();
@@ -320,10 +320,10 @@ final class HostedLedgerTest {
         bench.loop.enter(() -> bench.registry.ledger(7).markDeleted(deleted));
         bench.settle();
 
-        LedgerBench.Call first = bench.add(7, 0, "b");
+        LedgerBench.RecordedAdd first = bench.add(7, 0, "b");
         bench.settle();
         bench.crashAndRestart();
-        LedgerBench.Call second = bench.add(7, 1, "c");
+        LedgerBench.RecordedAdd second = bench.add(7, 1, "c");
         bench.settle();
 
         assertThat(List.of(first.status, second.status)).containsOnly(Status.OK);
@@ -339,17 +339,17 @@ final class HostedLedgerTest {
         if (restored) {
             bench.recoveryAdd(7, 1, "b");
         }
-        bench.forgetIdle();
+        bench.evictIdle();
         LedgerBench.Outcome dropped = new LedgerBench.Outcome();
         bench.loop.enter(() -> bench.registry.ledger(7).dropSurplus(dropped));
         bench.settle();
-        LedgerBench.Look look = bench.read(7, 0);
+        LedgerBench.RecordedRead look = bench.read(7, 0);
         bench.settle();
 
         assertThat(dropped.status).isEqualTo(restored ? Status.BUSY : Status.OK);
         assertThat(look.status).isEqualTo(restored ? Status.OK : Status.NO_SUCH_LEDGER);
         // The copy may be stored here again.
-        LedgerBench.Call again = bench.recoveryAdd(7, 0, "a");
+        LedgerBench.RecordedAdd again = bench.recoveryAdd(7, 0, "a");
         bench.settle();
         assertThat(again.status).isEqualTo(Status.OK);
     }
@@ -374,13 +374,13 @@ final class HostedLedgerTest {
 
     @Test
     void nothingIsKeptOfADeletedLedgerThatWasNeverHere() {
-        HostedLedger before = bench.inCharge(99);
+        HostedLedger before = bench.current(99);
         LedgerBench.Outcome deleted = new LedgerBench.Outcome();
         bench.loop.enter(() -> bench.registry.ledger(99).markDeleted(deleted));
         bench.settle();
 
         assertThat(deleted.status).isEqualTo(Status.NO_SUCH_LEDGER);
-        assertThat(bench.inCharge(99)).isNotSameAs(before);
+        assertThat(bench.current(99)).isNotSameAs(before);
         assertThat(bench.platter.records()).isEmpty();
     }
 
@@ -390,7 +390,7 @@ final class HostedLedgerTest {
     void completesAPollWhenAnEntryRaisesTheLac() {
         bench.add(7, 0, "a");
         bench.settle();
-        LedgerBench.Wait wait = bench.poll(7, -1, 5_000, this);
+        LedgerBench.RecordedPoll wait = bench.poll(7, -1, 5_000, this);
         bench.settle();
         assertThat(wait.due).isFalse();
 
@@ -406,7 +406,7 @@ final class HostedLedgerTest {
     void completesAPollImmediatelyOnAnExplicitLac() {
         bench.add(7, 0, "a");
         bench.settle();
-        LedgerBench.Wait wait = bench.poll(7, -1, 5_000, this);
+        LedgerBench.RecordedPoll wait = bench.poll(7, -1, 5_000, this);
         // Long polls complete without waiting for the sync.
         bench.log.hold(true);
         LedgerBench.Outcome written = bench.writeLac(7, 0);
@@ -424,7 +424,7 @@ final class HostedLedgerTest {
     void aPollTimesOut() {
         bench.add(7, 0, "a");
         bench.settle();
-        LedgerBench.Wait wait = bench.poll(7, -1, 100, this);
+        LedgerBench.RecordedPoll wait = bench.poll(7, -1, 100, this);
         bench.world.runFor(Duration.ofMillis(90));
         assertThat(wait.due).isFalse();
 
@@ -438,12 +438,12 @@ final class HostedLedgerTest {
     void aFenceCompletesPollsOnceAndLaterPollsWait_RG20() {
         bench.add(7, 0, "a");
         bench.settle();
-        LedgerBench.Wait first = bench.poll(7, -1, 5_000, this);
+        LedgerBench.RecordedPoll first = bench.poll(7, -1, 5_000, this);
         bench.fence(7, -1, LedgerBench.KEY);
         bench.settle();
         assertThat(first.due).isTrue();
 
-        LedgerBench.Wait second = bench.poll(7, -1, 5_000, this);
+        LedgerBench.RecordedPoll second = bench.poll(7, -1, 5_000, this);
         bench.settle();
         bench.fence(7, -1, LedgerBench.KEY);
         bench.settle();
@@ -457,7 +457,7 @@ final class HostedLedgerTest {
         bench.add(7, 0, "a");
         bench.settle();
         Object asker = new Object();
-        LedgerBench.Wait[] waits = new LedgerBench.Wait[4];
+        LedgerBench.RecordedPoll[] waits = new LedgerBench.RecordedPoll[4];
         for (int i = 0; i < waits.length; i++) {
             waits[i] = bench.poll(7, -1, 5_000, asker);
         }
@@ -466,7 +466,7 @@ final class HostedLedgerTest {
         assertThat(waits[2].refused).isNull();
 
         bench.loop.enter(() -> bench.registry.abandon(asker));
-        LedgerBench.Wait next = bench.poll(7, -1, 5_000, this);
+        LedgerBench.RecordedPoll next = bench.poll(7, -1, 5_000, this);
         bench.add(7, 1, "b");
         bench.settle();
 
@@ -481,8 +481,8 @@ final class HostedLedgerTest {
         bench.settle();
         bench.crashAndRestart();
 
-        LedgerBench.Wait wait = bench.poll(7, 0, 5_000, this);
-        wait.left = true;
+        LedgerBench.RecordedPoll wait = bench.poll(7, 0, 5_000, this);
+        wait.disconnected = true;
         bench.loop.enter(() -> bench.registry.abandon(this));
         bench.settle();
 
@@ -498,7 +498,7 @@ final class HostedLedgerTest {
         assertThat(lower.status).isEqualTo(Status.OK);
 
         bench.crashAndRestart();
-        LedgerBench.Wait wait = bench.poll(7, 4, 0, this);
+        LedgerBench.RecordedPoll wait = bench.poll(7, 4, 0, this);
         bench.settle();
 
         assertThat(wait.maxLac).isEqualTo(5);
@@ -511,7 +511,7 @@ final class HostedLedgerTest {
         int before = bench.log.syncs();
 
         LedgerBench.Outcome lac = bench.writeLac(7, 0);
-        LedgerBench.Call next = bench.add(7, 1, "b");
+        LedgerBench.RecordedAdd next = bench.add(7, 1, "b");
         bench.settle();
 
         assertThat(lac.status).isEqualTo(Status.OK);
@@ -525,14 +525,14 @@ final class HostedLedgerTest {
     void evictsIdleLedgersAndReloadsThem() {
         bench.add(3, 0, "a");
         bench.settle();
-        HostedLedger before = bench.inCharge(3);
+        HostedLedger before = bench.current(3);
         for (long ledgerId = 10; ledgerId < 40; ledgerId++) {
             bench.add(ledgerId, 0, "a");
             bench.settle();
         }
-        assertThat(bench.inCharge(3)).isNotSameAs(before);
+        assertThat(bench.current(3)).isNotSameAs(before);
 
-        LedgerBench.Look look = bench.read(3, 0);
+        LedgerBench.RecordedRead look = bench.read(3, 0);
         bench.settle();
 
         assertThat(look.payload).isEqualTo("a");
@@ -540,12 +540,12 @@ final class HostedLedgerTest {
 
     @Test
     void aReadOfAnUnknownLedgerLeavesNothingBehind() {
-        HostedLedger before = bench.inCharge(99);
-        LedgerBench.Look look = bench.read(99, 0);
+        HostedLedger before = bench.current(99);
+        LedgerBench.RecordedRead look = bench.read(99, 0);
         bench.settle();
 
         assertThat(look.status).isEqualTo(Status.NO_SUCH_LEDGER);
-        assertThat(bench.inCharge(99)).isNotSameAs(before);
+        assertThat(bench.current(99)).isNotSameAs(before);
         assertThat(bench.lookups).isZero();
     }
 }

@@ -82,14 +82,14 @@ final class LedgerBench {
     }
 
     /** Returns the registry's object for a ledger, which is a new one after an eviction. */
-    HostedLedger inCharge(long ledgerId) {
+    HostedLedger current(long ledgerId) {
         HostedLedger[] ledger = new HostedLedger[1];
         loop.enter(() -> ledger[0] = registry.ledger(ledgerId));
         return ledger[0];
     }
 
     /** Evicts all idle ledgers. */
-    void forgetIdle() {
+    void evictIdle() {
         loop.enter(() -> {
             // The first sweep only clears the flags for recent use.
             registry.sweep();
@@ -110,22 +110,22 @@ final class LedgerBench {
         return packed;
     }
 
-    Call add(long ledgerId, long entryId, String payload) {
+    RecordedAdd add(long ledgerId, long entryId, String payload) {
         return add(entry(ledgerId, entryId, entryId - 1, payload), ledgerId, entryId, KEY, false);
     }
 
-    Call recoveryAdd(long ledgerId, long entryId, String payload) {
+    RecordedAdd recoveryAdd(long ledgerId, long entryId, String payload) {
         return add(entry(ledgerId, entryId, entryId - 1, payload), ledgerId, entryId, KEY, true);
     }
 
-    Call add(ByteBuf body, long ledgerId, long entryId, byte[] key, boolean recovery) {
-        Call call = new Call(body, key, recovery);
+    RecordedAdd add(ByteBuf body, long ledgerId, long entryId, byte[] key, boolean recovery) {
+        RecordedAdd call = new RecordedAdd(body, key, recovery);
         loop.enter(() -> registry.add(ledgerId, call));
         return call;
     }
 
-    Look read(long ledgerId, long entryId) {
-        Look look = new Look();
+    RecordedRead read(long ledgerId, long entryId) {
+        RecordedRead look = new RecordedRead();
         loop.enter(() -> registry.reads().read(registry.ledger(ledgerId), entryId, false, look));
         return look;
     }
@@ -136,8 +136,8 @@ final class LedgerBench {
         return fence;
     }
 
-    Wait poll(long ledgerId, long previousLac, long timeoutMillis, Object asker) {
-        Wait wait = new Wait();
+    RecordedPoll poll(long ledgerId, long previousLac, long timeoutMillis, Object asker) {
+        RecordedPoll wait = new RecordedPoll();
         loop.enter(() -> registry.poll(ledgerId, previousLac, timeoutMillis, asker, wait));
         return wait;
     }
@@ -152,11 +152,11 @@ final class LedgerBench {
     }
 
     /** An add that records its status. */
-    static final class Call extends AddGroup {
+    static final class RecordedAdd extends AddGroup {
         @Nullable
         Status status;
 
-        Call(ByteBuf body, byte[] key, boolean recovery) {
+        RecordedAdd(ByteBuf body, byte[] key, boolean recovery) {
             super(body, key, recovery, false);
         }
 
@@ -181,7 +181,7 @@ final class LedgerBench {
     }
 
     /** A read callback that records the payload or the status. */
-    static final class Look implements ReadCallback<ByteBuf> {
+    static final class RecordedRead implements ReadCallback<ByteBuf> {
         @Nullable
         Status status;
 
@@ -214,7 +214,7 @@ final class LedgerBench {
     static final class Fence implements FenceCallback {
         private final Reads reads;
         private final long entryId;
-        final Look look = new Look();
+        final RecordedRead look = new RecordedRead();
 
         @Nullable
         Status refused;
@@ -244,9 +244,9 @@ final class LedgerBench {
     }
 
     /** A callback that records the result of a long poll. */
-    static final class Wait implements PollCallback {
+    static final class RecordedPoll implements PollCallback {
         // Whether the requester has disconnected.
-        boolean left;
+        boolean disconnected;
         boolean due;
         long maxLac;
         long updateMillis;
@@ -256,7 +256,7 @@ final class LedgerBench {
 
         @Override
         public boolean wanted() {
-            return !left;
+            return !disconnected;
         }
 
         @Override

@@ -248,7 +248,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
      */
     private @Nullable LedgerException awaitSpace(int bytes) {
         BackPressure blocked = backPressure;
-        if (blocked == null || Threads.serving()) {
+        if (blocked == null || Threads.onIoThread()) {
             return windowFull(bytes);
         }
         Promise<Void> reserved = ClientPromise.of(loop);

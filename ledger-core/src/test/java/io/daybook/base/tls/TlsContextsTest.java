@@ -123,7 +123,7 @@ class TlsContextsTest {
     }
 
     private static void look(TlsContexts contexts) {
-        CompletableFuture.runAsync(contexts::look, contexts.executor()).join();
+        CompletableFuture.runAsync(contexts::reload, contexts.executor()).join();
     }
 
     @Test

@@ -19,9 +19,9 @@ public final class AuditLog {
 
     private final Consumer<String> lines;
     // The start of the current period. This field and those below are guarded by this.
-    private long sinceNanos;
-    private int said;
-    private long unsaid;
+    private long periodStartNanos;
+    private int logged;
+    private long suppressed;
 
     public AuditLog() {
         this(line -> LOG.warn("{}", line));
@@ -44,31 +44,31 @@ public final class AuditLog {
         if (suppressedBefore >= 0) {
             lines.accept("denied identity=%s peer=%s%s: %s"
                     .formatted(
-                            identity == null ? "none" : clean(identity),
+                            identity == null ? "none" : sanitize(identity),
                             peer,
                             suppressedBefore == 0 ? "" : " suppressed=" + suppressedBefore,
-                            clean(what)));
+                            sanitize(what)));
         }
     }
 
     /** Applies the rate limit. Returns -1 to suppress this line, or else the number of lines suppressed before it. */
     private synchronized long tryAcquire(long now) {
-        if (said == 0 || now - sinceNanos >= PERIOD_NANOS) {
-            sinceNanos = now;
-            said = 0;
+        if (logged == 0 || now - periodStartNanos >= PERIOD_NANOS) {
+            periodStartNanos = now;
+            logged = 0;
         }
-        if (said == LINES_MAX) {
-            unsaid++;
+        if (logged == LINES_MAX) {
+            suppressed++;
             return -1;
         }
-        said++;
-        long before = unsaid;
-        unsaid = 0;
+        logged++;
+        long before = suppressed;
+        suppressed = 0;
         return before;
     }
 
     /** Truncates the text and replaces control characters, so that untrusted input cannot forge a log line. */
-    private static String clean(String text) {
+    private static String sanitize(String text) {
         String visible = text.replaceAll("\\p{Cntrl}", "?");
         return visible.length() > LENGTH_MAX ? visible.substring(0, LENGTH_MAX) + "…" : visible;
     }

@@ -25,22 +25,22 @@ public interface ConfigSection {
     /** Returns a required path. A missing value is recorded as a problem. */
     Path path(String key);
 
-    Path path(String key, Path byDefault);
+    Path path(String key, Path defaultValue);
 
-    List<Path> paths(String key, List<Path> byDefault);
+    List<Path> paths(String key, List<Path> defaultValue);
 
     /** Returns a size with a unit, such as {@code 512KiB}, between {@code min} and {@code max} inclusive. */
-    DataSize size(String key, DataSize byDefault, DataSize min, DataSize max);
+    DataSize size(String key, DataSize defaultValue, DataSize min, DataSize max);
 
     /** Returns a duration with a unit, such as {@code 10s}, between {@code min} and {@code max} inclusive. */
-    Duration duration(String key, Duration byDefault, Duration min, Duration max);
+    Duration duration(String key, Duration defaultValue, Duration min, Duration max);
 
     /** Returns an integer between {@code min} and {@code max} inclusive. */
-    int integer(String key, int byDefault, int min, int max);
+    int integer(String key, int defaultValue, int min, int max);
 
-    boolean bool(String key, boolean byDefault);
+    boolean bool(String key, boolean defaultValue);
 
-    String text(String key, String byDefault);
+    String text(String key, String defaultValue);
 
     /** Returns a list of strings, written as a list or separated by commas. It is empty by default. */
     default List<String> texts(String key) {
@@ -51,5 +51,5 @@ public interface ConfigSection {
     }
 
     /** Records a problem with {@code key} that the caller has detected, such as a conflict with another key. */
-    void problem(String key, String sentence);
+    void problem(String key, String message);
 }

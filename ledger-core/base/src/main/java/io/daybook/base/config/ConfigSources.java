@@ -21,7 +21,7 @@ final class ConfigSources {
     private final Map<String, ConfigValue> fileValues;
     private final Map<String, ConfigValue> flags;
     private final Map<String, String> environment;
-    private final Map<String, ConfigSetting> asked = new LinkedHashMap<>();
+    private final Map<String, ConfigSetting> readSettings = new LinkedHashMap<>();
     private final List<String> problems = new ArrayList<>();
 
     ConfigSources(
@@ -53,11 +53,11 @@ final class ConfigSources {
     }
 
     void recordRead(ConfigSetting setting) {
-        asked.put(setting.path(), setting);
+        readSettings.put(setting.path(), setting);
     }
 
-    void problem(String origin, String sentence) {
-        problems.add(origin.isEmpty() ? sentence : origin + ": " + sentence);
+    void problem(String origin, String message) {
+        problems.add(origin.isEmpty() ? message : origin + ": " + message);
     }
 
     /** Returns the origin of the value of {@code path}, or the name of the file if it is unset. */
@@ -67,27 +67,27 @@ final class ConfigSources {
     }
 
     List<ConfigSetting> settings() {
-        return List.copyOf(asked.values());
+        return List.copyOf(readSettings.values());
     }
 
     /** Returns the problems found so far, plus one for each key that no component has read. */
     List<String> allProblems() {
         // Several components may read the same key.
         List<String> all = new ArrayList<>(problems.stream().distinct().toList());
-        unknown(fileValues, all);
-        unknown(flags, all);
-        unknownVariables(all);
+        addUnknownKeys(fileValues, all);
+        addUnknownKeys(flags, all);
+        addUnknownVariables(all);
         return List.copyOf(all);
     }
 
-    private void unknown(Map<String, ConfigValue> values, List<String> all) {
+    private void addUnknownKeys(Map<String, ConfigValue> values, List<String> all) {
         TreeSet<String> paths = new TreeSet<>(values.keySet());
         values.forEach((path, value) -> {
             if (path.length() > NAME_MAX) {
                 all.add("%s: unknown key '%s…'".formatted(value.origin(), path.substring(0, NAME_MAX)));
                 return;
             }
-            if (asked.containsKey(path) || (value.shape() == ConfigValue.Shape.SECTION && isSection(path))) {
+            if (readSettings.containsKey(path) || (value.shape() == ConfigValue.Shape.SECTION && isSection(path))) {
                 return;
             }
             if (isSection(path)) {
@@ -95,7 +95,7 @@ final class ConfigSources {
                         .formatted(value.origin(), path));
                 return;
             }
-            String parent = askedAbove(path);
+            String parent = enclosingSetting(path);
             if (parent != null) {
                 all.add("%s: '%s' takes a value and has no keys below it, such as '%s'"
                         .formatted(value.origin(), parent, path));
@@ -114,10 +114,10 @@ final class ConfigSources {
      * Reports unknown environment variables, but only those with the prefix of a known section. Other DAYBOOK_
      * variables are used by other parts of the program.
      */
-    private void unknownVariables(List<String> all) {
+    private void addUnknownVariables(List<String> all) {
         TreeSet<String> known = new TreeSet<>();
         TreeSet<String> sections = new TreeSet<>();
-        for (String path : asked.keySet()) {
+        for (String path : readSettings.keySet()) {
             known.add(ConfigSetting.variableOf(path));
             int dot = path.indexOf('.');
             if (dot > 0) {
@@ -138,7 +138,7 @@ final class ConfigSources {
 
     private boolean isSection(String path) {
         String prefix = path + ".";
-        return asked.keySet().stream().anyMatch(key -> key.startsWith(prefix));
+        return readSettings.keySet().stream().anyMatch(key -> key.startsWith(prefix));
     }
 
     private static boolean holdsValues(String path, TreeSet<String> paths) {
@@ -146,9 +146,9 @@ final class ConfigSources {
         return next != null && next.startsWith(path + ".");
     }
 
-    private @Nullable String askedAbove(String path) {
+    private @Nullable String enclosingSetting(String path) {
         for (int dot = path.lastIndexOf('.'); dot > 0; dot = path.lastIndexOf('.', dot - 1)) {
-            if (asked.containsKey(path.substring(0, dot))) {
+            if (readSettings.containsKey(path.substring(0, dot))) {
                 return path.substring(0, dot);
             }
         }
@@ -157,13 +157,13 @@ final class ConfigSources {
 
     private String suggestion(String path) {
         String name = path.substring(path.lastIndexOf('.') + 1);
-        for (String key : asked.keySet()) {
+        for (String key : readSettings.keySet()) {
             if (key.substring(key.lastIndexOf('.') + 1).equals(name)) {
                 // A known key was put into the wrong section.
                 return "; did you mean '%s'?".formatted(key);
             }
         }
-        return nearest(path, asked.keySet());
+        return nearest(path, readSettings.keySet());
     }
 
     private static String nearest(String name, Iterable<String> known) {

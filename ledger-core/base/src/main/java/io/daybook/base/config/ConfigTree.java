@@ -91,17 +91,17 @@ public final class ConfigTree implements ConfigSection {
     }
 
     @Override
-    public Path path(String key, Path byDefault) {
-        Path found = path(key, byDefault, byDefault.toString());
-        return found == null ? byDefault : found;
+    public Path path(String key, Path defaultValue) {
+        Path found = path(key, defaultValue, defaultValue.toString());
+        return found == null ? defaultValue : found;
     }
 
     @Override
-    public List<Path> paths(String key, List<Path> byDefault) {
+    public List<Path> paths(String key, List<Path> defaultValue) {
         String path = prefix + key;
-        String inWords = words(byDefault);
+        String formatted = joinPaths(defaultValue);
         ConfigValue value = sources.find(path);
-        List<Path> found = byDefault;
+        List<Path> found = defaultValue;
         if (value != null && value.shape() == Shape.SECTION) {
             noValue(value, path);
         } else if (value != null) {
@@ -116,33 +116,33 @@ public final class ConfigTree implements ConfigSection {
                 sources.problem(value.origin(), "'%s': %s".formatted(path, unusable.getMessage()));
             }
         }
-        sources.recordRead(new ConfigSetting(path, "paths", inWords, null, null, words(found), originOf(value)));
+        sources.recordRead(new ConfigSetting(path, "paths", formatted, null, null, joinPaths(found), originOf(value)));
         return found;
     }
 
     @Override
-    public DataSize size(String key, DataSize byDefault, DataSize min, DataSize max) {
-        return bounded(key, "size", byDefault, min, max, DataSize::parse, DataSize::toString);
+    public DataSize size(String key, DataSize defaultValue, DataSize min, DataSize max) {
+        return bounded(key, "size", defaultValue, min, max, DataSize::parse, DataSize::toString);
     }
 
     @Override
-    public Duration duration(String key, Duration byDefault, Duration min, Duration max) {
-        return bounded(key, "duration", byDefault, min, max, Durations::parse, Durations::format);
+    public Duration duration(String key, Duration defaultValue, Duration min, Duration max) {
+        return bounded(key, "duration", defaultValue, min, max, Durations::parse, Durations::format);
     }
 
     @Override
-    public int integer(String key, int byDefault, int min, int max) {
-        return bounded(key, "number", byDefault, min, max, ConfigTree::parseInteger, Object::toString);
+    public int integer(String key, int defaultValue, int min, int max) {
+        return bounded(key, "number", defaultValue, min, max, ConfigTree::parseInteger, Object::toString);
     }
 
     @Override
-    public boolean bool(String key, boolean byDefault) {
-        return bounded(key, "true or false", byDefault, null, null, ConfigTree::parseBoolean, Object::toString);
+    public boolean bool(String key, boolean defaultValue) {
+        return bounded(key, "true or false", defaultValue, null, null, ConfigTree::parseBoolean, Object::toString);
     }
 
     @Override
-    public String text(String key, String byDefault) {
-        return bounded(key, "text", byDefault, null, null, WrittenValue::visible, Function.identity());
+    public String text(String key, String defaultValue) {
+        return bounded(key, "text", defaultValue, null, null, WrittenValue::checkVisible, Function.identity());
     }
 
     @Override
@@ -158,9 +158,9 @@ public final class ConfigTree implements ConfigSection {
     }
 
     @Override
-    public void problem(String key, String sentence) {
+    public void problem(String key, String message) {
         String path = prefix + key;
-        sources.problem(sources.origin(path), "'%s': %s".formatted(path, sentence));
+        sources.problem(sources.origin(path), "'%s': %s".formatted(path, message));
     }
 
     // ---- parsing
@@ -168,14 +168,14 @@ public final class ConfigTree implements ConfigSection {
     private <T extends Comparable<T>> T bounded(
             String key,
             String kind,
-            T byDefault,
+            T defaultValue,
             @Nullable T min,
             @Nullable T max,
             Function<String, T> parse,
-            Function<T, String> inWords) {
+            Function<T, String> formatted) {
         String path = prefix + key;
         ConfigValue value = scalar(path);
-        T found = byDefault;
+        T found = defaultValue;
         if (value != null) {
             try {
                 T parsed = parse.apply(value.items().get(0));
@@ -185,9 +185,9 @@ public final class ConfigTree implements ConfigSection {
                             "'%s' is %s but must be from %s to %s"
                                     .formatted(
                                             path,
-                                            inWords.apply(parsed),
-                                            min == null ? "any" : inWords.apply(min),
-                                            max == null ? "any" : inWords.apply(max)));
+                                            formatted.apply(parsed),
+                                            min == null ? "any" : formatted.apply(min),
+                                            max == null ? "any" : formatted.apply(max)));
                 } else {
                     found = parsed;
                 }
@@ -198,32 +198,32 @@ public final class ConfigTree implements ConfigSection {
         sources.recordRead(new ConfigSetting(
                 path,
                 kind,
-                inWords.apply(byDefault),
-                min == null ? null : inWords.apply(min),
-                max == null ? null : inWords.apply(max),
-                inWords.apply(found),
+                formatted.apply(defaultValue),
+                min == null ? null : formatted.apply(min),
+                max == null ? null : formatted.apply(max),
+                formatted.apply(found),
                 originOf(value)));
         return found;
     }
 
-    private @Nullable Path path(String key, @Nullable Path byDefault, @Nullable String inWords) {
+    private @Nullable Path path(String key, @Nullable Path defaultValue, @Nullable String formatted) {
         String path = prefix + key;
         ConfigValue value = scalar(path);
-        Path found = byDefault;
+        Path found = defaultValue;
         if (value != null) {
             try {
                 found = parsePath(value.items().get(0));
             } catch (IllegalArgumentException unusable) {
                 sources.problem(value.origin(), "'%s': %s".formatted(path, unusable.getMessage()));
             }
-        } else if (byDefault == null && sources.find(path) == null) {
+        } else if (defaultValue == null && sources.find(path) == null) {
             sources.problem(
                     sources.origin(path),
                     "'%s' is missing; specify the directory to use, for example with --set %s=DIR"
                             .formatted(path, path));
         }
         sources.recordRead(new ConfigSetting(
-                path, "path", inWords, null, null, found == null ? null : found.toString(), originOf(value)));
+                path, "path", formatted, null, null, found == null ? null : found.toString(), originOf(value)));
         return found;
     }
 
@@ -253,7 +253,7 @@ public final class ConfigTree implements ConfigSection {
         return value == null ? "default" : value.origin();
     }
 
-    private static String words(List<Path> paths) {
+    private static String joinPaths(List<Path> paths) {
         return String.join(",", paths.stream().map(Path::toString).toList());
     }
 
@@ -262,7 +262,7 @@ public final class ConfigTree implements ConfigSection {
             throw new IllegalArgumentException("the path is empty");
         }
         try {
-            return Path.of(WrittenValue.visible(text));
+            return Path.of(WrittenValue.checkVisible(text));
         } catch (InvalidPathException unusable) {
             throw new IllegalArgumentException(
                     "'%s' is not a path: %s".formatted(text, unusable.getReason()), unusable);

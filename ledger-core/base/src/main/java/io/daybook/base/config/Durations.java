@@ -11,7 +11,7 @@ public final class Durations {
             List.of(1L, 1_000L, 1_000_000L, 1_000_000_000L, 60_000_000_000L, 3_600_000_000_000L, 86_400_000_000_000L);
 
     /** Maps prefixes of unrecognized units to the unit to suggest. The first match wins. */
-    private static final String[][] BEGINNINGS = {
+    private static final String[][] UNIT_HINTS = {
         {"mil", "ms"},
         {"ms", "ms"},
         {"mic", "us"},
@@ -59,9 +59,9 @@ public final class Durations {
 
     private static String hint(String unit) {
         String lower = unit.toLowerCase(Locale.ROOT);
-        for (String[] beginning : BEGINNINGS) {
-            if (lower.startsWith(beginning[0])) {
-                return "; did you mean " + beginning[1] + "?";
+        for (String[] candidate : UNIT_HINTS) {
+            if (lower.startsWith(candidate[0])) {
+                return "; did you mean " + candidate[1] + "?";
             }
         }
         return "";

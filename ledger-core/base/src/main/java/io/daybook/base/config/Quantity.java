@@ -10,7 +10,7 @@ record Quantity(long number, String unit) {
      * {@code examples} are used in error messages.
      */
     static Quantity parse(String text, String what, String examples) {
-        String trimmed = WrittenValue.blanks(text).strip();
+        String trimmed = WrittenValue.normalizeSpaces(text).strip();
         int digits = 0;
         while (digits < trimmed.length() && Character.isDigit(trimmed.charAt(digits))) {
             digits++;
@@ -38,8 +38,8 @@ record Quantity(long number, String unit) {
 
     /** Returns the element of {@code factors} that corresponds to {@code unit}, or 0 if the unit is unknown. */
     static long factor(String unit, List<String> units, List<Long> factors) {
-        int place = units.indexOf(unit);
-        return place < 0 ? 0 : factors.get(place);
+        int index = units.indexOf(unit);
+        return index < 0 ? 0 : factors.get(index);
     }
 
     long times(long factor, String text) {

@@ -15,7 +15,7 @@ import java.util.Set;
  * A sensitive string, such as a token, that must not appear in logs, messages or web pages. {@link #toString} hides it.
  */
 public final class Secret {
-    private static final Set<PosixFilePermission> OF_OTHERS = PosixFilePermissions.fromString("---rwxrwx");
+    private static final Set<PosixFilePermission> GROUP_AND_OTHERS = PosixFilePermissions.fromString("---rwxrwx");
 
     private final String text;
 
@@ -40,7 +40,7 @@ public final class Secret {
      */
     public static void checkPrivate(Path file) throws IOException {
         if (file.getFileSystem().supportedFileAttributeViews().contains("posix")
-                && !Collections.disjoint(Files.getPosixFilePermissions(file), OF_OTHERS)) {
+                && !Collections.disjoint(Files.getPosixFilePermissions(file), GROUP_AND_OTHERS)) {
             throw new FileSystemException(
                     file.toString(),
                     null,

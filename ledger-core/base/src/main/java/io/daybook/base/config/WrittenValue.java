@@ -20,7 +20,7 @@ public final class WrittenValue {
     }
 
     /** Replaces each Unicode space, such as a no-break space, with an ASCII space. */
-    static String blanks(String text) {
+    static String normalizeSpaces(String text) {
         StringBuilder out = new StringBuilder(text.length());
         text.chars().forEach(c -> out.append(Character.isSpaceChar(c) ? ' ' : (char) c));
         return out.toString();
@@ -31,7 +31,7 @@ public final class WrittenValue {
      *
      * @throws IllegalArgumentException if the text has invisible characters, or is enclosed in typographic quotes
      */
-    static String visible(String text) {
+    static String checkVisible(String text) {
         int last = text.length() - 1;
         boolean quoted = last > 0 && TYPOGRAPHIC_QUOTES.indexOf(text.charAt(0)) >= 0;
         if (quoted && TYPOGRAPHIC_QUOTES.indexOf(text.charAt(last)) >= 0) {

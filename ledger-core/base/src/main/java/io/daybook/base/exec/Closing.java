@@ -16,9 +16,9 @@ import org.slf4j.LoggerFactory;
 public final class Closing {
     private static final Logger LOG = LoggerFactory.getLogger(Closing.class);
 
-    private final String what;
+    private final String component;
     private final List<Runnable> parts;
-    private final AtomicBoolean begun = new AtomicBoolean();
+    private final AtomicBoolean started = new AtomicBoolean();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     /**
@@ -27,8 +27,8 @@ public final class Closing {
      * @param component the name of the component, for log messages
      * @param parts the actions that close the parts, which may block
      */
-    public Closing(String what, List<Runnable> parts) {
-        this.what = what;
+    public Closing(String component, List<Runnable> parts) {
+        this.component = component;
         this.parts = List.copyOf(parts);
     }
 
@@ -37,8 +37,8 @@ public final class Closing {
      * remaining parts are still closed.
      */
     public void close() {
-        boolean first = begun.compareAndSet(false, true);
-        if (Threads.serving()) {
+        boolean first = started.compareAndSet(false, true);
+        if (Threads.onIoThread()) {
             if (first) {
                 Threads.thread("db-close", this::closeParts, FailureHandler.logging())
                         .start();
@@ -63,7 +63,7 @@ public final class Closing {
                 try {
                     part.run();
                 } catch (RuntimeException failure) {
-                    LOG.warn("cannot close a part of {}; closing the remaining parts", what, failure);
+                    LOG.warn("cannot close a part of {}; closing the remaining parts", component, failure);
                 }
             }
         } finally {

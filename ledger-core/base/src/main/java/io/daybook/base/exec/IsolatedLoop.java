@@ -103,8 +103,8 @@ public final class IsolatedLoop implements Loop {
     }
 
     @Override
-    public void await(CompletableFuture<?> done, Duration most) {
-        shared.await(done, most);
+    public void await(CompletableFuture<?> done, Duration timeout) {
+        shared.await(done, timeout);
     }
 
     @Override

@@ -97,9 +97,9 @@ public interface Loop extends Executor {
     default void forget(Promise<?> promise) {}
 
     /** Blocks until {@code done} completes or {@code timeout} expires. Must not be called on an I/O thread. */
-    default void await(CompletableFuture<?> done, Duration most) {
+    default void await(CompletableFuture<?> done, Duration timeout) {
         done.handle((value, failure) -> true)
-                .completeOnTimeout(false, most.toNanos(), TimeUnit.NANOSECONDS)
+                .completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS)
                 .join();
     }
 

@@ -41,12 +41,12 @@ public class LoopFuture<T> extends CompletableFuture<T> {
     }
 
     /** Returns whether blocking the calling thread could cause a deadlock or stall other connections. */
-    boolean neededHere() {
-        return Threads.serving();
+    boolean mustNotBlock() {
+        return Threads.onIoThread();
     }
 
     private void checkMayWait() {
-        if (!isDone() && neededHere()) {
+        if (!isDone() && mustNotBlock()) {
             throw new IllegalStateException(
                     "%s cannot wait here: it is an I/O thread that completes futures, so blocking it would deadlock; continue with thenCompose() instead of join() or get(), or run this stage on an executor of your own, as with thenApplyAsync(stage, executor)"
                             .formatted(Thread.currentThread().getName()));

@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
 public final class OpenPromises {
     private final Loop loop;
     // The sentinel of the circular list. Its "newer" link is the oldest promise, and its "older" link the newest.
-    private final Promise<?> ring;
+    private final Promise<?> sentinel;
     // The stack of promises added by other threads, newest first. Set to the sentinel once the loop has stopped.
-    private final AtomicReference<@Nullable Promise<?>> arrived = new AtomicReference<>();
+    private final AtomicReference<@Nullable Promise<?>> incoming = new AtomicReference<>();
     private @Nullable RejectedExecutionException ended;
 
     public OpenPromises(Loop loop) {
         this.loop = loop;
-        this.ring = new Promise<>(loop);
-        ring.older = ring;
-        ring.newer = ring;
+        this.sentinel = new Promise<>(loop);
+        sentinel.older = sentinel;
+        sentinel.newer = sentinel;
     }
 
     /** Tracks {@code promise} until it is removed. If the loop has stopped, fails it immediately. */
@@ -39,15 +39,15 @@ public final class OpenPromises {
             }
             return;
         }
-        Promise<?> before = arrived.get();
+        Promise<?> before = incoming.get();
         // A non-null link marks the promise as tracked, although it is not in the list yet.
-        promise.newer = ring;
+        promise.newer = sentinel;
         promise.older = before;
-        while (before != ring && !arrived.compareAndSet(before, promise)) {
-            before = arrived.get();
+        while (before != sentinel && !incoming.compareAndSet(before, promise)) {
+            before = incoming.get();
             promise.older = before;
         }
-        if (before == ring) {
+        if (before == sentinel) {
             promise.newer = null;
             promise.completeExceptionally(
                     promise.onLoopEnded(new RejectedExecutionException(loop.name() + " has ended")));
@@ -56,8 +56,8 @@ public final class OpenPromises {
 
     /** Stops tracking a promise that is being completed. */
     public void remove(Promise<?> promise) {
-        if (arrived.get() != null && ended == null) {
-            takeArrived(null);
+        if (incoming.get() != null && ended == null) {
+            drainIncoming(null);
         }
         unlink(promise);
     }
@@ -66,21 +66,21 @@ public final class OpenPromises {
      * Fails all tracked promises, oldest first, and all that are added later. {@code reason} is also the exception with
      * which the stopped loop rejects tasks.
      */
-    public void end(RejectedExecutionException why) {
+    public void end(RejectedExecutionException reason) {
         if (ended != null) {
             return;
         }
-        takeArrived(ring);
-        ended = why;
-        for (Promise<?> oldest = next(ring); oldest != ring; oldest = next(ring)) {
+        drainIncoming(sentinel);
+        ended = reason;
+        for (Promise<?> oldest = next(sentinel); oldest != sentinel; oldest = next(sentinel)) {
             unlink(oldest);
-            oldest.completeExceptionally(oldest.onLoopEnded(why));
+            oldest.completeExceptionally(oldest.onLoopEnded(reason));
         }
     }
 
-    private void takeArrived(@Nullable Promise<?> instead) {
+    private void drainIncoming(@Nullable Promise<?> replacement) {
         Promise<?> oldestFirst = null;
-        for (Promise<?> p = arrived.getAndSet(instead); p != null; ) {
+        for (Promise<?> p = incoming.getAndSet(replacement); p != null; ) {
             Promise<?> following = p.older;
             p.older = oldestFirst;
             oldestFirst = p;
@@ -94,11 +94,11 @@ public final class OpenPromises {
     }
 
     private void link(Promise<?> promise) {
-        Promise<?> newest = Objects.requireNonNull(ring.older);
+        Promise<?> newest = Objects.requireNonNull(sentinel.older);
         promise.older = newest;
-        promise.newer = ring;
+        promise.newer = sentinel;
         newest.newer = promise;
-        ring.older = promise;
+        sentinel.older = promise;
     }
 
     private static void unlink(Promise<?> promise) {

@@ -6,9 +6,9 @@ package io.daybook.base.exec;
  */
 public final class PassClock {
     private final Loop loop;
-    private final Runnable passed = this::passed;
+    private final Runnable invalidate = this::invalidate;
     private long nanos;
-    private boolean known;
+    private boolean cached;
 
     public PassClock(Loop loop) {
         this.loop = loop;
@@ -16,15 +16,15 @@ public final class PassClock {
 
     /** Returns the time of the first call in the current pass. */
     public long nanos() {
-        if (!known) {
+        if (!cached) {
             nanos = loop.clock().nanos();
-            known = true;
-            loop.afterPass(passed);
+            cached = true;
+            loop.afterPass(invalidate);
         }
         return nanos;
     }
 
-    private void passed() {
-        known = false;
+    private void invalidate() {
+        cached = false;
     }
 }

@@ -258,13 +258,13 @@ public class Promise<T> extends LoopFuture<T> {
      * Returns the exception with which this promise fails if its loop stops. {@code reason} is the exception with which
      * the stopped loop rejects tasks.
      */
-    protected Throwable onLoopEnded(RejectedExecutionException why) {
-        return why;
+    protected Throwable onLoopEnded(RejectedExecutionException reason) {
+        return reason;
     }
 
     @Override
-    boolean neededHere() {
-        return loop.inLoop() || super.neededHere();
+    boolean mustNotBlock() {
+        return loop.inLoop() || super.mustNotBlock();
     }
 
     private void forget() {

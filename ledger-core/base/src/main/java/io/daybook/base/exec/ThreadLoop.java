@@ -195,8 +195,8 @@ public final class ThreadLoop extends TaskLoop implements AutoCloseable {
         @Override
         public int compareTo(LoopTimer other) {
             // Compare by difference, because the clock's origin is arbitrary and its value may overflow.
-            long later = atNanos - other.atNanos;
-            return later != 0 ? Long.signum(later) : Long.compare(order, other.order);
+            long difference = atNanos - other.atNanos;
+            return difference != 0 ? Long.signum(difference) : Long.compare(order, other.order);
         }
 
         @Override

@@ -14,7 +14,7 @@ public final class Threads {
 
     /** Creates a thread without starting it. Its uncaught exception is passed to {@code failures}. */
     public static Thread thread(String name, Runnable work, FailureHandler failures) {
-        return prepared(new Thread(work, name), failures);
+        return configure(new Thread(work, name), failures);
     }
 
     /** Returns an executor with one daemon thread, for blocking calls that their caller may have to abandon. */
@@ -23,18 +23,18 @@ public final class Threads {
     }
 
     /**
-     * Runs application code that may block. On an {@linkplain #serving I/O thread} it is submitted to a pool that has
+     * Runs application code that may block. On an {@linkplain #onIoThread I/O thread} it is submitted to a pool that has
      * one daemon thread per running task. On any other thread it runs inside this call.
      */
     public static void runBlocking(Runnable work) {
-        if (serving()) {
+        if (onIoThread()) {
             CallbackPool.EXECUTOR.execute(work);
         } else {
             work.run();
         }
     }
 
-    private static Thread prepared(Thread thread, FailureHandler failures) {
+    private static Thread configure(Thread thread, FailureHandler failures) {
         thread.setDaemon(true);
         thread.setUncaughtExceptionHandler((failed, failure) -> failures.onFailure(failed.getName(), failure));
         return thread;
@@ -46,12 +46,12 @@ public final class Threads {
      */
     public static ThreadFactory factory(String prefix, FailureHandler failures) {
         AtomicInteger next = new AtomicInteger();
-        return work -> prepared(new ServingThread(work, prefix + "-" + next.getAndIncrement()), failures);
+        return work -> configure(new IoThread(work, prefix + "-" + next.getAndIncrement()), failures);
     }
 
     /** Returns whether the calling thread is an I/O thread. Blocking it would stall all connections that it serves. */
-    public static boolean serving() {
-        return Thread.currentThread() instanceof ServingThread;
+    public static boolean onIoThread() {
+        return Thread.currentThread() instanceof IoThread;
     }
 
     /** Clears the calling thread's interrupt flag. Loops are not stopped by interrupts. */
@@ -70,8 +70,8 @@ public final class Threads {
                 work -> thread("db-callback-" + NEXT.getAndIncrement(), work, FailureHandler.logging()));
     }
 
-    private static final class ServingThread extends Thread {
-        ServingThread(Runnable work, String name) {
+    private static final class IoThread extends Thread {
+        IoThread(Runnable work, String name) {
             super(work, name);
         }
     }

@@ -13,15 +13,15 @@ import java.util.concurrent.TimeUnit;
  * After a longer period without calls, the first results cover that whole period. Thread-safe.
  */
 public final class LastMinute {
-    private static final long STEP_NANOS = TimeUnit.SECONDS.toNanos(10);
-    private static final long SPAN_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long SNAPSHOT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long WINDOW_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final Metrics metrics;
     private final Clock clock;
     // The snapshots, oldest first. One that is older than a minute is kept as the baseline. Guarded by this.
-    private final ArrayDeque<Note> notes = new ArrayDeque<>();
+    private final ArrayDeque<Snapshot> snapshots = new ArrayDeque<>();
 
-    private record Note(long nanos, Map<Metrics.Series, Metrics.Reading> readings) {}
+    private record Snapshot(long nanos, Map<Metrics.Series, Metrics.Reading> readings) {}
 
     public LastMinute(Metrics metrics, Clock clock) {
         this.metrics = metrics;
@@ -37,7 +37,7 @@ public final class LastMinute {
     /** Takes a snapshot, unless the previous one is less than ten seconds old. */
     public synchronized void note() {
         long now = clock.nanos();
-        if (!notes.isEmpty() && now - notes.getLast().nanos() < STEP_NANOS) {
+        if (!snapshots.isEmpty() && now - snapshots.getLast().nanos() < SNAPSHOT_INTERVAL_NANOS) {
             return;
         }
         Map<Metrics.Series, Metrics.Reading> readings = new LinkedHashMap<>();
@@ -46,40 +46,40 @@ public final class LastMinute {
                 readings.put(series, series.read());
             }
         }
-        notes.add(new Note(now, readings));
-        while (notes.size() > 2 && now - second().nanos() >= SPAN_NANOS) {
-            notes.remove();
+        snapshots.add(new Snapshot(now, readings));
+        while (snapshots.size() > 2 && now - second().nanos() >= WINDOW_NANOS) {
+            snapshots.remove();
         }
     }
 
-    private Note second() {
-        var each = notes.iterator();
+    private Snapshot second() {
+        var each = snapshots.iterator();
         each.next();
         return each.next();
     }
 
     /** Returns the recent increase per second of a counter, or of a timer's count. */
     public double perSecond(Metrics.Series series) {
-        Note before = before();
-        double seconds = (clock.nanos() - before.nanos()) / 1e9;
-        long grown = series.value()
-                - (before.readings().get(series) instanceof Metrics.Reading.Count count
+        Snapshot baseline = baseline();
+        double seconds = (clock.nanos() - baseline.nanos()) / 1e9;
+        long increase = series.value()
+                - (baseline.readings().get(series) instanceof Metrics.Reading.Count count
                         ? count.value()
-                        : durationsIn(before, series).count());
-        return seconds <= 0 ? 0 : grown / seconds;
+                        : durationsIn(baseline, series).count());
+        return seconds <= 0 ? 0 : increase / seconds;
     }
 
     /** Returns the durations that a timer has recorded recently. */
     public Distribution durations(Metrics.Series series) {
-        return series.distribution().since(durationsIn(before(), series));
+        return series.distribution().since(durationsIn(baseline(), series));
     }
 
-    private synchronized Note before() {
+    private synchronized Snapshot baseline() {
         note();
-        return notes.getFirst();
+        return snapshots.getFirst();
     }
 
-    private static Distribution durationsIn(Note snapshot, Metrics.Series series) {
+    private static Distribution durationsIn(Snapshot snapshot, Metrics.Series series) {
         return snapshot.readings().get(series) instanceof Metrics.Reading.Durations durations
                 ? durations.distribution()
                 : Distribution.EMPTY;

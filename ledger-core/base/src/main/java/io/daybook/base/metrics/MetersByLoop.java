@@ -14,11 +14,11 @@ import java.util.function.Supplier;
  * @param <M> a class with the metrics as fields
  */
 public final class MetersByLoop<M> {
-    private final Map<Executor, M> made = new ConcurrentHashMap<>();
-    private final Supplier<M> make;
+    private final Map<Executor, M> byLoop = new ConcurrentHashMap<>();
+    private final Supplier<M> factory;
 
-    public MetersByLoop(Supplier<M> make) {
-        this.make = make;
+    public MetersByLoop(Supplier<M> factory) {
+        this.factory = factory;
     }
 
     /**
@@ -26,6 +26,6 @@ public final class MetersByLoop<M> {
      * are never removed, and there is a view for every reader and writer.
      */
     public M of(Executor loop) {
-        return made.computeIfAbsent(loop instanceof Loop view ? IsolatedLoop.unwrap(view) : loop, first -> make.get());
+        return byLoop.computeIfAbsent(loop instanceof Loop view ? IsolatedLoop.unwrap(view) : loop, first -> factory.get());
     }
 }

@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
 public final class Metrics {
     // The series and the listeners are guarded by this. Updating a metric does not take the lock.
     private final Map<String, Series> all = new TreeMap<>();
-    private final List<Consumer<Series>> followers = new ArrayList<>();
+    private final List<Consumer<Series>> listeners = new ArrayList<>();
 
     /** Creates and registers a counter. */
     public Counter counter(String name, String... tags) {
@@ -53,28 +53,28 @@ public final class Metrics {
         return timer;
     }
 
-    private void add(Kind kind, Object field, String name, String... tags) {
+    private void add(Kind kind, Object member, String name, String... tags) {
         Check.argument(
                 tags.length % 2 == 0,
                 "the tags of %s must be pairs of name and value, but there are %d strings",
                 name,
                 tags.length);
-        List<String> words = List.of(tags);
-        Series made;
-        List<Consumer<Series>> told;
+        List<String> tagList = List.of(tags);
+        Series created;
+        List<Consumer<Series>> toNotify;
         synchronized (this) {
-            String key = name + words;
+            String key = name + tagList;
             Series known = all.get(key);
             if (known != null) {
                 Check.argument(known.kind == kind, "%s is a %s already, so it cannot be a %s", name, known.kind, kind);
-                known.fields.add(field);
+                known.members.add(member);
                 return;
             }
-            made = new Series(kind, name, words, field);
-            all.put(key, made);
-            told = List.copyOf(followers);
+            created = new Series(kind, name, tagList, member);
+            all.put(key, created);
+            toNotify = List.copyOf(listeners);
         }
-        told.forEach(follower -> follower.accept(made));
+        toNotify.forEach(listener -> listener.accept(created));
     }
 
     /** Returns the current values of all series, sorted by name and tags. */
@@ -90,13 +90,13 @@ public final class Metrics {
     /**
      * Calls {@code listener} for every existing series, and later for each new one, on the thread that registers it.
      */
-    public void onSeries(Consumer<Series> follower) {
+    public void onSeries(Consumer<Series> listener) {
         List<Series> known;
         synchronized (this) {
-            followers.add(follower);
+            listeners.add(listener);
             known = series();
         }
-        known.forEach(follower);
+        known.forEach(listener);
     }
 
     /** The type of a metric. */
@@ -115,13 +115,13 @@ public final class Metrics {
         private final String name;
         private final List<String> tags;
         // The metrics of this series, which all have the same kind.
-        private final List<Object> fields = new CopyOnWriteArrayList<>();
+        private final List<Object> members = new CopyOnWriteArrayList<>();
 
         private Series(Kind kind, String name, List<String> tags, Object first) {
             this.kind = kind;
             this.name = name;
             this.tags = tags;
-            fields.add(first);
+            members.add(first);
         }
 
         /** Returns the type of the metrics. */
@@ -142,29 +142,29 @@ public final class Metrics {
         /** Returns the sum of the counters or gauges, or for timers the number of recorded durations. */
         public long value() {
             long sum = 0;
-            for (Object field : fields) {
-                sum += valueOf(field);
+            for (Object member : members) {
+                sum += valueOf(member);
             }
             return sum;
         }
 
-        private static long valueOf(Object field) {
-            if (field instanceof Counter counter) {
+        private static long valueOf(Object member) {
+            if (member instanceof Counter counter) {
                 return counter.value();
             }
-            if (field instanceof Gauge gauge) {
+            if (member instanceof Gauge gauge) {
                 return gauge.value();
             }
-            return field instanceof LongSupplier known
+            return member instanceof LongSupplier known
                     ? known.getAsLong()
-                    : ((Timer) field).read().count();
+                    : ((Timer) member).read().count();
         }
 
         /** Returns the combined durations of the timers. The result is empty for counters and gauges. */
         public Distribution distribution() {
             Distribution sum = Distribution.EMPTY;
-            for (Object field : fields) {
-                if (field instanceof Timer timer) {
+            for (Object member : members) {
+                if (member instanceof Timer timer) {
                     sum = timer.addTo(sum);
                 }
             }

@@ -16,7 +16,7 @@ public final class SlowCalls {
 
     private final Gauge slow;
     private final String calls;
-    private boolean on;
+    private boolean isSlow;
     // When the last slow operation ended.
     private long lastNanos;
 
@@ -36,16 +36,16 @@ public final class SlowCalls {
      *
      * @param description describes the operation, such as its size and file; called only if a warning is logged
      */
-    public void took(long nanos, long nowNanos, Supplier<String> what) {
+    public void took(long nanos, long nowNanos, Supplier<String> description) {
         if (nanos >= SLOW_NANOS) {
             lastNanos = nowNanos;
-            if (!on) {
-                on = true;
+            if (!isSlow) {
+                isSlow = true;
                 slow.set(1);
-                LOG.warn("{} are slow: {} took {} ms", calls, what.get(), TimeUnit.NANOSECONDS.toMillis(nanos));
+                LOG.warn("{} are slow: {} took {} ms", calls, description.get(), TimeUnit.NANOSECONDS.toMillis(nanos));
             }
-        } else if (on && nowNanos - lastNanos >= QUIET_NANOS) {
-            on = false;
+        } else if (isSlow && nowNanos - lastNanos >= QUIET_NANOS) {
+            isSlow = false;
             slow.set(0);
             LOG.info("{} are fast again", calls);
         }

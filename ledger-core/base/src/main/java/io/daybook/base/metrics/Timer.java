@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicLongArray;
  */
 public final class Timer {
     private static final int SUB_BITS = 3;
-    private static final int SUB = 1 << SUB_BITS;
-    private static final int BUCKETS = (64 - SUB_BITS) * SUB;
+    private static final int SUB_BUCKETS = 1 << SUB_BITS;
+    private static final int BUCKETS = (64 - SUB_BITS) * SUB_BUCKETS;
     // The sum and the maximum are stored after the buckets.
     private static final int SUM = BUCKETS;
     private static final int MAX = BUCKETS + 1;
@@ -51,21 +51,21 @@ public final class Timer {
     }
 
     static int bucket(long nanos) {
-        if (nanos < SUB) {
+        if (nanos < SUB_BUCKETS) {
             return (int) nanos;
         }
         int exponent = 63 - Long.numberOfLeadingZeros(nanos);
-        int sub = (int) (nanos >>> (exponent - SUB_BITS)) & (SUB - 1);
-        return (exponent - SUB_BITS + 1) * SUB + sub;
+        int sub = (int) (nanos >>> (exponent - SUB_BITS)) & (SUB_BUCKETS - 1);
+        return (exponent - SUB_BITS + 1) * SUB_BUCKETS + sub;
     }
 
     /** Returns the longest duration that falls into {@code bucket}. */
     static long upperBound(int bucket) {
-        if (bucket < SUB) {
+        if (bucket < SUB_BUCKETS) {
             return bucket;
         }
-        int exponent = bucket / SUB + SUB_BITS - 1;
-        long sub = bucket % SUB;
-        return ((SUB + sub + 1) << (exponent - SUB_BITS)) - 1;
+        int exponent = bucket / SUB_BUCKETS + SUB_BITS - 1;
+        long sub = bucket % SUB_BUCKETS;
+        return ((SUB_BUCKETS + sub + 1) << (exponent - SUB_BITS)) - 1;
     }
 }

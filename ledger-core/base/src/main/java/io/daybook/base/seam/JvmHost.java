@@ -12,12 +12,12 @@ public final class JvmHost implements Host {
 
     private final long bootId;
     private final long filesMax;
-    private final IntConsumer end;
+    private final IntConsumer onExit;
 
-    private JvmHost(long bootId, long filesMax, IntConsumer end) {
+    private JvmHost(long bootId, long filesMax, IntConsumer onExit) {
         this.bootId = bootId;
         this.filesMax = filesMax;
-        this.end = end;
+        this.onExit = onExit;
     }
 
     /** Creates a host with a random boot id, whose {@link #exit} halts the JVM without running shutdown hooks. */
@@ -26,19 +26,19 @@ public final class JvmHost implements Host {
     }
 
     /** Creates a host whose {@link #exit} calls {@code onExit}, for a component that shares its process with others. */
-    public static JvmHost calling(Entropy entropy, IntConsumer end) {
-        return calling(entropy, filesLeft(), end);
+    public static JvmHost calling(Entropy entropy, IntConsumer onExit) {
+        return calling(entropy, filesLeft(), onExit);
     }
 
     /** Creates a host whose {@link #exit} calls {@code onExit}, and that may use {@code filesMax} file descriptors. */
-    public static JvmHost calling(Entropy entropy, long filesMax, IntConsumer end) {
+    public static JvmHost calling(Entropy entropy, long filesMax, IntConsumer onExit) {
         byte[] bytes = new byte[Long.BYTES];
         entropy.nextBytes(bytes);
         long id = 0;
         for (byte b : bytes) {
             id = id << 8 | (b & 0xFF);
         }
-        return new JvmHost(id, filesMax, end);
+        return new JvmHost(id, filesMax, onExit);
     }
 
     /** Returns how many more files this process may open ({@code ulimit -n}), or {@link Long#MAX_VALUE} if unknown. */
@@ -61,6 +61,6 @@ public final class JvmHost implements Host {
     @Override
     public void exit(int status, String reason) {
         LOG.error("stopping with status {}: {}", status, reason);
-        end.accept(status);
+        onExit.accept(status);
     }
 }

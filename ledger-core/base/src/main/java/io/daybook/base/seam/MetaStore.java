@@ -91,8 +91,8 @@ public interface MetaStore extends AutoCloseable {
     long sessionId();
 
     /** Returns the effective session timeout for a requested one, which the servers may have raised or lowered. */
-    default Duration sessionTimeout(Duration asked) {
-        return asked;
+    default Duration sessionTimeout(Duration requested) {
+        return requested;
     }
 
     /**

@@ -67,7 +67,7 @@ public interface Transport extends AutoCloseable {
          * Called on the connection's loop when the transport rejects a peer before {@link #accept}, for example because
          * it has no valid certificate.
          */
-        default void onRefused(HostPort peer, TransportException why) {}
+        default void onRefused(HostPort peer, TransportException reason) {}
     }
 
     /**

@@ -9,16 +9,16 @@ import java.time.Duration;
  */
 public record Deadline(long nanos) {
 
-    private static final Duration LONGEST = Duration.ofDays(36_500);
+    private static final Duration TIMEOUT_MAX = Duration.ofDays(36_500);
 
     /** Returns the deadline that is {@code timeout} from now. The timeout is clamped to between 0 and 100 years. */
-    public static Deadline after(Clock clock, Duration wait) {
-        return new Deadline(clock.nanos() + nanos(wait));
+    public static Deadline after(Clock clock, Duration timeout) {
+        return new Deadline(clock.nanos() + nanos(timeout));
     }
 
     /** Converts {@code timeout} to nanoseconds, clamped to between 0 and 100 years so that it cannot overflow. */
-    public static long nanos(Duration wait) {
-        return wait.isNegative() ? 0 : (wait.compareTo(LONGEST) > 0 ? LONGEST : wait).toNanos();
+    public static long nanos(Duration timeout) {
+        return timeout.isNegative() ? 0 : (timeout.compareTo(TIMEOUT_MAX) > 0 ? TIMEOUT_MAX : timeout).toNanos();
     }
 
     /** Returns the remaining nanoseconds, which are zero or negative once the deadline has passed. */

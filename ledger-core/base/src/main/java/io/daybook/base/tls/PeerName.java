@@ -27,20 +27,20 @@ public record PeerName(String cluster, String kind, String name) {
 
     // The type number of a URI subject alternative name (RFC 5280).
     private static final int URI_NAME = 6;
-    private static final Pattern FORM =
+    private static final Pattern URI_PATTERN =
             Pattern.compile("daybook://([A-Za-z0-9._-]{1,100})/(bookie|client|proxy)/([A-Za-z0-9._:-]{1,200})");
 
     public PeerName {
         String uri = "daybook://%s/%s/%s".formatted(cluster, kind, name);
         Check.argument(
-                FORM.matcher(uri).matches(),
+                URI_PATTERN.matcher(uri).matches(),
                 "'%s' is not a valid peer name: expected daybook://<cluster>/<bookie, client or proxy>/<name>, with letters, digits, '.', '_', '-' and ':'",
                 uri);
     }
 
     /** Parses an identity URI, or returns null if {@code uri} is not one. */
     public static @Nullable PeerName parse(String uri) {
-        Matcher parts = FORM.matcher(uri);
+        Matcher parts = URI_PATTERN.matcher(uri);
         return parts.matches() ? new PeerName(parts.group(1), parts.group(2), parts.group(3)) : null;
     }
 

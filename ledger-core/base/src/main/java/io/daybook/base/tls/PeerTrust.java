@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerTrust extends X509ExtendedTrustManager {
     // Null if no authorities are configured, in which case no certificate is trusted.
-    private volatile @Nullable X509ExtendedTrustManager rules;
+    private volatile @Nullable X509ExtendedTrustManager delegate;
 
     /** Replaces the trusted certificate authorities. */
-    void believe(List<X509Certificate> authorities) {
-        rules = authorities.isEmpty() ? null : rulesOf(authorities);
+    void setAuthorities(List<X509Certificate> authorities) {
+        delegate = authorities.isEmpty() ? null : createTrustManager(authorities);
     }
 
-    private static X509ExtendedTrustManager rulesOf(List<X509Certificate> authorities) {
+    private static X509ExtendedTrustManager createTrustManager(List<X509Certificate> authorities) {
         try {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
@@ -46,53 +46,53 @@ final class PeerTrust extends X509ExtendedTrustManager {
         }
     }
 
-    private X509ExtendedTrustManager of(X509Certificate[] chain) throws CertificateException {
-        X509ExtendedTrustManager now = rules;
-        if (now == null) {
+    private X509ExtendedTrustManager delegateFor(X509Certificate[] chain) throws CertificateException {
+        X509ExtendedTrustManager current = delegate;
+        if (current == null) {
             throw new CertificateException("no authorities are configured, so no certificate is trusted");
         }
         for (X509Certificate each : chain) {
-            if (TlsCredentials.weak(each.getPublicKey())) {
+            if (TlsCredentials.isWeak(each.getPublicKey())) {
                 throw new CertificateException(
                         "the key of " + each.getSubjectX500Principal().getName() + " is too short");
             }
         }
-        return now;
+        return current;
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        of(chain).checkClientTrusted(chain, type, engine);
+        delegateFor(chain).checkClientTrusted(chain, type, engine);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        of(chain).checkServerTrusted(chain, type, engine);
+        delegateFor(chain).checkServerTrusted(chain, type, engine);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        of(chain).checkClientTrusted(chain, type, socket);
+        delegateFor(chain).checkClientTrusted(chain, type, socket);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        of(chain).checkServerTrusted(chain, type, socket);
+        delegateFor(chain).checkServerTrusted(chain, type, socket);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        of(chain).checkClientTrusted(chain, type);
+        delegateFor(chain).checkClientTrusted(chain, type);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        of(chain).checkServerTrusted(chain, type);
+        delegateFor(chain).checkServerTrusted(chain, type);
     }
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        X509ExtendedTrustManager now = rules;
-        return now == null ? new X509Certificate[0] : now.getAcceptedIssuers();
+        X509ExtendedTrustManager current = delegate;
+        return current == null ? new X509Certificate[0] : current.getAcceptedIssuers();
     }
 }

@@ -67,8 +67,8 @@ public record TlsConfig(
     }
 
     /** Returns a copy that accepts TLS 1.2 as well as TLS 1.3 if {@code enabled} is true. */
-    public TlsConfig withOldVersions(boolean spoken) {
-        return new TlsConfig(certificate, key, authorities, password, spoken);
+    public TlsConfig withOldVersions(boolean enabled) {
+        return new TlsConfig(certificate, key, authorities, password, enabled);
     }
 
     /** Returns a builder that starts without any file and accepts TLS 1.3 only. */

@@ -31,13 +31,13 @@ import org.slf4j.LoggerFactory;
 public final class TlsContexts implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TlsContexts.class);
 
-    private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
+    private static final Duration RELOAD_INTERVAL = Duration.ofSeconds(2);
     private static final Duration WARN_BEFORE = Duration.ofDays(14);
     private static final Duration WARN_EVERY = Duration.ofDays(1);
     // Kept short, because resuming a session does not validate the certificate again.
     private static final long SESSION_SECONDS = 300;
-    private static final String[] NEW_ONLY = {"TLSv1.3"};
-    private static final String[] NEW_AND_OLD = {"TLSv1.3", "TLSv1.2"};
+    private static final String[] TLS_13 = {"TLSv1.3"};
+    private static final String[] TLS_13_AND_12 = {"TLSv1.3", "TLSv1.2"};
 
     private final TlsConfig config;
     private final Clock clock;
@@ -46,7 +46,7 @@ public final class TlsContexts implements AutoCloseable {
 
     private volatile Current current;
     // The last logged reload error. This field and those below are used only on the loop.
-    private @Nullable String complaint;
+    private @Nullable String lastError;
     private long warnedNanos;
     private boolean warned;
 
@@ -86,21 +86,21 @@ public final class TlsContexts implements AutoCloseable {
             throw refused;
         }
         loop.execute(() -> {
-            String doubt = credentials.refusedByOwnAuthorities(contexts.now());
-            if (doubt != null && !credentials.authorities().isEmpty()) {
+            String problem = credentials.validateChain(contexts.now());
+            if (problem != null && !credentials.authorities().isEmpty()) {
                 LOG.warn(
                         "peers that trust the authorities in {} will reject the {}: {}",
                         config.authorities(),
                         credentials,
-                        doubt);
+                        problem);
             }
-            contexts.lookAgain();
+            contexts.reloadPeriodically();
         });
         return contexts;
     }
 
     private Current contexts(TlsFiles files, TlsCredentials credentials) {
-        String[] versions = config.oldVersions() ? NEW_AND_OLD : NEW_ONLY;
+        String[] versions = config.oldVersions() ? TLS_13_AND_12 : TLS_13;
         try {
             SslContextBuilder client = SslContextBuilder.forClient().endpointIdentificationAlgorithm("HTTPS");
             SslContext server = null;
@@ -110,10 +110,10 @@ public final class TlsContexts implements AutoCloseable {
                         .clientAuth(ClientAuth.NONE)
                         .build();
             }
-            SslContext opening = common(client, versions).build();
+            SslContext clientContext = common(client, versions).build();
             // This comes last, so that nothing changes if building a context fails.
-            trust.believe(credentials.authorities());
-            return new Current(files, credentials, server, opening);
+            trust.setAuthorities(credentials.authorities());
+            return new Current(files, credentials, server, clientContext);
         } catch (SSLException | IllegalArgumentException refused) {
             throw new TlsException("the %s cannot be used: %s".formatted(credentials, refused.getMessage()), refused);
         }
@@ -164,39 +164,39 @@ public final class TlsContexts implements AutoCloseable {
 
     // ---- reloading, on the loop
 
-    private void lookAgain() {
-        look();
-        loop.schedule(LOOK_EVERY.toNanos(), this::lookAgain);
+    private void reloadPeriodically() {
+        reload();
+        loop.schedule(RELOAD_INTERVAL.toNanos(), this::reloadPeriodically);
     }
 
     /** Reloads the files if they have changed and are valid. */
-    void look() {
+    void reload() {
         Current before = current;
         try {
             TlsFiles files = TlsFiles.read(config);
             if (!files.sameAs(before.files)) {
-                change(before, files);
+                switchTo(before, files);
             }
-            complaint = null;
+            lastError = null;
         } catch (TlsException unusable) {
-            if (!Objects.equals(complaint, unusable.getMessage())) {
-                complaint = unusable.getMessage();
+            if (!Objects.equals(lastError, unusable.getMessage())) {
+                lastError = unusable.getMessage();
                 LOG.error(
-                        "the {} stays in use, because the new files are not valid: {}", before.credentials, complaint);
+                        "the {} stays in use, because the new files are not valid: {}", before.credentials, lastError);
             }
         }
         warnOfExpiry();
     }
 
-    private void change(Current before, TlsFiles files) {
+    private void switchTo(Current before, TlsFiles files) {
         TlsCredentials next = files.credentials();
         Instant now = now();
         Instant expiry = next.expiry();
         if (expiry != null && expiry.isBefore(now)) {
             throw new TlsException("the %s expired at %s".formatted(next, expiry), null);
         }
-        String refused = next.refusedByOwnAuthorities(now);
-        if (refused != null && before.credentials.refusedByOwnAuthorities(now) == null) {
+        String refused = next.validateChain(now);
+        if (refused != null && before.credentials.validateChain(now) == null) {
             throw new TlsException("the %s does not chain to a trusted authority: %s".formatted(next, refused), null);
         }
         current = contexts(files, next);

@@ -46,10 +46,10 @@ public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> cha
     static TlsCredentials checked(
             Path file, PrivateKey key, List<X509Certificate> chain, List<X509Certificate> authorities) {
         X509Certificate own = chain.get(0);
-        if (!belong(key, own.getPublicKey())) {
+        if (!isKeyPair(key, own.getPublicKey())) {
             throw new TlsException("the first certificate of %s belongs to another key".formatted(file), null);
         }
-        if (weak(own.getPublicKey())) {
+        if (isWeak(own.getPublicKey())) {
             throw new TlsException(
                     "the key of %s is too short: RSA needs %d bits, EC %d".formatted(file, RSA_BITS_MIN, EC_BITS_MIN),
                     null);
@@ -68,7 +68,7 @@ public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> cha
     }
 
     /** Returns whether the keys form a pair, by signing with one and verifying with the other. */
-    private static boolean belong(PrivateKey key, PublicKey certified) {
+    private static boolean isKeyPair(PrivateKey key, PublicKey certified) {
         String algorithm = switch (key.getAlgorithm()) {
             case "EC" -> "SHA256withECDSA";
             case "RSA" -> "SHA256withRSA";
@@ -83,13 +83,13 @@ public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> cha
             verifying.initVerify(certified);
             verifying.update(sample);
             return verifying.verify(signing.sign());
-        } catch (GeneralSecurityException ofDifferentKinds) {
+        } catch (GeneralSecurityException differentAlgorithms) {
             return false;
         }
     }
 
     /** Returns whether a key is too short to be trusted. */
-    static boolean weak(PublicKey key) {
+    static boolean isWeak(PublicKey key) {
         return (key instanceof RSAPublicKey rsa && rsa.getModulus().bitLength() < RSA_BITS_MIN)
                 || (key instanceof ECPublicKey ec && ec.getParams().getOrder().bitLength() < EC_BITS_MIN);
     }
@@ -112,7 +112,7 @@ public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> cha
      * {@code now}. Returns the reason for a rejection, or null if the chain is valid.
      */
     @Nullable
-    String refusedByOwnAuthorities(Instant now) {
+    String validateChain(Instant now) {
         if (chain.isEmpty()) {
             return null;
         }
@@ -120,16 +120,16 @@ public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> cha
             return "there are no authorities";
         }
         try {
-            PKIXParameters rules = new PKIXParameters(authorities.stream()
+            PKIXParameters parameters = new PKIXParameters(authorities.stream()
                     .map(authority -> new TrustAnchor(authority, null))
                     .collect(Collectors.toSet()));
-            rules.setRevocationEnabled(false);
-            rules.setDate(Date.from(now));
+            parameters.setRevocationEnabled(false);
+            parameters.setDate(Date.from(now));
             List<X509Certificate> path =
                     chain.stream().filter(each -> !authorities.contains(each)).toList();
             if (!path.isEmpty()) {
                 CertPathValidator.getInstance("PKIX")
-                        .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), rules);
+                        .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
             }
             return null;
         } catch (GeneralSecurityException refused) {

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Reading blocks. A file with a key or password is rejected if its group or other users have access to it.
  */
 final class TlsFiles {
-    private static final long SIZE_MAX = 1 << 20;
+    private static final long FILE_BYTES_MAX = 1 << 20;
     private static final Pattern KEY =
             Pattern.compile("-----BEGIN ([A-Z0-9 ]*)PRIVATE KEY-----([^-]*)-----END [A-Z0-9 ]*PRIVATE KEY-----");
     private static final Pattern CERTIFICATE =
@@ -77,7 +77,7 @@ final class TlsFiles {
                 if (isSecret(config, file)) {
                     Secret.checkPrivate(file);
                 }
-                if (Files.size(file) > SIZE_MAX) {
+                if (Files.size(file) > FILE_BYTES_MAX) {
                     throw new TlsException(
                             "%s is larger than 1 MiB, which is too large for a certificate or key".formatted(file),
                             null);

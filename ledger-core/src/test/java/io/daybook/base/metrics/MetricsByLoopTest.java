@@ -7,7 +7,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.sim.SimWorld;
 import org.junit.jupiter.api.Test;
 
-class MetersByLoopTest {
+class MetricsByLoopTest {
     @Test
     void theViewsOfALoopShareItsMetrics() {
         SimWorld world = new SimWorld(1);
