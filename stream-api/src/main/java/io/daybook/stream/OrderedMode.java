@@ -22,7 +22,7 @@ public final class OrderedMode {
      * @throws StreamException.Interrupted if the thread is interrupted while it waits
      */
     public static boolean awaitSpace(CompletableFuture<Void> writable) {
-        if (writable.isDone() || Threads.serving()) {
+        if (writable.isDone() || Threads.onIoThread()) {
             return writable.isDone();
         }
         // The future fails only if the client was closed, which the append itself then reports.

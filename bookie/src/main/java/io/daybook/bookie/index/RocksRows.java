@@ -228,7 +228,9 @@ final class RocksRows implements Rows {
             db.closeE();
         } catch (RocksDBException failure) {
             log.warn(
-                    "the index in {} did not close cleanly; the next start restores any missing rows", directory, failure);
+                    "the index in {} did not close cleanly; the next start restores any missing rows",
+                    directory,
+                    failure);
         } finally {
             db.close();
             readOptions.close();

@@ -95,7 +95,7 @@ final class LongPolls {
             this.callback = callback;
         }
 
-        /** Completes this poll after an update or a timeout; see {@link PollCallback#due}. */
+        /** Completes this poll after an update or a timeout; see {@link PollCallback#completed}. */
         void complete(long updateMillis) {
             if (unregister()) {
                 callback.completed(ledger, updateMillis);

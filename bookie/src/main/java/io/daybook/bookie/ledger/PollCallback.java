@@ -3,7 +3,8 @@ package io.daybook.bookie.ledger;
 import io.daybook.ledger.protocol.Status;
 
 /**
- * Receives the result of a long poll, on the ledger's loop. Either {@link #completed} or {@link #refused} is called, once.
+ * Receives the result of a long poll, on the ledger's loop. Either {@link #completed} or {@link #refused} is called,
+ * once.
  */
 public interface PollCallback {
     /** The value of {@code updateMillis} if the poll did not end because of a LAC update. */

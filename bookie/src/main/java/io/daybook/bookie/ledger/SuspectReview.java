@@ -74,7 +74,7 @@ public final class SuspectReview {
     /**
      * Creates the task.
      *
-     * @param clearSuspect clears the flag of a ledger, on the loop that owns it; see {@link HostedLedger#trust}
+     * @param clearSuspect clears the flag of a ledger, on the loop that owns it; see {@link HostedLedger#clearSuspect}
      */
     public SuspectReview(
             TieredEntryStore store,

@@ -8,8 +8,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads all entries of one ledger from the entry logs, bypassing the bookie's caches, and verifies the checksums of their
- * blocks. It stops at the first damage. One read is in flight at a time. Used once; belongs to its loop.
+ * Reads all entries of one ledger from the entry logs, bypassing the bookie's caches, and verifies the checksums of
+ * their blocks. It stops at the first damage. One read is in flight at a time. Used once; belongs to its loop.
  */
 public final class LedgerVerifier {
     private static final long READ_BYTES = 1 << 20;

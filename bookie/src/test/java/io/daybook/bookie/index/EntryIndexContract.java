@@ -143,7 +143,8 @@ abstract class EntryIndexContract {
     @Test
     void deletesALedgerButKeepsLaterDataFromTheSameFile() {
         index.publish(contents(1, run(7, 1, 0, 0, 1), run(8, 1, 1000, 0)));
-        index.publish(new FileContents(2, true, List.of(LedgerNote.deletion(7).withIds(5, 4)), List.of(run(7, 2, 0, 5))));
+        index.publish(
+                new FileContents(2, true, List.of(LedgerNote.deletion(7).withIds(5, 4)), List.of(run(7, 2, 0, 5))));
         index.publish(new FileContents(3, true, List.of(LedgerNote.deletion(8)), List.of()));
 
         assertThat(index.entries(7)).containsExactly(5);

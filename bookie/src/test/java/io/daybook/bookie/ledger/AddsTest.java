@@ -140,7 +140,8 @@ final class AddsTest {
             bench.add(7, entryId, "d");
             bench.settle();
             LedgerBench.RecordedAdd again = bench.add(7, entryId, "d");
-            LedgerBench.RecordedAdd repackaged = bench.add(bench.entry(7, entryId, 9, "d"), 7, entryId, LedgerBench.KEY, true);
+            LedgerBench.RecordedAdd repackaged =
+                    bench.add(bench.entry(7, entryId, 9, "d"), 7, entryId, LedgerBench.KEY, true);
             bench.settle();
 
             assertThat(again.status).isEqualTo(Status.OK);

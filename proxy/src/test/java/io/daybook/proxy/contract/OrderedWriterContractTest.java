@@ -148,7 +148,7 @@ class OrderedWriterContractTest extends ClientContract {
         CompletableFuture<Void> done = await(client.namespace().openReader(name, StartPosition.head()))
                 .next()
                 .thenRun(() -> {
-                    assertThat(Threads.serving()).isTrue();
+                    assertThat(Threads.onIoThread()).isTrue();
                     work.run();
                 });
         await(writer.append(LogRecord.of("trigger")));

@@ -23,8 +23,8 @@ public final class Threads {
     }
 
     /**
-     * Runs application code that may block. On an {@linkplain #onIoThread I/O thread} it is submitted to a pool that has
-     * one daemon thread per running task. On any other thread it runs inside this call.
+     * Runs application code that may block. On an {@linkplain #onIoThread I/O thread} it is submitted to a pool that
+     * has one daemon thread per running task. On any other thread it runs inside this call.
      */
     public static void runBlocking(Runnable work) {
         if (onIoThread()) {

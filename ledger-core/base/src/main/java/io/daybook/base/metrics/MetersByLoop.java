@@ -26,6 +26,7 @@ public final class MetersByLoop<M> {
      * are never removed, and there is a view for every reader and writer.
      */
     public M of(Executor loop) {
-        return byLoop.computeIfAbsent(loop instanceof Loop view ? IsolatedLoop.unwrap(view) : loop, first -> factory.get());
+        return byLoop.computeIfAbsent(
+                loop instanceof Loop view ? IsolatedLoop.unwrap(view) : loop, first -> factory.get());
     }
 }
