@@ -53,7 +53,7 @@ public final class StockCluster implements Servers {
         String classPath = release.classPath(List.of(EndsWithParent.copyTo(folder.resolve("classes"))));
         List<Child> started = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            Path home = Directories.make(folder.resolve("stock-" + i));
+            Path home = Directories.create(folder.resolve("stock-" + i));
             Properties properties = new Properties();
             properties.setProperty("metadataServiceUri", uri);
             properties.setProperty("bookiePort", Integer.toString(ports.get(i)));

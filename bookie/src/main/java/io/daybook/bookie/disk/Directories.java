@@ -17,13 +17,13 @@ public final class Directories {
     private Directories() {}
 
     /** Creates {@code directory} and any missing parents with the given attributes, and returns {@code directory}. */
-    public static Path make(Path directory, FileAttribute<?>... attributes) throws IOException {
+    public static Path create(Path directory, FileAttribute<?>... attributes) throws IOException {
         if (Files.isDirectory(directory)) {
             return directory;
         }
         Path parent = directory.toAbsolutePath().getParent();
         if (parent != null) {
-            make(parent, attributes);
+            create(parent, attributes);
         }
         try {
             return Files.createDirectory(directory, attributes);

@@ -60,7 +60,7 @@ public final class DirectoryLock implements AutoCloseable {
         try {
             var directories = new LinkedHashSet<Path>();
             for (Path directory : layout.all()) {
-                Directories.make(directory, FileDisk.ownerOnlyDirectory(directory));
+                Directories.create(directory, FileDisk.ownerOnlyDirectory(directory));
                 directories.add(directory.toRealPath());
             }
             for (Path directory : directories) {
@@ -88,7 +88,7 @@ public final class DirectoryLock implements AutoCloseable {
     public static DirectoryLock acquire(Path directory, String owner) {
         var lock = new DirectoryLock();
         try {
-            Directories.make(directory, FileDisk.ownerOnlyDirectory(directory));
+            Directories.create(directory, FileDisk.ownerOnlyDirectory(directory));
             lock.add(directory.toRealPath(), owner);
             return lock;
         } catch (IOException e) {

@@ -113,7 +113,7 @@ public final class FileDisk implements Disk {
     @Override
     public Promise<Void> createDirectories(Path directory, Loop caller) {
         return run(caller, workerFor(directory, caller), () -> {
-            Directories.make(directory, ownerOnlyDirectory(directory));
+            Directories.create(directory, ownerOnlyDirectory(directory));
             return null;
         });
     }

@@ -260,7 +260,7 @@ final class RocksRows implements Rows {
 
     private static void createDirectory(Path directory) {
         try {
-            Directories.make(directory);
+            Directories.create(directory);
         } catch (IOException failure) {
             throw new BookieException.Refused(
                     "cannot create the index directory %s: %s".formatted(directory, failure.getMessage()), failure);

@@ -16,17 +16,17 @@ final class DirectoriesTest {
 
     @Test
     void createsMissingDirectoriesAndKeepsExistingOnes() throws IOException {
-        Path made = Directories.make(folder.resolve("a/b/c"));
+        Path made = Directories.create(folder.resolve("a/b/c"));
 
-        assertThat(made).isDirectory().isEqualTo(Directories.make(made));
+        assertThat(made).isDirectory().isEqualTo(Directories.create(made));
     }
 
     @Test
     void acceptsALinkToADirectory() throws IOException {
         Path link = Files.createSymbolicLink(folder.resolve("link"), Files.createDirectory(folder.resolve("real")));
 
-        Directories.make(link);
-        Directories.make(link.resolve("below"));
+        Directories.create(link);
+        Directories.create(link.resolve("below"));
 
         assertThat(link).isSymbolicLink();
         assertThat(folder.resolve("real/below")).isDirectory();
@@ -36,7 +36,7 @@ final class DirectoriesTest {
     void reportsTheTargetOfADanglingLink() throws IOException {
         Path link = Files.createSymbolicLink(folder.resolve("link"), folder.resolve("unmounted"));
 
-        assertThatThrownBy(() -> Directories.make(link.resolve("below")))
+        assertThatThrownBy(() -> Directories.create(link.resolve("below")))
                 .hasMessageContaining(link.toString())
                 .hasMessageContaining("it is a link to " + folder.resolve("unmounted"));
     }
@@ -45,6 +45,6 @@ final class DirectoriesTest {
     void refusesAFile() throws IOException {
         Path file = Files.createFile(folder.resolve("file"));
 
-        assertThatThrownBy(() -> Directories.make(file)).isInstanceOf(FileAlreadyExistsException.class);
+        assertThatThrownBy(() -> Directories.create(file)).isInstanceOf(FileAlreadyExistsException.class);
     }
 }

@@ -85,7 +85,7 @@ public final class DevDiscovery {
         replace(data.resolve("endpoints.json"), text + "\n");
         Path pointer = file();
         if (!Files.isDirectory(runtimeDirectory())) {
-            Directories.make(
+            Directories.create(
                     runtimeDirectory(),
                     PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         }

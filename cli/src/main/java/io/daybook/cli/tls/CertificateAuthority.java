@@ -83,7 +83,7 @@ final class CertificateAuthority {
     /** Opens the CA in {@code directory}, or creates one if there is none. */
     static CertificateAuthority openOrCreate(Path directory, String cluster) {
         try {
-            Directories.make(
+            Directories.create(
                     directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             return Files.exists(keyOf(directory)) || Files.exists(certificateOf(directory))
                     ? open(directory, cluster)
