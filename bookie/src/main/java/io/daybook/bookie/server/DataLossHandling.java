@@ -12,10 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a bookie does at start when it may have lost data, all of it durable before it registers or answers anything (R79, R80).
+ * Handles possible data loss during a bookie's startup. All its changes are durable before the bookie registers or
+ * serves a request (R79, R80).
  *
- * <p>The store is marked as suspect already. The incarnation grows, every ledger that may be concerned is marked as suspect, and only then is the store
- * no longer suspect as a whole. A crash at any step leaves it so, and the next start does it again.
+ * <p>First the whole store is marked as suspect. Then the incarnation is raised, and every ledger that may be affected
+ * is marked as suspect. Only then is the store's own mark cleared. After a crash at any step the store is still
+ * suspect, so the next start repeats the procedure.
  */
 final class DataLossHandling {
     private static final Logger LOG = LoggerFactory.getLogger(DataLossHandling.class);
@@ -32,17 +34,23 @@ final class DataLossHandling {
         this.control = places.loop();
     }
 
-    /** Before anything is written to directories that miss data: makes them this bookie's again, and remember the loss. On the control loop. */
+    /**
+     * If directories have lost data, claims them for this bookie again and records the loss. Must be called on the
+     * control loop, before anything else is written to them.
+     */
     Promise<Void> begin() {
         return identity.loss() ? identity.beginIncrementIncarnation(places) : control.completed(null);
     }
 
-    /** Marks the store as suspect. Completes on the control loop. */
+    /** Marks the store as suspect if directories have lost data. Completes on the control loop. */
     Promise<Void> note(TieredEntryStore store) {
         return identity.loss() ? store.markSuspect(control) : control.completed(null);
     }
 
-    /** Completes on the control loop with the identity to register under. */
+    /**
+     * Raises the incarnation and marks the affected ledgers if the store is suspect. Completes on the control loop with
+     * the identity to register under.
+     */
     Promise<Identity> run(TieredEntryStore store, DurableLog log) {
         if (!store.suspect() && !identity.loss()) {
             return control.completed(identity);
@@ -50,11 +58,11 @@ final class DataLossHandling {
         LedgerMetadataStore metadata = new LedgerMetadataStore(places.store(), places.cluster(), places.entropy());
         return identity.incrementIncarnation(places)
                 .thenCompose(raised -> SuspectScan.run(metadata, identity.bookie(), store, log, serving, control)
-                        // The review of suspect ledgers finds them in the index.
+                        // Flush the marks, because the review of suspect ledgers reads them from the index.
                         .thenCompose(marked -> store.flush(control).thenApply(flushed -> marked))
                         .thenCompose(marked -> store.clearSuspect(control).thenApply(cleared -> {
                             LOG.error(
-                                    "bookie {} lost data: it goes on as incarnation {}, and {} ledgers are suspect here: what is not found of them is not said to be absent",
+                                    "bookie {} lost data: it continues as incarnation {} with {} suspect ledgers, whose missing entries it will not report as absent",
                                     raised.bookie(),
                                     raised.incarnation(),
                                     marked);

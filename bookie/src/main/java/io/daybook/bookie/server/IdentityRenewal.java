@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews the identity of a bookie that is in use: once it is registered, every ten minutes, and when it has stopped, so that a copy of its directories made
- * before does not pass for them later. One that fails is made good by the next. Belongs to its loop.
+ * Renews the identity that a bookie stores in its directories and in the metadata store: after it has registered, every
+ * ten minutes, and at shutdown. An older copy of the directories, such as a restored snapshot, then no longer matches
+ * and is detected. A failed renewal is made up for by the next one. Confined to its loop.
  */
 final class IdentityRenewal {
     private static final Logger LOG = LoggerFactory.getLogger(IdentityRenewal.class);
@@ -22,7 +23,8 @@ final class IdentityRenewal {
     private final Loop loop;
     private Promise<Void> last;
     private Loop.@Nullable Timer timer;
-    private @Nullable String problem; // as last logged
+    // The last failure that was logged, so that it is not logged repeatedly.
+    private @Nullable String problem;
 
     IdentityRenewal(Identity identity, Identity.Places places) {
         this.identity = identity;
@@ -31,13 +33,16 @@ final class IdentityRenewal {
         this.last = loop.completed(null);
     }
 
-    /** Completes when that was done once. */
+    /** Renews the identity now and periodically. Completes when the first attempt has ended. */
     Promise<Void> start() {
         timer = loop.schedule(PAUSE_NANOS, this::start);
         return renew();
     }
 
-    /** No more from now on, but what is under way. Completes when that is done, whether or not it went well: until then it may write to the directories. */
+    /**
+     * Stops the periodic renewals. Completes when a renewal in flight has succeeded or failed; until then, it may still
+     * write to the directories.
+     */
     Promise<Void> close() {
         if (timer != null) {
             timer.cancel();
@@ -45,7 +50,7 @@ final class IdentityRenewal {
         return last;
     }
 
-    /** The last time, when nothing is written to the directories any more. Completes whether or not it went well. */
+    /** Runs the last renewal, after all other writes to the directories. Completes even if the renewal fails. */
     Promise<Void> finish() {
         close();
         return renew();
@@ -68,7 +73,7 @@ final class IdentityRenewal {
     private void report(@Nullable String why) {
         if (why != null && !why.equals(problem)) {
             LOG.warn(
-                    "bookie {}: an old copy of its directories might pass for them, since their identity could not be renewed: {}",
+                    "bookie {}: cannot renew the identity of its directories, so an old copy of them might not be detected: {}",
                     identity.bookie(),
                     why);
         }

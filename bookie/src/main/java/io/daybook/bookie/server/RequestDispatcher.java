@@ -25,10 +25,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes connections and brings their requests to the loops of their ledgers: all of a bookie between its transport and its disks.
+ * Accepts connections, and routes each request to the loop that owns its ledger. This is the top of the bookie's
+ * request path, between the transport and the ledgers.
  *
- * <p><b>Threads.</b> Connections belong to some of the same loops that own the ledgers. {@link #accept} is called on the connection's
- * loop. What is asked of one ledger over one connection begins in the order it came.
+ * <p>Thread safety: the same loops own both connections and ledgers. {@link #accept} is called on the connection's
+ * loop. Requests for one ledger on one connection start in the order of their arrival.
  */
 public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers {
     private final Loops loops;
@@ -42,11 +43,13 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
     private final @Nullable AccessControl access;
 
     /**
-     * @param loops all of these own ledgers; connections come on these, too
-     * @param services what the ledgers need
-     * @param space asked for the answers to disk questions
-     * @param allocator makes the frames sent
-     * @param metrics gets the meters of connections and requests
+     * Creates a dispatcher without access control.
+     *
+     * @param loops the loops that own ledgers and connections
+     * @param services the storage and metadata services that the ledgers use
+     * @param space provides the disk space for bookie info requests
+     * @param allocator allocates response frames
+     * @param metrics the registry for the metrics of connections and requests
      */
     public RequestDispatcher(
             Loops loops,
@@ -58,7 +61,11 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
         this(loops, services, limits, space, allocator, metrics, null);
     }
 
-    /** @param access null: everybody may do everything, in clear */
+    /**
+     * Creates a dispatcher.
+     *
+     * @param access the security state; null for plaintext without authentication
+     */
     RequestDispatcher(
             Loops loops,
             LedgerServices services,
@@ -85,13 +92,13 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
         serverLoops.forEach(each -> each.connect(serverLoops));
     }
 
-    /** As above, with meters that nobody reads. */
+    /** Creates a dispatcher without access control, and with a new metrics registry. */
     public RequestDispatcher(
             Loops loops, LedgerServices services, ServerLimits limits, SpaceSource space, ByteBufAllocator allocator) {
         this(loops, services, limits, space, allocator, new Metrics());
     }
 
-    /** Tells the room on the bookie's disks. */
+    /** Reports the total and free space of the bookie's disks. */
     @FunctionalInterface
     public interface SpaceSource {
 
@@ -116,18 +123,21 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
         closings.add(peer, why, loops.all().get(0).clock().nanos());
     }
 
-    /** The connection of {@code session} has ended. On its loop. */
+    /** Removes a closed connection. Called on the connection's loop. */
     void closed(Session session) {
         session.serverLoop().closed(session);
         connections.leave();
     }
 
-    /** Where connections that this side closes are noted. */
+    /** Returns the log for connections that the bookie closes. */
     ClosedConnectionLog closings() {
         return closings;
     }
 
-    /** Begins a request on the loop of its ledger, or of its ledgers. On the connection's loop. */
+    /**
+     * Starts a request on the loop of its ledger, or for a group add on the loops of all its ledgers. Called on the
+     * connection's loop.
+     */
     void dispatch(Session session, Request request, int charge) {
         session.serverLoop().metrics().onRequest(request);
         if (request instanceof Request.GroupAdd group) {
@@ -155,7 +165,7 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
         }
     }
 
-    /** Forgets what a closed connection waits for. On its loop. */
+    /** Cancels the long polls of a closed connection on all loops. Called on the connection's loop. */
     void abandon(Session session) {
         for (ServerLoop owner : serverLoops) {
             if (owner == session.serverLoop()) {
@@ -168,7 +178,8 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
                     }
 
                     @Override
-                    public void discard() {} // the waits ended with their loop
+                    // Nothing to release: the polls have ended with their loop.
+                    public void discard() {}
                 });
             }
         }
@@ -198,12 +209,12 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
         owner.loop().execute(() -> owner.ledgers().ledger(ledgerId).dropSurplus(answer));
     }
 
-    /** Tells a ledger that it has lost nothing after all; called on its loop. */
+    /** Clears the suspect flag of a ledger that turned out to be complete. Must be called on the ledger's loop. */
     void trust(long ledgerId) {
         ownerOf(ledgerId).ledgers().clearSuspect(ledgerId);
     }
 
-    /** Tells a ledger, on its loop, that entries of it are damaged on disk. */
+    /** Marks a ledger as suspect because some of its entries are damaged on disk. May be called from any thread. */
     void distrust(long ledgerId) {
         ServerLoop owner = ownerOf(ledgerId);
         owner.loop().execute(() -> owner.ledgers().markSuspect(ledgerId));
@@ -213,12 +224,12 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
         return allocator;
     }
 
-    /** Ends what waits for room in the store, on each loop; before the loops end. */
+    /** Fails the adds that wait for space in the store, on every loop. Must be called before the loops end. */
     public void stop() {
         serverLoops.forEach(each -> each.loop().execute(() -> each.ledgers().stop()));
     }
 
-    /** The loop that owns a ledger. */
+    /** Returns the loop that owns a ledger. */
     ServerLoop ownerOf(long ledgerId) {
         return serverLoop(loops.of(ledgerId));
     }
@@ -230,10 +241,10 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
             }
         }
         throw new BrokenInvariantException(
-                "a connection came on loop %s, which owns no ledgers of this bookie".formatted(loop.name()));
+                "a connection was accepted on loop %s, which is not a serving loop of this bookie".formatted(loop.name()));
     }
 
-    /** The ledger that the request is about, whose loop must handle it; −1 if there is none, or several. */
+    /** Returns the id of the request's ledger, or -1 if the request has none or several. */
     static long ledgerOf(Request request) {
         return switch (request.operation()) {
             case ADD -> request instanceof Request.Add add ? AppendHandler.ledgerOf(add) : -1;
@@ -263,13 +274,15 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
                 AppendHandler.writeLac(context, write);
             }
         } else if (request instanceof Request.Force) {
-            context.ledgers().force(context::respondWithStatus); // stock: for any ledger, known or not
+            // Like BookKeeper, force the journal for any ledger, even an unknown one.
+            context.ledgers().force(context::respondWithStatus);
         } else if (request instanceof Request.BookieInfo info) {
             info(context, info);
         } else if (request instanceof Request.Auth auth) {
             context.respond(new Response.Auth(auth.tag(), Status.OK, StatusResponses.AUTH_DISABLED, new byte[0]));
         } else if (request instanceof Request.StartTls) {
-            context.respondWithStatus(Status.BAD_REQUEST); // this bookie has no TLS
+            // This bookie has TLS disabled.
+            context.respondWithStatus(Status.BAD_REQUEST);
         } else if (request instanceof Request.Refused refused) {
             context.respondWithStatus(refused.status());
         } else if (ledgerId < 0) {
@@ -317,7 +330,7 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
         }
     }
 
-    /** Bytes under way on each loop, for tests; to be asked on that loop. */
+    /** Returns the bytes in flight on a loop, for tests. Must be called on that loop. */
     long bytesUnderWay(Loop loop) {
         return serverLoop(loop).bytes();
     }

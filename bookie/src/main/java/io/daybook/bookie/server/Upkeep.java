@@ -24,8 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a bookie does beside answering requests: it frees the room of deleted ledgers and of copies that were moved, reads its entries again, sees whether what it lost is back, and follows the
- * orders of operators. Belongs to the control loop.
+ * The background tasks of a bookie. They free the space of deleted ledgers and of copies that were moved elsewhere,
+ * scrub the stored entries, check whether suspect ledgers are complete again, and apply operator commands. Confined to
+ * the control loop.
  */
 final class Upkeep {
     private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
@@ -41,7 +42,9 @@ final class Upkeep {
     private final Function<Boolean, Promise<Void>> readOnly;
     private final Loop control;
 
-    /** @param readOnly ends or begins the taking of new entries, as ordered */
+    /**
+     * @param readOnly switches read-only mode on or off when an operator requests it
+     */
     Upkeep(
             GcConfig gc,
             BookieId self,
@@ -77,7 +80,10 @@ final class Upkeep {
                 new OperatorCommandStore(metadata, metadata.cluster()), self, this::onOrders, control);
     }
 
-    /** Before the bookie registers; completes when it has done what operators want of it now, or cannot find out. */
+    /**
+     * Applies the current operator commands and a pending scrub's known damage, and starts to watch for new commands.
+     * Called before the bookie registers. Completes even if the metadata cannot be read.
+     */
     Promise<Void> followOrders() {
         return orders.start()
                 .thenCompose(done -> scrub.knownDamage().exceptionally(failure -> {
@@ -109,7 +115,7 @@ final class Upkeep {
         scrub.close();
     }
 
-    /** A disk is nearly full, or no more. */
+    /** Tells the tasks that free space whether a disk is nearly full, in which case they run more aggressively. */
     void roomIsShort(boolean on) {
         garbage.setLowOnSpace(on);
         moved.setLowOnSpace(on);
@@ -123,7 +129,7 @@ final class Upkeep {
         }
         Futures.whenDone(readOnly.apply(now.readOnly()), control, (moved, failure) -> {
             if (failure != null) {
-                LOG.warn("bookie {}: its registration could not be changed: {}", self, failure.getMessage());
+                LOG.warn("bookie {}: cannot update its registration: {}", self, failure.getMessage());
             }
         });
     }

@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Stock auto-recovery and ours on one cluster of ours: each repairs what the other marks. */
+/**
+ * Runs BookKeeper's auto-recovery and Daybook's on one Daybook cluster. Each repairs the ledgers that the other marks.
+ */
 @Tag("long")
 @Timeout(180)
 final class StockAutoRecoveryTest {

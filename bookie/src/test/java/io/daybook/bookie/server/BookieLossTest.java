@@ -45,7 +45,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A bookie that comes back with less than it had (R78 to R81). */
+/** Tests a bookie that restarts after it has lost data (R78 to R81). */
 final class BookieLossTest {
     private static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
     private static final Password PASSWORD = Password.of("p");
@@ -67,8 +67,9 @@ final class BookieLossTest {
 
     @BeforeEach
     void cluster() {
+        // A crashed node does not release its buffers.
         ResourceLeakDetector.setLevel(
-                ResourceLeakDetector.Level.DISABLED); // a node that dies does not release what it holds
+                ResourceLeakDetector.Level.DISABLED);
         cluster = world.await(ClusterLayout.init(admin.metaStore(), URI, admin.entropy(), admin.loop("admin")));
         ledgers = new LedgerMetadataStore(admin.metaStore(), cluster, admin.entropy());
     }
@@ -199,10 +200,13 @@ final class BookieLossTest {
         start();
 
         assertThat(read(1, 0)).isEqualTo(Status.UNKNOWN_STATE);
-        assertThat(read(2, 0)).isEqualTo(Status.UNKNOWN_STATE); // sealed ledgers too (I13)
+        // The same applies to closed ledgers (I13).
+        assertThat(read(2, 0)).isEqualTo(Status.UNKNOWN_STATE);
         assertThat(fence(1, 0)).isEqualTo(Status.UNKNOWN_STATE);
-        assertThat(add(1, 1)).isEqualTo(Status.FENCED); // by the line before
-        assertThat(read(3, 0)).isEqualTo(Status.NO_SUCH_LEDGER); // never was here
+        // The previous request has fenced the ledger.
+        assertThat(add(1, 1)).isEqualTo(Status.FENCED);
+        // This ledger was never stored on this bookie.
+        assertThat(read(3, 0)).isEqualTo(Status.NO_SUCH_LEDGER);
         assertThat(identity().incarnation()).isEqualTo(2);
     }
 
@@ -219,7 +223,8 @@ final class BookieLossTest {
         close(2, 1);
         replaceDisk();
         start();
-        world.runFor(Duration.ofMinutes(3)); // the first looks find them as they are
+        // The first reviews find the entries still missing.
+        world.runFor(Duration.ofMinutes(3));
         assertThat(List.of(writeBack(1, 0), writeBack(1, 1), writeBack(2, 0), writeBack(3, 0), writeBack(3, 1)))
                 .containsOnly(Status.OK);
 
@@ -260,7 +265,7 @@ final class BookieLossTest {
         assertThat(read(1, 5)).isEqualTo(Status.NO_SUCH_ENTRY);
     }
 
-    /** A recovery names the bookie it writes copies to only when it seals the ledger. */
+    /** A ledger recovery adds its replacement bookie to the metadata only when it closes the ledger. */
     @Test
     void itDeniesNothingOfALedgerInRecoveryThatDoesNotNameItYet() {
         ledger(1, OTHER);
@@ -276,7 +281,7 @@ final class BookieLossTest {
         assertThat(read(1, 1)).isEqualTo(Status.OK);
     }
 
-    /** A new session may be with a server that lags. */
+    /** A new session may be connected to a lagging ZooKeeper server. */
     @Test
     void itReadsAllRecordsAgainIfTheSessionChangedMeanwhile() {
         ledger(1, OTHER);
@@ -412,13 +417,14 @@ final class BookieLossTest {
         assertThat(read(1, 0)).isEqualTo(Status.UNKNOWN_STATE);
     }
 
-    /** Its copies were moved to another bookie, and the fence was in the journal only. */
+    /** The bookie's copies were moved to another bookie, and the fence was stored only in the journal. */
     @Test
     void aFencedWriterIsStillRefusedWhenTheRecordNamesOthers() {
         ledger(1, SELF);
         start();
         assertThat(add(1, 0)).isEqualTo(Status.OK);
-        world.runFor(Duration.ofMinutes(2)); // the entry log has the key
+        // By now the ledger's key has been flushed to an entry log.
+        world.runFor(Duration.ofMinutes(2));
         assertThat(fence(1, 0)).isEqualTo(Status.OK);
         close(1, 0);
         var record = world.await(ledgers.readLinearizable(new LedgerId(1), admin.loop("admin")));
@@ -443,7 +449,8 @@ final class BookieLossTest {
         for (int i = 0; i < 20; i++) {
             assertThat(add(1, i)).isEqualTo(Status.OK);
         }
-        world.runFor(Duration.ofMillis(500)); // the idle marker says that all of it was synced
+        // By now the journal's idle marker records that everything was synced.
+        world.runFor(Duration.ofMillis(500));
         node.crash();
         node.disk().rot(Layout.journalFile(FOLDER.resolve("journal"), 1), 4096 * 6 + 100);
         node.restart();
@@ -457,7 +464,7 @@ final class BookieLossTest {
         assertThat(add(5, 0)).isEqualTo(Status.OK);
     }
 
-    /** The index knew what the file had held, and is made anew. */
+    /** The index knew the contents of the damaged entry log, but it is rebuilt. */
     @Test
     void itDeniesNothingThatWasInAnEntryLogDamagedAfterAnEarlierLoss() {
         ledger(1, SELF);
@@ -541,7 +548,8 @@ final class BookieLossTest {
         start();
         assertThat(add(1, 0)).isEqualTo(Status.OK);
         replaceDisk();
-        world.runFor(Duration.ofSeconds(30)); // the old registration expires
+        // Let the old registration expire.
+        world.runFor(Duration.ofSeconds(30));
         var starting = BookieServer.start(config(), BookieServerTest.seams(node));
         String available = "/ledgers/available";
         boolean registered =

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A bookie with several disks, of which one dies. */
+/** Tests a bookie with several disks, one of which fails. */
 final class SeveralDisksTest {
     private static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
     private static final Password PASSWORD = Password.of("p");
@@ -56,8 +56,9 @@ final class SeveralDisksTest {
 
     @BeforeEach
     void cluster() {
+        // A crashed node does not release its buffers.
         ResourceLeakDetector.setLevel(
-                ResourceLeakDetector.Level.DISABLED); // a node that dies does not release what it holds
+                ResourceLeakDetector.Level.DISABLED);
         ClusterLayout cluster =
                 world.await(ClusterLayout.init(admin.metaStore(), URI, admin.entropy(), admin.loop("admin")));
         ledgers = new LedgerMetadataStore(admin.metaStore(), cluster, admin.entropy());
@@ -125,7 +126,7 @@ final class SeveralDisksTest {
         return record;
     }
 
-    /** One closed ledger after the other, each in an entry log of its own. */
+    /** Writes a series of closed ledgers, each to its own entry log. */
     private void fill() {
         for (long id = 1; id <= LEDGERS; id++) {
             LedgerMetadata record = create(id);
@@ -165,7 +166,7 @@ final class SeveralDisksTest {
         return peer.ask(Request.Read.plain(new Tag(Tag.V3, 1, 0), ledgerId, 0));
     }
 
-    /** Ledgers whose only entry is not served; it is never denied. */
+    /** Returns the ledgers whose only entry cannot be read, and checks that none is reported as absent. */
     private List<Long> missing() {
         List<Long> missing = new ArrayList<>();
         for (long id = 1; id <= LEDGERS; id++) {
@@ -194,7 +195,8 @@ final class SeveralDisksTest {
                     .as("hints for ledger %s", id)
                     .hasSize(missing.contains(id) ? 1 : 0);
         }
-        missing.forEach(id -> assertThat(add(id, 0, true)).isEqualTo(Status.OK)); // as a repairer does
+        // Write the entries back, as a repair would.
+        missing.forEach(id -> assertThat(add(id, 0, true)).isEqualTo(Status.OK));
         assertThat(missing()).isEmpty();
         world.runFor(Duration.ofMinutes(5));
         missing.forEach(id -> assertThat(peer.ask(Request.Read.plain(new Tag(Tag.V3, 1, 0), id, 1)))
@@ -202,7 +204,7 @@ final class SeveralDisksTest {
                 .isEqualTo(Status.NO_SUCH_ENTRY));
     }
 
-    /** It is started again then, without that disk, and gets back what was there. */
+    /** The bookie is then restarted without that disk, and the lost entries are repaired. */
     @Test
     void endsWhenTheDiskOfItsIndexDiesThoughNothingIsWritten() {
         start(DISKS);
@@ -219,7 +221,8 @@ final class SeveralDisksTest {
         start(DISKS);
         fill();
         restart();
-        node.disk().fail(DISKS.get(0), false); // the one with the index
+        // This disk has the index.
+        node.disk().fail(DISKS.get(0), false);
 
         assertThatThrownBy(() -> start(DISKS))
                 .isInstanceOf(BookieException.Refused.class)
@@ -332,7 +335,8 @@ final class SeveralDisksTest {
             create(id);
         }
         assertThat(addToEach(0)).containsOnly(Status.OK);
-        world.runFor(Duration.ofMinutes(1)); // then nothing is written to the journal any more
+        // After this time, nothing is written to the journal any more.
+        world.runFor(Duration.ofMinutes(1));
         node.disk().fail(journals.get(1), false);
         world.runFor(Duration.ofSeconds(5));
 
@@ -401,7 +405,7 @@ final class SeveralDisksTest {
         }
     }
 
-    /** A flush moves all marks, each to where its own journal was (RG-40). */
+    /** A flush advances the mark of each journal to that journal's own position. */
     @Test
     void eachJournalHasItsOwnMark() {
         useTwoJournals();
@@ -411,7 +415,8 @@ final class SeveralDisksTest {
         }
         for (int entry = 0; entry < 30; entry++) {
             assertThat(add(1 + entry % 2 * 2, entry, false)).isEqualTo(Status.OK);
-            world.runFor(Duration.ofMillis(300)); // flushes come between
+            // Leave time for flushes between the adds.
+            world.runFor(Duration.ofMillis(300));
             assertThat(add(2 + entry % 3, entry + 100, false)).isEqualTo(Status.OK);
             if (entry % 7 == 6) {
                 restart();
