@@ -70,7 +70,8 @@ class ConsoleTest {
         dev = DaybookProcess.start(
                 directory.resolve("dev.log"),
                 Map.of("XDG_RUNTIME_DIR", directory.toString()),
-                DaybookProcess.devOnFreePorts("--data", directory.resolve("data").toString()));
+                DaybookProcess.devOnFreePorts(
+                        "--data", directory.resolve("data").toString()));
         Matcher proxy = Pattern.compile("http=(\\S+)").matcher(dev.awaitReady());
         assertThat(proxy.find()).isTrue();
         append(proxy.group(1), EVIL, "<b>bold</b>");

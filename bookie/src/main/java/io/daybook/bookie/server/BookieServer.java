@@ -55,7 +55,7 @@ import org.slf4j.LoggerFactory;
  *   <li>Bind the port, and read the cluster's layout.
  *   <li>Verify that the directories belong to this bookie (R78).
  *   <li>Open the entry store, replay the journal into it, and flush (R33).
- *   <li>Mark the ledgers that may have lost entries as suspect ({@link DataLossHandling}).
+ *   <li>Mark the ledgers that may have lost entries as suspect ({@link DataLossHandler}).
  *   <li>Accept requests, and register in the metadata store (R39).
  * </ol>
  *
@@ -106,7 +106,7 @@ public final class BookieServer {
     private Transport.@Nullable Listener listener;
     private @Nullable SameClusterStore metadata;
     private @Nullable DiskWatch diskWatch;
-    private @Nullable Upkeep backgroundTasks;
+    private @Nullable BookieBackgroundTasks backgroundTasks;
     private @Nullable RestoreWatch restoreWatch;
     private @Nullable IdentityRenewal renewal;
     // Whether the metadata store responded in time when the bookie unregistered.
@@ -232,7 +232,7 @@ public final class BookieServer {
                 })
                 .thenCompose(identity -> {
                     SameClusterStore clusterStore = Objects.requireNonNull(metadata);
-                    DataLossHandling dataLoss = new DataLossHandling(
+                    DataLossHandler dataLoss = new DataLossHandler(
                             identity, places(clusterStore), seams.loops().serving());
                     BookieRegistry registry = new BookieRegistry(clusterStore, clusterStore.cluster());
                     Promise<Void> prepared =
@@ -282,7 +282,7 @@ public final class BookieServer {
                 clusterStore.cluster(), clusterStore, seams.disk(), seams.entropy(), control, address());
     }
 
-    private Promise<Void> openStorage(DataLossHandling dataLoss, Layout directories) {
+    private Promise<Void> openStorage(DataLossHandler dataLoss, Layout directories) {
         Promise<EntryIndex> opened = control.promise();
         Loop flush = seams.loops().flush();
         flush.execute(() -> {
@@ -299,7 +299,7 @@ public final class BookieServer {
         return opened.thenCompose(created -> openStore(directories, created, dataLoss));
     }
 
-    private Promise<Void> openStore(Layout directories, EntryIndex entryIndex, DataLossHandling dataLoss) {
+    private Promise<Void> openStore(Layout directories, EntryIndex entryIndex, DataLossHandler dataLoss) {
         StorageConfig storage = config.storage().with(directories.allData());
         BookieLoops loops = seams.loops();
         StoreLoops storeLoops = new StoreLoops(loops.serving(), loops.flush(), loops.readers());
@@ -318,7 +318,7 @@ public final class BookieServer {
                             config.journalWithSufficientQueue().with(directories.allJournals());
                     Journals created = new Journals(journalConfig, seams, opened, this::storageFailed);
                     journals = created;
-                    return dataLoss.note(opened).thenCompose(noted -> created.open(control));
+                    return dataLoss.markStoreSuspect(opened).thenCompose(noted -> created.open(control));
                 });
     }
 
@@ -344,7 +344,7 @@ public final class BookieServer {
                 seams.metrics(),
                 access);
         dispatcher = requests;
-        Upkeep tasks = new Upkeep(
+        BookieBackgroundTasks tasks = new BookieBackgroundTasks(
                 config.gc(),
                 id(),
                 identity.incarnation(),
@@ -354,13 +354,13 @@ public final class BookieServer {
                 requests,
                 seams,
                 on -> readOnly(Reason.OPERATOR, on));
-        tasks.obey(restores);
+        tasks.guardDeletionsWith(restores);
         backgroundTasks = tasks;
         countFailedDirectories();
         // Determine the read-only state before registering, because clients may choose the bookie for new ledgers
         // immediately.
         return restores.start(requests)
-                .thenCompose(verified -> tasks.followOrders())
+                .thenCompose(verified -> tasks.applyOperatorCommands())
                 .thenCompose(commandsApplied -> config.readOnly() ? control.<Void>completed(null) : watchSpace())
                 .thenCompose(spaceChecked -> {
                     connections.open(requests);
@@ -449,7 +449,7 @@ public final class BookieServer {
     private void onSpace(boolean nearlyFull, String reason) {
         LOG.warn("bookie {}: {}", id(), reason);
         if (backgroundTasks != null) {
-            backgroundTasks.roomIsShort(nearlyFull);
+            backgroundTasks.setLowDiskSpace(nearlyFull);
         }
         Objects.requireNonNull(journals).roomIsShort(nearlyFull);
         // A disk that has failed also reports no free space, so probe the disks.

@@ -42,7 +42,7 @@ final class DamageHandler {
 
     /** Makes a ledger suspect. The review requests its repair unless all its entries turn out to be readable. */
     void markSuspect(long ledgerId) {
-        ledgers.distrust(ledgerId);
+        ledgers.markSuspect(ledgerId);
         review.onSuspect(ledgerId);
     }
 

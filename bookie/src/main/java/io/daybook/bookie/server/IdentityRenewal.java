@@ -16,26 +16,26 @@ import org.slf4j.LoggerFactory;
  */
 final class IdentityRenewal {
     private static final Logger LOG = LoggerFactory.getLogger(IdentityRenewal.class);
-    private static final long PAUSE_NANOS = TimeUnit.MINUTES.toNanos(10);
+    private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private final Identity identity;
     private final Identity.Places places;
     private final Loop loop;
-    private Promise<Void> last;
+    private Promise<Void> lastRenewal;
     private Loop.@Nullable Timer timer;
     // The last failure that was logged, so that it is not logged repeatedly.
-    private @Nullable String problem;
+    private @Nullable String lastLoggedFailure;
 
     IdentityRenewal(Identity identity, Identity.Places places) {
         this.identity = identity;
         this.places = places;
         this.loop = places.loop();
-        this.last = loop.completed(null);
+        this.lastRenewal = loop.completed(null);
     }
 
     /** Renews the identity now and periodically. Completes when the first attempt has ended. */
     Promise<Void> start() {
-        timer = loop.schedule(PAUSE_NANOS, this::start);
+        timer = loop.schedule(INTERVAL_NANOS, this::start);
         return renew();
     }
 
@@ -47,7 +47,7 @@ final class IdentityRenewal {
         if (timer != null) {
             timer.cancel();
         }
-        return last;
+        return lastRenewal;
     }
 
     /** Runs the last renewal, after all other writes to the directories. Completes even if the renewal fails. */
@@ -58,25 +58,25 @@ final class IdentityRenewal {
 
     private Promise<Void> renew() {
         Promise<Void> done = loop.promise();
-        Promise<Void> before = last;
-        last = done;
+        Promise<Void> before = lastRenewal;
+        lastRenewal = done;
         Futures.whenDone(
                 before,
                 loop,
-                (ended, never) -> Futures.whenDone(identity.incrementGeneration(places), loop, (renewed, failure) -> {
+                (ended, ignored) -> Futures.whenDone(identity.incrementGeneration(places), loop, (renewed, failure) -> {
                     report(failure == null ? null : String.valueOf(failure.getMessage()));
                     done.complete(null);
                 }));
         return done;
     }
 
-    private void report(@Nullable String why) {
-        if (why != null && !why.equals(problem)) {
+    private void report(@Nullable String message) {
+        if (message != null && !message.equals(lastLoggedFailure)) {
             LOG.warn(
                     "bookie {}: cannot renew the identity of its directories, so an old copy of them might not be detected: {}",
                     identity.bookie(),
-                    why);
+                    message);
         }
-        problem = why;
+        lastLoggedFailure = message;
     }
 }

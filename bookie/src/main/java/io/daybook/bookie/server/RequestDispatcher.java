@@ -39,7 +39,7 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
     private final List<ServerLoop> serverLoops = new ArrayList<>();
     private final ReadHandler reads;
     private final ConnectionLimit connections;
-    private final ClosedConnectionLog closings = new ClosedConnectionLog();
+    private final ClosedConnectionLog closedConnections = new ClosedConnectionLog();
     private final @Nullable AccessControl access;
 
     /**
@@ -108,30 +108,30 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
 
     @Override
     public ConnHandler accept(Conn conn) {
-        ServerLoop home = serverLoop(conn.loop());
-        Session session = new Session(conn, home, this, limits, access);
-        if (!connections.enter(home)) {
+        ServerLoop connectionLoop = serverLoop(conn.loop());
+        Session session = new Session(conn, connectionLoop, this, limits, access);
+        if (!connections.enter(connectionLoop)) {
             conn.close();
         }
-        home.opened(session);
+        connectionLoop.opened(session);
         session.begin();
         return session;
     }
 
     @Override
-    public void onRefused(HostPort peer, TransportException why) {
-        closings.add(peer, why, loops.all().get(0).clock().nanos());
+    public void onRefused(HostPort peer, TransportException cause) {
+        closedConnections.add(peer, cause, loops.all().get(0).clock().nanos());
     }
 
     /** Removes a closed connection. Called on the connection's loop. */
-    void closed(Session session) {
+    void onSessionClosed(Session session) {
         session.serverLoop().closed(session);
         connections.leave();
     }
 
     /** Returns the log for connections that the bookie closes. */
-    ClosedConnectionLog closings() {
-        return closings;
+    ClosedConnectionLog closedConnections() {
+        return closedConnections;
     }
 
     /**
@@ -144,14 +144,14 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
             new GroupRequest(session, group, charge, this).begin();
             return;
         }
-        ServerLoop home = session.serverLoop();
+        ServerLoop connectionLoop = session.serverLoop();
         long ledgerId = ledgerOf(request);
-        ServerLoop owner = ledgerId < 0 ? home : ownerOf(ledgerId);
-        RequestContext context = new RequestContext(session, request, charge, owner, home.now());
-        if (owner == home) {
+        ServerLoop owner = ledgerId < 0 ? connectionLoop : ownerOf(ledgerId);
+        RequestContext context = new RequestContext(session, request, charge, owner, connectionLoop.now());
+        if (owner == connectionLoop) {
             handle(context, ledgerId);
         } else {
-            home.queueTo(owner).add(new CrossLoopQueue.Task() {
+            connectionLoop.queueTo(owner).add(new CrossLoopQueue.Task() {
                 @Override
                 public void run() {
                     handle(context, ledgerId);
@@ -210,12 +210,12 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
     }
 
     /** Clears the suspect flag of a ledger that turned out to be complete. Must be called on the ledger's loop. */
-    void trust(long ledgerId) {
+    void clearSuspect(long ledgerId) {
         ownerOf(ledgerId).ledgers().clearSuspect(ledgerId);
     }
 
     /** Marks a ledger as suspect because some of its entries are damaged on disk. May be called from any thread. */
-    void distrust(long ledgerId) {
+    void markSuspect(long ledgerId) {
         ServerLoop owner = ownerOf(ledgerId);
         owner.loop().execute(() -> owner.ledgers().markSuspect(ledgerId));
     }
@@ -241,7 +241,8 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
             }
         }
         throw new BrokenInvariantException(
-                "a connection was accepted on loop %s, which is not a serving loop of this bookie".formatted(loop.name()));
+                "a connection was accepted on loop %s, which is not a serving loop of this bookie"
+                        .formatted(loop.name()));
     }
 
     /** Returns the id of the request's ledger, or -1 if the request has none or several. */
@@ -289,11 +290,11 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
             context.respondWithStatus(
                     request instanceof Request.ReadLac ? Status.NO_SUCH_ENTRY : Status.NO_SUCH_LEDGER);
         } else {
-            look(context, request);
+            handleRead(context, request);
         }
     }
 
-    private void look(RequestContext context, Request request) {
+    private void handleRead(RequestContext context, Request request) {
         if (request instanceof Request.Read read) {
             reads.read(context, read);
         } else if (request instanceof Request.BatchRead batch) {
@@ -317,21 +318,28 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
             return;
         }
         Loop loop = context.owner().loop();
-        Futures.whenDone(space.space(loop), loop, (room, failure) -> answerInfo(context, info, room, total, free));
+        Futures.whenDone(
+                space.space(loop),
+                loop,
+                (diskSpace, failure) -> respondWithInfo(context, info, diskSpace, total, free));
     }
 
-    private static void answerInfo(
-            RequestContext context, Request.BookieInfo info, Disk.@Nullable Space room, boolean total, boolean free) {
-        if (room == null) {
+    private static void respondWithInfo(
+            RequestContext context,
+            Request.BookieInfo info,
+            Disk.@Nullable Space diskSpace,
+            boolean total,
+            boolean free) {
+        if (diskSpace == null) {
             context.respondWithStatus(Status.IO_ERROR);
         } else {
             context.respond(new Response.BookieInfo(
-                    info.tag(), Status.OK, total ? room.total() : -1, free ? room.usable() : -1));
+                    info.tag(), Status.OK, total ? diskSpace.total() : -1, free ? diskSpace.usable() : -1));
         }
     }
 
     /** Returns the bytes in flight on a loop, for tests. Must be called on that loop. */
-    long bytesUnderWay(Loop loop) {
+    long bytesInFlight(Loop loop) {
         return serverLoop(loop).bytes();
     }
 }

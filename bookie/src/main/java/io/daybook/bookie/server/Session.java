@@ -124,7 +124,7 @@ final class Session implements ConnHandler {
         try {
             request = decoder.decode(frame);
         } catch (MalformedFrameException malformed) {
-            dispatcher.closings().add(conn.peer(), malformed, lastActivityNanos);
+            dispatcher.closedConnections().add(conn.peer(), malformed, lastActivityNanos);
             conn.close();
             return;
         }
@@ -353,10 +353,10 @@ final class Session implements ConnHandler {
         }
         parked.forEach(Request::release);
         parked.clear();
-        dispatcher.closed(this);
+        dispatcher.onSessionClosed(this);
         if (cause instanceof DaybookException refused) {
             // Log only closes that this bookie has caused. Network errors are routine.
-            dispatcher.closings().add(conn.peer(), refused, serverLoop.now());
+            dispatcher.closedConnections().add(conn.peer(), refused, serverLoop.now());
         }
         if (hasPolled) {
             dispatcher.abandon(this);
@@ -370,7 +370,7 @@ final class Session implements ConnHandler {
 
     /** Closes the connection and logs the reason. */
     void close(String reason) {
-        dispatcher.closings().add(conn.peer(), new TransportException(reason, null), serverLoop.now());
+        dispatcher.closedConnections().add(conn.peer(), new TransportException(reason, null), serverLoop.now());
         conn.close();
     }
 }

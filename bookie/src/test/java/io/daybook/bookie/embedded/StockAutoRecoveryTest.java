@@ -29,7 +29,7 @@ final class StockAutoRecoveryTest {
     private Path folder;
 
     @Test
-    void stockAutoRecoveryWorksOffOurMarks() throws Exception {
+    void stockAutoRecoveryRepairsLedgersThatDaybookMarked() throws Exception {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(RepairBench.idle(4));
                 RepairBench bench = new RepairBench(cluster.uri())) {
             LedgerId ledger = bench.sealed(Replication.DEFAULT, ENTRIES);
@@ -49,7 +49,7 @@ final class StockAutoRecoveryTest {
     }
 
     @Test
-    void weWorkOffTheMarksOfAStockAuditor() throws Exception {
+    void daybookRepairsLedgersThatAStockAuditorMarked() throws Exception {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(RepairBench.idle(4));
                 RepairBench bench = new RepairBench(cluster.uri());
                 StockProcess stock = stock(cluster.uri().toString(), "audit")) {

@@ -68,8 +68,7 @@ final class BookieLossTest {
     @BeforeEach
     void cluster() {
         // A crashed node does not release its buffers.
-        ResourceLeakDetector.setLevel(
-                ResourceLeakDetector.Level.DISABLED);
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
         cluster = world.await(ClusterLayout.init(admin.metaStore(), URI, admin.entropy(), admin.loop("admin")));
         ledgers = new LedgerMetadataStore(admin.metaStore(), cluster, admin.entropy());
     }
@@ -187,7 +186,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void aBookieWhoseDiskWasReplacedDeniesNothingItMayHaveHad_X19() {
+    void aBookieWithAReplacedDiskNeverReportsLostEntriesAsAbsent_X19() {
         ledger(1, SELF);
         ledger(2, SELF);
         ledger(3, OTHER);
@@ -242,7 +241,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void damageOnTheDiskIsFoundAndMadeGoodByCopies_R84() {
+    void diskDamageIsDetectedAndRepairedFromOtherCopies_R84() {
         ledger(1, SELF);
         ledger(2, SELF);
         start();
@@ -267,7 +266,7 @@ final class BookieLossTest {
 
     /** A ledger recovery adds its replacement bookie to the metadata only when it closes the ledger. */
     @Test
-    void itDeniesNothingOfALedgerInRecoveryThatDoesNotNameItYet() {
+    void aLedgerInRecoveryIsSuspectEvenIfItDoesNotListTheBookieYet() {
         ledger(1, OTHER);
         recover(1);
         start();
@@ -283,7 +282,7 @@ final class BookieLossTest {
 
     /** A new session may be connected to a lagging ZooKeeper server. */
     @Test
-    void itReadsAllRecordsAgainIfTheSessionChangedMeanwhile() {
+    void rereadsAllMetadataIfTheSessionChangesDuringTheScan() {
         ledger(1, OTHER);
         String path = cluster.root() + "/00/0000/L0001";
         Node before = world.await(admin.metaStore().get(path, admin.loop("admin")));
@@ -318,7 +317,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void aLiveWriterIsToldToReplaceItInsteadOfToStop() {
+    void aLiveWriterGetsAnErrorThatMakesItReplaceTheBookie() {
         ledger(1, SELF);
         start();
         assertThat(add(1, 0)).isEqualTo(Status.OK);
@@ -330,7 +329,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void itIsAsGoodAsAnyForNewLedgers() {
+    void newLedgersAreNotSuspect() {
         ledger(1, SELF);
         start();
         assertThat(add(1, 0)).isEqualTo(Status.OK);
@@ -344,7 +343,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void suspicionOutlivesFurtherRestartsWithoutFurtherIncarnations() {
+    void suspectFlagsSurviveRestartsWithoutRaisingTheIncarnation() {
         ledger(1, SELF);
         start();
         assertThat(add(1, 0)).isEqualTo(Status.OK);
@@ -362,7 +361,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void aLossNobodyAcceptedKeepsItFromStarting() {
+    void anUnacceptedLossPreventsTheStart() {
         accepts = false;
         start();
         node.crash();
@@ -377,7 +376,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void aCrashAtAnyStepOfTheReactionForgetsNothing() {
+    void theLossIsRememberedAfterACrashAtAnyStep() {
         ledger(1, SELF);
         start();
         assertThat(add(1, 0)).isEqualTo(Status.OK);
@@ -398,7 +397,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void aLedgerIsConcernedWhicheverOfItsFragmentsNamesTheBookie() {
+    void aLedgerIsSuspectIfAnyFragmentListsTheBookie() {
         ledger(1, SELF);
         start();
         assertThat(add(1, 0)).isEqualTo(Status.OK);
@@ -419,7 +418,7 @@ final class BookieLossTest {
 
     /** The bookie's copies were moved to another bookie, and the fence was stored only in the journal. */
     @Test
-    void aFencedWriterIsStillRefusedWhenTheRecordNamesOthers() {
+    void aFencedWriterIsStillRejectedWhenTheMetadataListsOtherBookies() {
         ledger(1, SELF);
         start();
         assertThat(add(1, 0)).isEqualTo(Status.OK);
@@ -443,7 +442,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void aDamagedJournalIsALossOfTheSameKind() {
+    void aDamagedJournalCountsAsDataLoss() {
         ledger(1, SELF);
         start();
         for (int i = 0; i < 20; i++) {
@@ -466,7 +465,7 @@ final class BookieLossTest {
 
     /** The index knew the contents of the damaged entry log, but it is rebuilt. */
     @Test
-    void itDeniesNothingThatWasInAnEntryLogDamagedAfterAnEarlierLoss() {
+    void entriesOfAnEntryLogDamagedAfterAnEarlierLossAreNotReportedAbsent() {
         ledger(1, SELF);
         start();
         assertThat(List.of(add(1, 0), add(1, 1))).containsOnly(Status.OK);
@@ -497,7 +496,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void aCrashAtAnyStepAfterDamageToTheJournalForgetsNothing() {
+    void journalDamageIsRememberedAfterACrashAtAnyStep() {
         ledger(1, SELF);
         start();
         for (int i = 0; i < 20; i++) {
@@ -523,7 +522,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void aDeletedLedgerIsRefusedWithinAMinuteAndEverAfter() {
+    void aDeletedLedgerIsRejectedWithinAMinuteAndPermanently() {
         ledger(1, SELF);
         start();
         assertThat(add(1, 0)).isEqualTo(Status.OK);
@@ -543,7 +542,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void itDoesNotRegisterBeforeTheListIsComplete() {
+    void doesNotRegisterBeforeAllSuspectLedgersAreMarked() {
         ledger(1, SELF);
         start();
         assertThat(add(1, 0)).isEqualTo(Status.OK);

@@ -97,7 +97,7 @@ final class GroupRequestTest {
     void allResourcesAreReleased() {
         peer.release();
         for (Loop loop : loops.all()) {
-            assertThat(dispatcher.bytesUnderWay(loop)).isZero();
+            assertThat(dispatcher.bytesInFlight(loop)).isZero();
         }
     }
 
@@ -208,7 +208,7 @@ final class GroupRequestTest {
 
         assertThat(statuses(4)).containsExactly(Status.OK, null, null, Status.OK);
         long underWay =
-                loops.all().stream().mapToLong(dispatcher::bytesUnderWay).sum();
+                loops.all().stream().mapToLong(dispatcher::bytesInFlight).sum();
         // The whole request was charged 1,256 bytes.
         assertThat(underWay).isBetween(1L, 700L);
 

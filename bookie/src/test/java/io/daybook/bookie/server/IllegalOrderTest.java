@@ -133,7 +133,7 @@ final class IllegalOrderTest {
                     assertThat(peer.statuses).doesNotContain(Status.UNKNOWN_STATE);
                 }
                 for (Loop loop : loops.all()) {
-                    assertThat(dispatcher.bytesUnderWay(loop)).isZero();
+                    assertThat(dispatcher.bytesInFlight(loop)).isZero();
                 }
             } catch (RuntimeException | AssertionError failure) {
                 throw new AssertionError("sequence " + seed + ": " + failure.getMessage(), failure);

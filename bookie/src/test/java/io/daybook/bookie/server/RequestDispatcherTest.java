@@ -87,7 +87,7 @@ final class RequestDispatcherTest {
     void allResourcesAreReleased() {
         peer.release();
         for (Loop loop : loops.all()) {
-            assertThat(dispatcher.bytesUnderWay(loop)).isZero();
+            assertThat(dispatcher.bytesInFlight(loop)).isZero();
         }
     }
 
@@ -114,7 +114,7 @@ final class RequestDispatcherTest {
         }
         world.runFor(Duration.ofSeconds(1));
         long most =
-                loops.all().stream().mapToLong(dispatcher::bytesUnderWay).max().orElseThrow();
+                loops.all().stream().mapToLong(dispatcher::bytesInFlight).max().orElseThrow();
         assertThat(peer.answers()).hasSizeLessThan(100);
         assertThat(most).isLessThan(2 * CONNECTION_BYTES);
 
@@ -131,7 +131,7 @@ final class RequestDispatcherTest {
         }
         world.runFor(Duration.ofSeconds(1));
         long most =
-                loops.all().stream().mapToLong(dispatcher::bytesUnderWay).max().orElseThrow();
+                loops.all().stream().mapToLong(dispatcher::bytesInFlight).max().orElseThrow();
         assertThat(peer.answers()).isEmpty();
         assertThat(most).isBetween(CONNECTION_BYTES / 2L, CONNECTION_BYTES + 200_000L);
 
@@ -311,7 +311,7 @@ final class RequestDispatcherTest {
         }
         world.runFor(Duration.ofSeconds(1));
         long most =
-                loops.all().stream().mapToLong(dispatcher::bytesUnderWay).max().orElseThrow();
+                loops.all().stream().mapToLong(dispatcher::bytesInFlight).max().orElseThrow();
         assertThat(most).isLessThan((5 << 20) + 2 * CONNECTION_BYTES);
 
         peer.reading(true);

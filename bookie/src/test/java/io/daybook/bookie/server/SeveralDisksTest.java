@@ -57,8 +57,7 @@ final class SeveralDisksTest {
     @BeforeEach
     void cluster() {
         // A crashed node does not release its buffers.
-        ResourceLeakDetector.setLevel(
-                ResourceLeakDetector.Level.DISABLED);
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
         ClusterLayout cluster =
                 world.await(ClusterLayout.init(admin.metaStore(), URI, admin.entropy(), admin.loop("admin")));
         ledgers = new LedgerMetadataStore(admin.metaStore(), cluster, admin.entropy());
@@ -180,7 +179,7 @@ final class SeveralDisksTest {
     }
 
     @Test
-    void goesOnWithoutADeadDiskAndAsksForCopies() {
+    void continuesWithoutAFailedDiskAndRequestsRepair() {
         start(DISKS);
         fill();
         node.disk().fail(DISKS.get(1), false);
@@ -206,7 +205,7 @@ final class SeveralDisksTest {
 
     /** The bookie is then restarted without that disk, and the lost entries are repaired. */
     @Test
-    void endsWhenTheDiskOfItsIndexDiesThoughNothingIsWritten() {
+    void exitsWhenTheIndexDiskFailsEvenWithoutWrites() {
         start(DISKS);
         fill();
         node.disk().fail(DISKS.get(0), false);
@@ -238,7 +237,7 @@ final class SeveralDisksTest {
     }
 
     @Test
-    void takesAReplacedDiskInAgain() {
+    void usesAReplacedDiskAgain() {
         accepts = true;
         start(DISKS);
         fill();
@@ -281,7 +280,7 @@ final class SeveralDisksTest {
     }
 
     @Test
-    void aDiskThatWasAwayForATimeIsWholeAfterARestart() {
+    void aTemporarilyFailedDiskIsIntactAfterARestart() {
         start(DISKS);
         fill();
         node.disk().fail(DISKS.get(2), false);
@@ -295,7 +294,7 @@ final class SeveralDisksTest {
     }
 
     @Test
-    void aFirstDiskThatWorksAgainBringsBackAllItHad() {
+    void aRecoveredFirstDiskServesAllItsEntriesAgain() {
         start(DISKS);
         fill();
         accepts = true;
@@ -328,7 +327,7 @@ final class SeveralDisksTest {
     }
 
     @Test
-    void aDeadJournalTakesOnlyItsLedgersWithIt() {
+    void aFailedJournalAffectsOnlyItsOwnLedgers() {
         useTwoJournals();
         start(DISKS);
         for (long id = 1; id <= LEDGERS; id++) {
@@ -380,7 +379,7 @@ final class SeveralDisksTest {
     }
 
     @Test
-    void journalsMayBeAddedAndTakeWhatIsThereOver() {
+    void journalsCanBeAddedToAnExistingBookie() {
         start(DISKS);
         for (long id = 1; id <= LEDGERS; id++) {
             create(id);

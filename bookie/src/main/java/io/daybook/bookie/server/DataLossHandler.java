@@ -19,15 +19,15 @@ import org.slf4j.LoggerFactory;
  * is marked as suspect. Only then is the store's own mark cleared. After a crash at any step the store is still
  * suspect, so the next start repeats the procedure.
  */
-final class DataLossHandling {
-    private static final Logger LOG = LoggerFactory.getLogger(DataLossHandling.class);
+final class DataLossHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(DataLossHandler.class);
 
     private final Identity identity;
     private final Identity.Places places;
     private final Loops serving;
     private final Loop control;
 
-    DataLossHandling(Identity identity, Identity.Places places, Loops serving) {
+    DataLossHandler(Identity identity, Identity.Places places, Loops serving) {
         this.identity = identity;
         this.places = places;
         this.serving = serving;
@@ -43,7 +43,7 @@ final class DataLossHandling {
     }
 
     /** Marks the store as suspect if directories have lost data. Completes on the control loop. */
-    Promise<Void> note(TieredEntryStore store) {
+    Promise<Void> markStoreSuspect(TieredEntryStore store) {
         return identity.loss() ? store.markSuspect(control) : control.completed(null);
     }
 

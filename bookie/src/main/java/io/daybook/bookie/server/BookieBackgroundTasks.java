@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * scrub the stored entries, check whether suspect ledgers are complete again, and apply operator commands. Confined to
  * the control loop.
  */
-final class Upkeep {
-    private static final Logger LOG = LoggerFactory.getLogger(Upkeep.class);
+final class BookieBackgroundTasks {
+    private static final Logger LOG = LoggerFactory.getLogger(BookieBackgroundTasks.class);
 
     private final BookieId self;
     private final TieredEntryStore store;
@@ -38,20 +38,20 @@ final class Upkeep {
     private final SuspectReview suspects;
     private final DamageHandler damage;
     private final RequestedScrub scrub;
-    private final OperatorCommandWatcher orders;
+    private final OperatorCommandWatcher commands;
     private final Function<Boolean, Promise<Void>> readOnly;
     private final Loop control;
 
     /**
      * @param readOnly switches read-only mode on or off when an operator requests it
      */
-    Upkeep(
+    BookieBackgroundTasks(
             GcConfig gc,
             BookieId self,
             long incarnation,
             SameClusterStore metadata,
             TieredEntryStore store,
-            LedgerMetadataStore records,
+            LedgerMetadataStore ledgerMetadata,
             RequestDispatcher requests,
             BookieSeams seams,
             Function<Boolean, Promise<Void>> readOnly) {
@@ -60,10 +60,10 @@ final class Upkeep {
         this.readOnly = readOnly;
         this.control = seams.loops().control();
         Tombstones tombstones = new Tombstones(metadata, metadata.cluster(), seams.entropy());
-        this.garbage = new GarbageCollection(gc, store, tombstones, records, requests, control, seams.metrics());
+        this.garbage = new GarbageCollection(gc, store, tombstones, ledgerMetadata, requests, control, seams.metrics());
         this.moved = new MovedCopies(
                 store,
-                records,
+                ledgerMetadata,
                 new RepairLocks(metadata, metadata.cluster(), self),
                 new RepairMarks(metadata, metadata.cluster()),
                 requests,
@@ -71,21 +71,21 @@ final class Upkeep {
                 gc.absenceConfirmation(),
                 control);
         RepairRequests repairs = new RepairRequests(self, incarnation, metadata, seams.metrics(), control);
-        this.suspects =
-                new SuspectReview(store, records, self, seams.loops().serving(), requests::trust, repairs, control);
-        this.damage = new DamageHandler(self, records, requests, suspects, control);
+        this.suspects = new SuspectReview(
+                store, ledgerMetadata, self, seams.loops().serving(), requests::clearSuspect, repairs, control);
+        this.damage = new DamageHandler(self, ledgerMetadata, requests, suspects, control);
         this.scrub = new RequestedScrub(
                 self, store, ScrubState.in(metadata, metadata.cluster()), suspects, damage::onDamage, control);
-        this.orders = new OperatorCommandWatcher(
-                new OperatorCommandStore(metadata, metadata.cluster()), self, this::onOrders, control);
+        this.commands = new OperatorCommandWatcher(
+                new OperatorCommandStore(metadata, metadata.cluster()), self, this::onCommandsChanged, control);
     }
 
     /**
      * Applies the current operator commands and a pending scrub's known damage, and starts to watch for new commands.
      * Called before the bookie registers. Completes even if the metadata cannot be read.
      */
-    Promise<Void> followOrders() {
-        return orders.start()
+    Promise<Void> applyOperatorCommands() {
+        return commands.start()
                 .thenCompose(done -> scrub.knownDamage().exceptionally(failure -> {
                     LOG.warn("bookie {} cannot read its scrub request yet: {}", self, failure.getMessage());
                     return List.of();
@@ -94,7 +94,7 @@ final class Upkeep {
     }
 
     /** Deletes ledgers only while {@code restores} permits it. */
-    void obey(RestoreWatch restores) {
+    void guardDeletionsWith(RestoreWatch restores) {
         garbage.guardWith(restores);
         moved.guardWith(restores);
     }
@@ -108,7 +108,7 @@ final class Upkeep {
     }
 
     void close() {
-        orders.close();
+        commands.close();
         garbage.close();
         moved.close();
         suspects.close();
@@ -116,12 +116,12 @@ final class Upkeep {
     }
 
     /** Tells the tasks that free space whether a disk is nearly full, in which case they run more aggressively. */
-    void roomIsShort(boolean on) {
+    void setLowDiskSpace(boolean on) {
         garbage.setLowOnSpace(on);
         moved.setLowOnSpace(on);
     }
 
-    private void onOrders(OperatorCommands before, OperatorCommands now) {
+    private void onCommandsChanged(OperatorCommands before, OperatorCommands now) {
         garbage.suspend(!now.collectsGarbage());
         moved.suspend(!now.collectsGarbage());
         if (now.collections() != before.collections()) {
