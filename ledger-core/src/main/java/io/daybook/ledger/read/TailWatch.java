@@ -258,12 +258,14 @@ final class TailWatch {
             return;
         }
         boolean moved = !found.value().lastFragment().equals(metadata().lastFragment());
-        versionedMetadata = found;
         if (found.value().closed()) {
-            // The last entry is final (R60).
+            // The last entry is final (R60). Publish it before the metadata, so that another thread that sees the
+            // ledger as closed never reads an older LAC.
             lastAddConfirmed = found.value().lastEntry();
+            versionedMetadata = found;
             unwatch();
         } else {
+            versionedMetadata = found;
             advanceLac(confirmedBefore(found.value()));
         }
         completeWaiters(null);
