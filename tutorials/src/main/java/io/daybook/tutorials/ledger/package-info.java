@@ -1,0 +1,5 @@
+/** The programs of the ledger guide, docs/ledgers.md. */
+@NullMarked
+package io.daybook.tutorials.ledger;
+
+import org.jspecify.annotations.NullMarked;
