@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a ledger client tells of itself, over fake bookies. */
+/** Tests the metrics of a ledger client, using fake bookies. */
 final class ClientMetricsTest {
     private final ClientWorld cluster = new ClientWorld(11, 4);
     private final LedgerClient client = cluster.client("c");

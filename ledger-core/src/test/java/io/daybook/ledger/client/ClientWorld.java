@@ -27,7 +27,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
-/** A simulated cluster of fake bookies b1, b2, … that are registered, and clients. */
+/** A simulated cluster with registered fake bookies b1, b2 and so on, and a factory for its clients. */
 public final class ClientWorld {
     public static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://meta:2181/ledgers");
 
@@ -56,7 +56,7 @@ public final class ClientWorld {
         register(name, Map.of(BookieServiceInfo.FEATURES, features));
     }
 
-    /** Registers a bookie that announces {@code properties}, or what it announces now. */
+    /** Registers a bookie that advertises {@code properties}, or updates its registration. */
     public void register(String name, Map<String, String> properties) {
         BookieId id = new BookieId(name);
         SimNode node = world.node(name);
@@ -67,13 +67,13 @@ public final class ClientWorld {
         nodes.put(id, node);
     }
 
-    /** The bookie dies: calls fail, and its registration vanishes with its session. */
+    /** Kills a bookie. Requests to it fail, and its registration disappears when its session expires. */
     public void kill(String name) {
         bookies.fake(name).down = true;
         nodes.get(new BookieId(name)).kill();
     }
 
-    /** The bookie that died is back, with what it has. */
+    /** Restarts a killed bookie with its data intact. */
     public void restart(String name) {
         nodes.get(new BookieId(name)).restart();
         bookies.fake(name).down = false;
@@ -89,7 +89,11 @@ public final class ClientWorld {
         return client(config, node, node.loops("db", 2), loop -> loop);
     }
 
-    /** @param answering where the answers for a loop come */
+    /**
+     * Opens a client.
+     *
+     * @param answering maps each client loop to the loop on which its responses are delivered
+     */
     public LedgerClient client(ClientConfig config, SimNode node, Loops loops, UnaryOperator<Loop> answering) {
         return world.await(LedgerClientFactory.open(
                 config,
@@ -103,7 +107,7 @@ public final class ClientWorld {
                 () -> {}));
     }
 
-    /** How often {@code client} has read something of the metadata. */
+    /** Returns the number of metadata reads that {@code client} has made. */
     public static long metadataReads(LedgerClient client) {
         return client.metrics().read().stream()
                 .filter(each -> each.name().equals("daybook.metadata.seconds")
@@ -117,7 +121,7 @@ public final class ClientWorld {
         return PooledByteBufAllocator.DEFAULT.buffer().writeBytes(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Appends {@code entries} more to {@code writer}: "entry 0" and so on, and waits for them. */
+    /** Appends {@code entries} more entries, named "entry N" after their ids, and waits for them. */
     public void fill(LedgerWriter writer, int entries) {
         List<CompletableFuture<Long>> appends = new ArrayList<>();
         for (int i = 0; i < entries; i++) {
@@ -126,7 +130,7 @@ public final class ClientWorld {
         appends.forEach(world::await);
     }
 
-    /** What {@code entries} say; closes them. */
+    /** Returns the payloads as text, and closes the entries. */
     public static List<String> texts(LedgerEntries entries) {
         List<String> texts = new ArrayList<>();
         for (LedgerEntry entry : entries) {

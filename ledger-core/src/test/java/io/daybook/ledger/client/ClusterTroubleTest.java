@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What a writer has to live through in the course of years: upgrades, outages of the metadata store, callers without patience. */
+/** Tests that a long-lived writer survives rolling restarts, lost connections, metadata outages and cancelled calls. */
 final class ClusterTroubleTest {
 
     @Test
@@ -27,7 +27,8 @@ final class ClusterTroubleTest {
         for (String bookie : List.of("b1", "b2", "b3")) {
             cluster.kill(bookie);
             cluster.fill(writer, 5);
-            cluster.world.runFor(Duration.ofSeconds(15)); // its session has ended
+            // By now its session has expired.
+            cluster.world.runFor(Duration.ofSeconds(15));
             cluster.restart(bookie);
             cluster.world.runFor(Duration.ofSeconds(1));
             cluster.fill(writer, 5);
@@ -51,7 +52,8 @@ final class ClusterTroubleTest {
         }
 
         cluster.fill(writer, 5);
-        cluster.world.runUntilIdle(); // the third copy may arrive after the acknowledgement
+        // The third replica may arrive after the acknowledgement.
+        cluster.world.runUntilIdle();
         for (String bookie : List.of("b1", "b2", "b3")) {
             assertThat(cluster.bookies.fake(bookie).ledger(writer.ledger().value()).entries)
                     .containsKey(19L);

@@ -27,16 +27,18 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Bookies that answer from maps after a moment: enough to drive the client's shells. Not a bookie: no disks, no wire. Shared by the
- * {@link Bookies} of several loops of one world.
+ * In-memory bookies that respond after a short delay, without disks or a wire protocol. Their public fields inject
+ * faults. The {@link Bookies} of several loops in one simulated world share an instance.
  */
 public final class FakeBookies {
     private static final long LATENCY_NANOS = 100_000;
 
     public final Map<BookieId, Fake> fakes = new LinkedHashMap<>();
     public boolean callsThrow;
-    public long throwsFor = -1; // groups of this ledger
-    public final List<ByteBuf> thrown = new ArrayList<>(); // what came in them, retained once more
+    // Sending a group add of this ledger throws an exception.
+    public long throwsFor = -1;
+    // The buffers of those groups, each retained once more.
+    public final List<ByteBuf> thrown = new ArrayList<>();
 
     public Fake fake(BookieId id) {
         return fakes.computeIfAbsent(id, x -> new Fake());
@@ -50,40 +52,56 @@ public final class FakeBookies {
         return new Link(loop);
     }
 
-    /** What one bookie has. */
+    /** The data and fault settings of one bookie. */
     public static final class Fake {
         public final Map<Long, Ledger> ledgers = new TreeMap<>();
-        public boolean down; // calls fail
-        int hangsUpAbove = Integer.MAX_VALUE; // bytes of an add, and says nothing of it, as stock bookies do
-        int resets; // so many adds are lost with their connection
-        public boolean silent; // calls time out
-        public int missesFences; // so many fencing requests are lost
-        public boolean forcesNothing; // says yes to a force and syncs nothing
+        // Whether requests fail.
+        public boolean down;
+        // A larger add closes the connection without a response, as on an Apache BookKeeper bookie.
+        int hangsUpAbove = Integer.MAX_VALUE;
+        // The number of upcoming adds that are lost together with their connection.
+        int resets;
+        // Whether requests time out.
+        public boolean silent;
+        // The number of upcoming fencing requests that are lost.
+        public int missesFences;
+        // Whether a force reports success without syncing anything.
+        public boolean forcesNothing;
         public Status addStatus = Status.OK;
         public long latencyNanos = LATENCY_NANOS;
-        public long openBytes; // of adds that came and were not answered
+        // The bytes of adds that were received and have no response yet.
+        public long openBytes;
         public int reads;
         public int batchReads;
         public int stridedReads;
-        public int calls; // also those that it never answers
-        public int largestAnswer; // to a strided read, bytes
-        public int answersLack; // so many bytes at the end of each answer to a strided read
-        public ByteBuf lastRecords = Unpooled.EMPTY_BUFFER; // of the last answer to a strided read
+        // The number of requests, including those without a response.
+        public int calls;
+        // The size of the largest strided read response, in bytes.
+        public int largestAnswer;
+        // The number of bytes to cut from the end of each strided read response.
+        public int answersLack;
+        // The records of the last strided read response.
+        public ByteBuf lastRecords = Unpooled.EMPTY_BUFFER;
         public int polls;
         int lacsWritten;
         int forces;
         public int groups;
-        int crashesAfterNo; // so often it forgets its fence, right after it said no to a read
-        int connection = 1; // number of the one connection to it
+        // How many times the bookie loses its fence right after it reports an entry absent.
+        int crashesAfterNo;
+        // The number of the current connection.
+        int connection = 1;
+        // Each element undoes one add that was acknowledged from memory.
         private final List<Runnable> unforced =
-                new ArrayList<>(); // each takes back one add that was answered from memory
+                new ArrayList<>();
         final List<Runnable> parked = new ArrayList<>();
 
         public Ledger ledger(long id) {
             return ledgers.computeIfAbsent(id, x -> new Ledger());
         }
 
-        /** Crashes and is back at once: what was answered from memory and not forced is gone (X23). */
+        /**
+         * Crashes and restarts immediately, losing the adds that were acknowledged from memory and not forced (X23).
+         */
         public void crash() {
             unforced.forEach(Runnable::run);
             unforced.clear();
@@ -94,7 +112,7 @@ public final class FakeBookies {
             ledger(ledger).entries.remove(entry);
         }
 
-        /** Flips a bit of a stored copy. */
+        /** Flips a bit in a stored entry. */
         public void damage(long ledger, long entry) {
             byte[] bytes = ledger(ledger).entries.get(entry);
             bytes[bytes.length - 1] ^= 1;
@@ -407,7 +425,8 @@ public final class FakeBookies {
                 if (request instanceof Request.Read && response.status() != Status.OK && fake.crashesAfterNo > 0) {
                     fake.crashesAfterNo--;
                     fake.crash();
-                    fake.ledger(response.ledgerId()).fenced = false; // which was not on disk
+                    // The fence was not on disk yet.
+                    fake.ledger(response.ledgerId()).fenced = false;
                 }
                 traced.complete(new Traced<>(response, number));
             });

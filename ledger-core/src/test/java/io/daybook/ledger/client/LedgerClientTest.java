@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The whole client on simulated loops and metadata, over fake bookies. */
+/** Tests the whole ledger client with simulated loops and metadata, and fake bookies. */
 final class LedgerClientTest {
     private final ClientWorld cluster = new ClientWorld(7, 4);
     private final LedgerClient client = cluster.client("c");
@@ -168,7 +168,7 @@ final class LedgerClientTest {
         assertThat(await(writer.ended())).isInstanceOf(LedgerException.NotEnoughBookies.class);
     }
 
-    /** A client whose writers have room for four entries. */
+    /** Returns a client whose writers have a window of four entries. */
     private LedgerClient narrow() {
         ClientConfig config = new ClientConfig(
                 Duration.ofSeconds(5),
@@ -190,7 +190,8 @@ final class LedgerClientTest {
         LedgerWriter writer = await(narrow().create(LedgerOptions.DEFAULT));
         List<Long> acknowledged = new ArrayList<>();
         List<Throwable> refused = new ArrayList<>();
-        for (int i = 0; i < 4; i++) { // all there is room for
+        for (int i = 0; i < 4; i++) {
+            // This fills the window.
             appendAnotherForEach(writer, acknowledged, refused);
         }
 
@@ -430,7 +431,8 @@ final class LedgerClientTest {
         for (String name : List.of("b2", "b3", "b4")) {
             cluster.kill(name);
         }
-        cluster.world.runFor(Duration.ofMinutes(1)); // their sessions expire
+        // Let their sessions expire.
+        cluster.world.runFor(Duration.ofMinutes(1));
         LedgerWriter writer = writer(LedgerOptions.DEFAULT.withReplication(new Replication(4, 4, 2)));
         cluster.fill(writer, 3);
 
@@ -449,7 +451,8 @@ final class LedgerClientTest {
         for (String name : List.of("b1", "b2", "b3", "b4")) {
             cluster.kill(name);
         }
-        cluster.world.runFor(Duration.ofMinutes(1)); // their sessions expire
+        // Let their sessions expire.
+        cluster.world.runFor(Duration.ofMinutes(1));
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 3);
         List<String> stock = List.of("s1", "s2", "s3");

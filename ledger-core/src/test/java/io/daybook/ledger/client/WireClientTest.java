@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The client over real frames and connections of the simulated network, in both wire formats. */
+/** Tests the client with real frames over the simulated network, in both versions of the wire protocol. */
 final class WireClientTest {
     private static final DataSize WINDOW = DataSize.mebibytes(1);
     private static final int ENTRY_BYTES = 32 << 10;
@@ -170,7 +170,7 @@ final class WireClientTest {
         cluster.world.runFor(Duration.ofSeconds(30));
     }
 
-    /** Frames in, frames out. */
+    /** Decodes request frames, passes them to a fake bookie, and encodes its responses. */
     private static final class Server implements ConnHandler {
         private final FakeBookies.Link link;
         private final BookieId bookie;

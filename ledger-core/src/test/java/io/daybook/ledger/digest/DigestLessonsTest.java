@@ -23,13 +23,13 @@ import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Buffers come in many shapes; whichever it is, an entry has the same bytes, and its checksum covers just these. */
+/** Checks that an entry's encoding and digest do not depend on the kind of buffer that holds its payload. */
 final class DigestLessonsTest {
     private static final PooledByteBufAllocator ALLOCATOR = PooledByteBufAllocator.DEFAULT;
     private static final Password PASSWORD = Password.of("secret");
     private static final int[] SIZES = {0, 1, 7, 100, 4_095, 4_096, 4_097, 70_000};
 
-    /** How bytes may lie in a buffer. */
+    /** A kind of buffer, or a way to position bytes in one. */
     private enum Shape {
         HEAP {
             @Override
@@ -95,16 +95,19 @@ final class DigestLessonsTest {
             }
         };
 
-        /** A buffer that can be read for just these bytes. */
+        /** Returns a buffer whose readable bytes are exactly {@code bytes}. */
         abstract ByteBuf of(byte[] bytes);
     }
 
-    /** What becomes of a buffer before a digest is made of it. */
+    /** An operation that is applied to a buffer before its digest is computed. */
     private interface Handling {
         ByteBuf before(ByteBuf buffer);
     }
 
-    /** RG-18: Buffers of certain shapes were checksummed wrongly, or left with a moved reader index. The mistakes: a digest before ours has moved the reader index; the buffer's array is taken for its content. */
+    /**
+     * RG-18: Some kinds of buffers got a wrong checksum, or were left with a changed reader index. The faulty
+     * approaches let an earlier digest move the reader index, or use the whole backing array as the content.
+     */
     @ParameterizedTest
     @EnumSource
     void rg18EveryShapeOfBufferGivesTheSameBytesAndIsVerified(DigestType type) {
@@ -151,7 +154,7 @@ final class DigestLessonsTest {
         assertThat(stored.refCnt()).isZero();
     }
 
-    /** The stored form, made with arrays only. */
+    /** Encodes an entry with plain arrays, as an independent reference. */
     private static byte[] byHand(DigestType type, byte[] payload) {
         byte[] header = ByteBuffer.allocate(32)
                 .putLong(3)

@@ -25,7 +25,10 @@ import java.util.TreeSet;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 
-/** Incidents of placement. Each test also runs the mistake itself and shows that it would be noticed. */
+/**
+ * Regression tests for known classes of placement bugs. Each test also runs the faulty approach, to show that the test
+ * would detect it.
+ */
 final class PlacementLessonsTest {
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final Replication FIVE = new Replication(5, 3, 2);
@@ -48,7 +51,8 @@ final class PlacementLessonsTest {
                         return choice.bookies();
                     }))
                     .isFalse();
-            assertThat(twice((slots, candidates) -> { // the mistake: each slot for itself
+            assertThat(twice((slots, candidates) -> {
+                // The faulty approach replaces each slot independently.
                         List<BookieId> chosen = new ArrayList<>();
                         for (int slot : slots) {
                             chosen.addAll(policy.replacements(
@@ -66,7 +70,10 @@ final class PlacementLessonsTest {
         assertThatThrownBy(() -> new Choice(ids("b6", "b6"), 2, Map.of())).hasMessageContaining("names a bookie twice");
     }
 
-    /** Whether, with three of five slots failed and few bookies left, one is named twice in any of many choices. */
+    /**
+     * Returns whether any of many placements names a bookie twice, when three of five slots have failed and few spares
+     * remain.
+     */
     private static boolean twice(BiFunction<List<Integer>, Candidates, List<BookieId>> replace) {
         Candidates candidates = new Candidates(ids("b1", "b2", "b3", "b4", "b5", "b6", "b7", "b8"), List.of());
         for (int i = 0; i < 100; i++) {
@@ -78,7 +85,8 @@ final class PlacementLessonsTest {
         return false;
     }
 
-    // ---- RG-21: A draw by weight was repeated until it hit something that weighed; where nothing did, it never ended.
+    // ---- RG-21: A weighted draw was repeated until it hit a bookie with a positive weight, and never ended if there
+    // was none.
 
     @Test
     void rg21ChoicesEndWhateverTheWeightsAre() {
@@ -86,7 +94,8 @@ final class PlacementLessonsTest {
         TreeMap<BookieId, Labels> skewed = new TreeMap<>();
         List<BookieId> bookies = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
-            BookieId id = new BookieId("10.0.0.1:" + (3000 + i)); // one host, neighbouring ports
+            // All bookies are on one host, with adjacent ports.
+            BookieId id = new BookieId("10.0.0.1:" + (3000 + i));
             bookies.add(id);
             weightless.put(id, Labels.parse("weight=0,rack=r" + i % 3));
             skewed.put(id, Labels.parse((i == 0 ? "weight=1000" : "weight=0") + ",rack=r" + i % 3));
@@ -108,11 +117,15 @@ final class PlacementLessonsTest {
             }
         }
         Candidates candidates = new Candidates(bookies, List.of(), Topology.of(skewed));
-        assertThatThrownBy(() -> drawnByTrial(candidates, new Counted(node.entropy()))) // the mistake
+        // This is the faulty approach.
+        assertThatThrownBy(() -> drawnByTrial(candidates, new Counted(node.entropy())))
                 .hasMessageContaining("no end");
     }
 
-    /** Five bookies, each drawn again until chance finds one that has weight and was not drawn yet. */
+    /**
+     * Draws five bookies by rejection sampling: each draw repeats until it finds an unused bookie with a positive
+     * weight.
+     */
     private static List<BookieId> drawnByTrial(Candidates candidates, Entropy entropy) {
         List<BookieId> drawn = new ArrayList<>();
         while (drawn.size() < 5) {
@@ -146,8 +159,8 @@ final class PlacementLessonsTest {
         assertThat(window.complete()).isTrue();
     }
 
-    // ---- RG-23: Bookies whose place was not known, because they had left or never said it, were taken to stand
-    // together in one default rack, and writes were refused or moved for nothing.
+    // ---- RG-23: Bookies that were unregistered or had no rack label were all assigned to one default rack, so writes
+    // were refused or moved needlessly.
 
     @Test
     void rg23ABookieThatReturnsElsewhereIsTakenByItsPresentRack() {
@@ -175,7 +188,7 @@ final class PlacementLessonsTest {
                 .isTrue();
         Candidates back = away.after(registry.members());
 
-        // while it is away it stands where it stood: b2 would bring both copies into rack r1
+        // An unregistered bookie keeps its last rack, so adding b2 would put both replicas into rack r1.
         assertThat(away.topology().domain(b1, FailureDomain.RACK)).isEqualTo("rack r1");
         Choice refused = strict.replacements(
                 two, ids("b1", "b3"), List.of(1), new Candidates(ids("b2"), List.of(), away.topology()), Map.of());
@@ -183,9 +196,9 @@ final class PlacementLessonsTest {
                 .isEqualTo("found 0 of 1, since each write set must still span 2 racks"
                         + " (b1 is in the ensemble already and is not registered, b2 is in rack r1 like slot 0 (b1),"
                         + " b3 is in the ensemble already and is not registered)");
-        // back elsewhere it goes well with b2
+        // After it registers in another rack, it can be paired with b2.
         assertThat(pair(strict, back.topology()).complete()).isTrue();
-        // the mistakes: the first rack remembered for ever, and one rack for all that is not known
+        // The faulty approaches remember the first rack forever, or use one rack for all unknown bookies.
         assertThat(pair(strict, before.topology()).complete()).isFalse();
         assertThat(pair(
                                 strict,
@@ -196,7 +209,7 @@ final class PlacementLessonsTest {
         registry.close();
     }
 
-    /** A ledger for b1 and b2 alone. */
+    /** Places a ledger when only b1 and b2 are available. */
     private static Choice pair(PlacementPolicy policy, Topology topology) {
         return policy.newEnsemble(
                 new Replication(2, 2, 1), new Candidates(ids("b1", "b2"), List.of(), topology), Map.of());
@@ -221,7 +234,7 @@ final class PlacementLessonsTest {
                         + " (b1 is in rack default-rack, b2 is in rack default-rack, b3 is in rack default-rack)");
     }
 
-    // ----
+    // ---- helpers
 
     private void register(Map<String, BookieRegistry> own, String name, String host, String labels) {
         TreeMap<String, String> properties = new TreeMap<>(Map.of(BookieServiceInfo.LABELS, labels));
@@ -243,7 +256,7 @@ final class PlacementLessonsTest {
                 new RandomPlacement(node.entropy()), policy(Strictness.PREFER, 2), policy(Strictness.REQUIRE, 2));
     }
 
-    /** Ends what asks for numbers without end. */
+    /** A source of randomness that fails after too many draws, which stops an endless loop. */
     private static final class Counted implements Entropy {
         private final Entropy source;
         private int numbers;

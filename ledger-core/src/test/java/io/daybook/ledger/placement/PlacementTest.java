@@ -36,7 +36,8 @@ final class PlacementTest {
             seen.addAll(choice.bookies());
         }
 
-        assertThat(seen).containsExactlyElementsOf(candidates.writable()); // nobody is left out for ever
+        // Every writable bookie is chosen eventually.
+        assertThat(seen).containsExactlyElementsOf(candidates.writable());
     }
 
     @Test
@@ -131,13 +132,15 @@ final class PlacementTest {
 
         for (int stay : new int[] {10, 20, 40, 40}) {
             quarantine.add(bookie, "timed out");
-            quarantine.add(bookie, "timed out"); // the same incident, told by another ledger
+            // Another ledger reports the same failure.
+            quarantine.add(bookie, "timed out");
             world.runFor(Duration.ofSeconds(stay - 1));
             assertThat(quarantine.contains(bookie)).as("%s s", stay - 1).isTrue();
             world.runFor(Duration.ofSeconds(2));
             assertThat(quarantine.contains(bookie)).as("%s s", stay + 1).isFalse();
         }
-        world.runFor(Duration.ofMinutes(2)); // good for long enough
+        // The bookie stays healthy long enough to reset its history.
+        world.runFor(Duration.ofMinutes(2));
         quarantine.add(bookie, "timed out");
         world.runFor(Duration.ofSeconds(11));
 

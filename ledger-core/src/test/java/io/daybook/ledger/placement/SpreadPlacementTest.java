@@ -17,7 +17,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** What rack-aware placement comes to in small clusters, against all that could have been chosen. */
+/** Compares rack-aware placement in small clusters with an exhaustive search of all possible placements. */
 final class SpreadPlacementTest {
 
     @Property(tries = 400)
@@ -83,7 +83,7 @@ final class SpreadPlacementTest {
         }
     }
 
-    /** A small cluster with everything that could be done in it. */
+    /** A small random cluster, with methods that enumerate its possible placements. */
     private static final class Case {
         private final SimRandom random;
         private final SimWorld world;
@@ -100,7 +100,8 @@ final class SpreadPlacementTest {
             for (int i = 0; i < count; i++) {
                 BookieId id = new BookieId("b" + i);
                 bookies.add(id);
-                if (random.below(8) > 0) { // else it does not say where it stands
+                if (random.below(8) > 0) {
+                    // About one bookie in eight has no rack label.
                     labels.put(id, Labels.parse("rack=r" + Math.min(random.below(racks), random.below(racks))));
                 }
             }
@@ -127,7 +128,7 @@ final class SpreadPlacementTest {
             return racks.size();
         }
 
-        /** Racks of the write set that spans fewest. */
+        /** Returns the smallest number of racks that any write set spans. */
         int least(List<BookieId> members) {
             int least = Integer.MAX_VALUE;
             for (int start = 0; start < members.size(); start++) {
@@ -178,7 +179,9 @@ final class SpreadPlacementTest {
             return slots;
         }
 
-        /** Every list that comes of {@code ensemble} by putting bookies from outside at {@code slots}. */
+        /**
+         * Returns every ensemble that results from replacing {@code slots} with bookies from outside {@code ensemble}.
+         */
         List<List<BookieId>> replaced(List<BookieId> ensemble, List<Integer> slots) {
             List<List<BookieId>> all = new ArrayList<>();
             for (List<BookieId> choice : arrangements(new ArrayList<>(), slots.size())) {
@@ -213,7 +216,9 @@ final class SpreadPlacementTest {
             return true;
         }
 
-        /** The largest number that each changed write set comes up to, or to all it could span by itself. */
+        /**
+         * Returns the largest spread that every changed write set reaches, where reaching its own maximum also counts.
+         */
         int goal(List<BookieId> before, List<Integer> slots, List<BookieId> after) {
             int goal = replication.writeQuorum();
             List<List<BookieId>> all = replaced(before, slots);

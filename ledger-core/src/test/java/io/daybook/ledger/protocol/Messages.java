@@ -8,13 +8,13 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Messages as text that can be compared, whatever buffers and arrays they hold. */
+/** Renders protocol messages as text, so that tests can compare them by content, including their buffers and arrays. */
 final class Messages {
     static final PooledByteBufAllocator ALLOCATOR = PooledByteBufAllocator.DEFAULT;
 
     private Messages() {}
 
-    /** All members in order; buffers and arrays as hexadecimal. Borrows. */
+    /** Renders all components of a message in order, with buffers and arrays in hexadecimal. Borrows the message. */
     static String text(Object message) {
         StringBuilder text = new StringBuilder(message.getClass().getSimpleName());
         for (RecordComponent component : message.getClass().getRecordComponents()) {
@@ -42,7 +42,7 @@ final class Messages {
         return String.valueOf(value);
     }
 
-    /** A frame of these bytes that does not begin at index 0, as frames on a connection do not. */
+    /** Wraps the bytes in a buffer whose reader index is not 0, like a frame from a real connection. */
     static ByteBuf frame(byte[] bytes) {
         return ALLOCATOR
                 .directBuffer(bytes.length + 3)
@@ -51,7 +51,7 @@ final class Messages {
                 .skipBytes(3);
     }
 
-    /** The bytes on the wire without the length before them, which must be right. */
+    /** Checks the length prefix of a frame, and returns the bytes after it. */
     static byte[] withoutLength(byte[] wire) {
         byte[] frame = new byte[wire.length - 4];
         System.arraycopy(wire, 4, frame, 0, frame.length);
@@ -61,7 +61,7 @@ final class Messages {
         return frame;
     }
 
-    /** Takes {@code encoded}. */
+    /** Returns the bytes in hexadecimal, and releases {@code encoded}. */
     static String hex(ByteBuf encoded) {
         String hex = ByteBufUtil.hexDump(encoded);
         encoded.release();

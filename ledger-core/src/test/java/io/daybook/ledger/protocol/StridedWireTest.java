@@ -10,7 +10,7 @@ import io.netty.buffer.Unpooled;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
-/** The worked example of docs/formats/wire.md, byte by byte, and what is not whole. */
+/** Tests the codec of strided reads against the worked example in docs/formats/wire.md, and with truncated input. */
 final class StridedWireTest {
     private static final Tag TAG = new Tag(Tag.V3, 7, 0);
     private static final String REQUEST = "0a07080310e80718" + "07c23e0c0805100a18032064" + "28808004";
@@ -87,7 +87,8 @@ final class StridedWireTest {
             ByteBuf torn = bytes(RECORDS.substring(0, 2 * length));
             Records walk = new Records(torn);
             if (length == 22) {
-                assertThat(walk.next()).isTrue(); // the first is whole, and nothing says that another follows
+                // The first record is complete, and nothing indicates that another should follow.
+                assertThat(walk.next()).isTrue();
                 assertThat(walk.next()).isFalse();
             } else {
                 assertThatThrownBy(() -> {

@@ -18,10 +18,13 @@ import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** The hand-written v3 codec must agree with protobuf-java about every frame, whole or damaged. */
+/** Checks that the hand-written v3 codec agrees with protobuf-java on every frame, whether valid or corrupt. */
 final class V3OracleTest {
 
-    /** Sub-message fields by operation of a request: number and whether it is bytes. */
+    /**
+     * The layout of one operation's sub-message: the numbers of its varint and bytes fields, and its highest flag
+     * value.
+     */
     private record Shape(int operation, int sub, int[] numbers, int[] bytes, int flagMax) {}
 
     private static final List<Shape> REQUESTS = List.of(
@@ -114,13 +117,14 @@ final class V3OracleTest {
         assertThat(add.body().refCnt()).isZero();
     }
 
-    /** Decodes by hand and through protobuf-java, and compares values or refusals; checks that nothing leaks. */
+    /** Decodes the bytes with both codecs, compares the values or rejections, and checks that no buffer leaks. */
     static void sameAsProtobuf(byte[] bytes, boolean request) {
         String byProtobuf = decode(bytes, request, false);
         String byHand = decode(bytes, request, true);
 
-        // An unknown status makes a message unreadable to protobuf, while we take it for an unknown outcome (R93).
-        // A number of eleven bytes is malformed; protobuf-java lets it pass when there is enough after it.
+        // Two differences are intended. protobuf-java rejects a message with an unknown status, which this codec reads
+        // as an unknown outcome (R93). This codec rejects a varint of eleven bytes, which protobuf-java accepts if
+        // enough input follows.
         if (!byHand.contains("UNKNOWN_STATE") && !byHand.contains("more than ten bytes")) {
             assertThat(byHand).as(java.util.HexFormat.of().formatHex(bytes)).isEqualTo(byProtobuf);
         }
@@ -201,7 +205,7 @@ final class V3OracleTest {
         return shuffled(random, parts);
     }
 
-    /** Fields with unknown numbers, with known numbers of another wire type, and groups. */
+    /** Adds fields with unknown numbers, fields with a known number but the wrong wire type, and groups. */
     private static void unknown(Random random, List<byte[]> parts) {
         while (rarely(random)) {
             int number = random.nextBoolean() ? 1 + random.nextInt(8) : 1 + random.nextInt(300);

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** The wire formats under fuzz. */
+/** The fuzz targets of the wire protocol codecs. */
 public final class WireTargets {
     private static final int COMPARED_BYTES_MAX = 2_000;
     private static final int WALKED_ENTRIES_MAX = 10_000;
@@ -33,7 +33,7 @@ public final class WireTargets {
                 Target.of("entry-list", WireTargets::entryList, MalformedFrameException.class, entryLists()));
     }
 
-    /** As a bookie reads it; groups are walked over, too. */
+    /** Decodes a request as a bookie does, including the entries of a group add. */
     private static void request(byte[] input) {
         ByteBuf frame = Messages.frame(input);
         boolean own;
@@ -63,15 +63,16 @@ public final class WireTargets {
         }
     }
 
-    /** Operations that protobuf-java knows nothing of here. */
+    /** Returns whether the operation is a Daybook extension, which the generated protobuf classes do not know. */
     private static boolean isOwn(Operation operation) {
         return operation == Operation.GROUP_ADD || operation == Operation.STRIDED_READ;
     }
 
-    /** What was read is written and read again as the same. */
+    /** Checks that a decoded request survives another round trip unchanged. */
     private static void repeats(Request request) {
+        // A v2 AUTH message does not encode the priority.
         boolean priorityIsLost =
-                request instanceof Request.Auth && request.tag().highPriority(); // v2 has no use for it
+                request instanceof Request.Auth && request.tag().highPriority();
         if (request instanceof Request.Refused
                 || priorityIsLost
                 || (!request.tag().v3() && request.tag().version() != 2)) {
@@ -161,7 +162,7 @@ public final class WireTargets {
                 .toList();
     }
 
-    /** Of the operations that stock bookies do not have. */
+    /** Returns seed requests for Daybook's extensions. */
     private static List<byte[]> ownRequests() {
         Tag tag = new Tag(Tag.V3, 5, 0);
         byte[] key = "twenty bytes of key!".getBytes(UTF_8);

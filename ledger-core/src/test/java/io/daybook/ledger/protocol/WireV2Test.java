@@ -74,7 +74,8 @@ final class WireV2Test {
             checkResponse(response, v);
             String encoded = Messages.hex(WireV2.encode(response, Messages.ALLOCATOR));
 
-            if (v.has("rc") && v.integer("rc") == 107) { // never sent to a v2 peer: it is told 101
+            if (v.has("rc") && v.integer("rc") == 107) {
+                // Code 107 is never sent to a v2 peer, which gets 101 instead.
                 assertThat(encoded).isEqualTo(HexFormat.of().formatHex(bytes).replaceFirst("0000006b", "00000065"));
             } else {
                 assertThat(encoded).as(v.text("name")).isEqualTo(HexFormat.of().formatHex(bytes));

@@ -156,7 +156,7 @@ final class WireV3Test {
 
     @Test
     void anUnknownStatusIsNeverSuccessOrAbsence() {
-        // outer and inner status 999
+        // Both the outer and the inner status are 999.
         byte[] add = HexFormat.of().parseHex("0a060803100218081" + "0e707aa060708e707102a1807");
 
         Response response = WireV3.decodeResponse(Messages.frame(add));

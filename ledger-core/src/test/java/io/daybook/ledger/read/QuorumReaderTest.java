@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Reading a ledger that is written, closed or damaged, over fake bookies. */
+/** Tests reading open, closed and damaged ledgers from fake bookies. */
 final class QuorumReaderTest {
     private final ClientWorld cluster = new ClientWorld(7, 4);
     private final LedgerClient client = cluster.client("c");

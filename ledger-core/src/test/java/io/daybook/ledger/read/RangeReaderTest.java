@@ -26,11 +26,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Several entries in one answer, of striped ledgers as well, and what can be wrong with such an answer. */
+/** Tests reads that return several entries per response, including those of striped ledgers, and faulty responses. */
 final class RangeReaderTest {
     private static final String STRIDED = "durable-fence,striped-batch-read";
     private static final Duration HEDGE_DELAY = ClientConfig.DEFAULT.hedgeDelay();
-    // The reader looks for late answers twice per delay
+    // The reader checks for slow responses twice per hedge delay.
     private static final Duration HEDGE_DELAY_ABOUT =
             HEDGE_DELAY.multipliedBy(7).dividedBy(4);
 
@@ -38,11 +38,12 @@ final class RangeReaderTest {
 
     @AfterEach
     void noAnswerIsKept() {
+        // The shared empty buffer always has a reference count of 1.
         cluster.bookies
                 .fakes
                 .values()
                 .forEach(fake -> assertThat(fake.lastRecords.refCnt())
-                        .isEqualTo(fake.stridedReads == 0 ? 1 : 0)); // an empty buffer counts as one
+                        .isEqualTo(fake.stridedReads == 0 ? 1 : 0));
     }
 
     @ParameterizedTest
@@ -55,7 +56,8 @@ final class RangeReaderTest {
         assertThat(texts(await(reader.read(42, 42)))).isEqualTo(expected(42, 42));
 
         assertThat(total(fake -> fake.stridedReads)).isBetween(1, 4 * ensemble);
-        assertThat(total(fake -> fake.reads)).isLessThanOrEqualTo(1 + writeQuorum); // the one entry, and the opening
+        // Single reads are used only for the one-entry range and for opening the ledger.
+        assertThat(total(fake -> fake.reads)).isLessThanOrEqualTo(1 + writeQuorum);
         assertThat(total(fake -> fake.batchReads)).isZero();
     }
 
@@ -120,7 +122,8 @@ final class RangeReaderTest {
         CompletableFuture<LedgerEntries> read = reader.read(0, 0);
         cluster.world.runFor(Duration.ofMillis(1));
 
-        cluster.bookies.callsThrow = true; // met by the timer that asks a second bookie
+        // The exception is thrown in the timer that sends the speculative read.
+        cluster.bookies.callsThrow = true;
 
         assertThatThrownBy(() -> await(read))
                 .isInstanceOf(LedgerException.ProtocolBroken.class)
@@ -202,7 +205,8 @@ final class RangeReaderTest {
         cluster.bookies.fake("b3").latencyNanos *= 20;
         var range = reader.read(0, 199);
         cluster.world.runUntil(() -> total(fake -> fake.stridedReads) == 1, Duration.ofSeconds(1));
-        cluster.world.runFor(Duration.ofNanos(100_000)); // the reader has them
+        // By now the reader has received these entries.
+        cluster.world.runFor(Duration.ofNanos(100_000));
         assertThat(range).isNotDone();
 
         range.cancel(true);
@@ -216,7 +220,8 @@ final class RangeReaderTest {
     void aSilentBookieIsOvertakenLongBeforeItsTimeOut() {
         LedgerReader reader = reader(3, new Replication(3, 3, 2), 200);
         for (int i = 0; i < 100; i++) {
-            texts(await(reader.read(0, 199))); // so that it is known how long answers take
+            // Warm up the latency histogram.
+            texts(await(reader.read(0, 199)));
         }
         cluster.bookies.fakes.values().forEach(fake -> fake.silent = true);
         cluster.bookies.fake("b2").silent = false;
@@ -235,7 +240,8 @@ final class RangeReaderTest {
         hung.silent = true;
         int before = hung.calls;
 
-        Duration longest = scan(reader, 60); // so few that nothing is known about usual times
+        // These are too few reads to estimate the usual latency.
+        Duration longest = scan(reader, 60);
 
         assertThat(longest).isBetween(HEDGE_DELAY, HEDGE_DELAY_ABOUT);
         assertThat(hung.calls - before).isEqualTo(1);
@@ -245,7 +251,8 @@ final class RangeReaderTest {
     void noRangeWaitsMuchLongerThanTheHedgeDelayWhenTooManyWereHedgedAlready() {
         LedgerReader reader = reader(3, new Replication(3, 3, 2), 3000);
         FakeBookies.Fake hung = preferred(reader);
-        scan(reader, 100); // so that it is known how long answers take
+        // Warm up the latency histogram.
+        scan(reader, 100);
         hung.silent = true;
         int before = hung.calls;
 
@@ -280,8 +287,9 @@ final class RangeReaderTest {
                 .build();
         ClientConfig config = ClientConfig.from(tree.section("client"));
         LedgerClient client = cluster.client("c", config);
+        // The entries are larger than the reader's initial estimate.
         LedgerReader reader =
-                written(client, new Replication(3, 3, 2), 3000, "entry ".repeat(333)); // more than is guessed at first
+                written(client, new Replication(3, 3, 2), 3000, "entry ".repeat(333));
 
         assertThat(texts(await(reader.read(0, 2999)))).hasSize(3000);
 
@@ -290,9 +298,9 @@ final class RangeReaderTest {
         assertThat(total(fake -> fake.stridedReads)).isBetween(6, 20);
     }
 
-    // ---- parts
+    // ---- helpers
 
-    /** The one that is asked first for all entries of a short ledger. */
+    /** Returns the bookie that is tried first for all entries of a short ledger. */
     private FakeBookies.Fake preferred(LedgerReader reader) {
         texts(await(reader.read(0, 9)));
         List<FakeBookies.Fake> asked = cluster.bookies.fakes.values().stream()
@@ -302,7 +310,7 @@ final class RangeReaderTest {
         return asked.get(0);
     }
 
-    /** Reads so many ranges one after another; returns how long the slowest took. */
+    /** Reads {@code ranges} ranges in sequence, and returns the duration of the slowest read. */
     private Duration scan(LedgerReader reader, int ranges) {
         long longest = 0;
         for (int range = 0; range < ranges; range++) {

@@ -18,14 +18,17 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** One bookie is a hundred times slower than the others, and the writer goes on at their pace within its budget. */
+/**
+ * Tests a writer with one bookie that is a hundred times slower than the others. The writer must keep the pace of the
+ * fast bookies and stay within its lag budget.
+ */
 final class SlowBookieTest {
     private static final int ENTRIES = 2000;
     private static final int BUDGET = 64 << 10;
     private static final int BURST = 16;
     private static final int ENTRY = 1000;
 
-    /** Appends in bursts; returns the most bytes that were open at {@code slow}. */
+    /** Appends in bursts, and returns the peak number of bytes in flight to {@code slow}. */
     private static long load(ClientWorld cluster, LedgerWriter writer, BookieId slow) {
         long most = 0;
         for (int i = 0; i < ENTRIES; i += BURST) {
@@ -106,7 +109,7 @@ final class SlowBookieTest {
         client.close();
     }
 
-    /** How many bookies two ledgers have in common. */
+    /** Returns the number of bookies that the ensembles of two ledgers share. */
     private static long shared(LedgerWriter one, LedgerWriter other) {
         List<BookieId> members = one.metadata().lastFragment().bookies();
         return other.metadata().lastFragment().bookies().stream()

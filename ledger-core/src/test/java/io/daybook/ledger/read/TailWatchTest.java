@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A reader that follows a writer through trouble, in virtual time. */
+/** Tests a tailing reader under bookie and metadata faults, in simulated time. */
 final class TailWatchTest {
     private static final Duration PACE = Duration.ofMillis(2);
     private static final Duration PAUSE = Duration.ofMillis(300);
@@ -32,7 +32,10 @@ final class TailWatchTest {
     private final List<Long> acknowledged = new ArrayList<>();
     private final List<Long> delivered = new ArrayList<>();
 
-    /** Polls for one entry after the other; {@code atOnce} inside the call that brings the one before, else in a task of its own. */
+    /**
+     * Polls for each entry in turn. If {@code inCallback} is true, the next poll starts inside the callback of the
+     * previous one, and otherwise in a separate task.
+     */
     private void follow(LedgerReader reader, boolean atOnce) {
         reader.poll(delivered.size(), Duration.ofMinutes(1)).thenAccept(poll -> {
             LedgerEntry along = poll.entry();
@@ -57,7 +60,10 @@ final class TailWatchTest {
         }
     }
 
-    /** Runs into {@code trouble} while the reader follows; returns how long deliveries took once it was there for a while. */
+    /**
+     * Injects {@code fault} while the reader is tailing, and returns the delivery latencies after the fault has lasted
+     * for a while.
+     */
     private List<Duration> delays(boolean atOnce, Duration pause, Runnable trouble) {
         LedgerClient writing = cluster.client("w");
         LedgerClient reading = cluster.client("r");
@@ -72,7 +78,8 @@ final class TailWatchTest {
         int settled = acknowledged.size();
         for (int burst = 0; burst < 100; burst++) {
             append(writer, 20);
-            cluster.world.runFor(pause); // what came last needs no other append
+            // The last entry must arrive without a further append.
+            cluster.world.runFor(pause);
         }
 
         assertThat(delivered).hasSameSizeAs(acknowledged);
@@ -123,7 +130,8 @@ final class TailWatchTest {
         List<Duration> delays = delays(atOnce, PAUSE, () -> cluster.bookies.fake("b2").silent = true);
 
         assertThat(delays.get(delays.size() * 95 / 100)).isLessThan(Duration.ofMillis(3));
-        assertThat(delays.get(delays.size() - 1)).isLessThan(Duration.ofMillis(25)); // until a second one was asked
+        // The latency is about the delay before the second poll.
+        assertThat(delays.get(delays.size() - 1)).isLessThan(Duration.ofMillis(25));
     }
 
     @ParameterizedTest

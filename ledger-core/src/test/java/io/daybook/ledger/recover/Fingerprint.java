@@ -21,11 +21,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A number over all fields of an object and of what it refers to: equal for equal states. Traces, effects and other functions
- * are not state and do not count; a class it cannot look into is an error, not a guess.
+ * A 64-bit hash of an object graph, computed by reflection, that is equal for equal states. Traces, effects and other
+ * functions are not state and are ignored. A class that cannot be inspected is an error.
  *
- * <p>{@link #ofSlots} takes apart what a machine knows of each slot of an ensemble from the rest: then there is a number for each slot, and one that is
- * the same when slots change places. About slots are fields marked {@link SlotBits}, and arrays with as many places as there are slots.
+ * <p>{@link #ofSlots} hashes a state machine's per-slot data separately. The result is then one hash per slot, and one
+ * hash of the rest that does not change when slots are permuted. Per-slot data are the fields marked {@link SlotBits},
+ * and arrays whose length is the number of slots.
  */
 final class Fingerprint {
     private static final ClassValue<Part[]> PARTS = new ClassValue<>() {
@@ -38,14 +39,15 @@ final class Fingerprint {
     private static final ClassValue<Boolean> STATELESS = new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
+            // A hidden class is a lambda.
             return DecisionTrace.class.isAssignableFrom(type)
                     || AppendEffects.class.isAssignableFrom(type)
                     || LedgerRecovery.Effects.class.isAssignableFrom(type)
-                    || type.isHidden(); // a lambda
+                    || type.isHidden();
         }
     };
 
-    /** Whether it does not matter if two places hold the same object or two equal ones. */
+    /** Whether a class has value semantics, so that it does not matter if two references share an instance. */
     private static final ClassValue<Boolean> VALUE = new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
@@ -57,13 +59,15 @@ final class Fingerprint {
         }
     };
 
-    private static final long END = -1; // no index
+    // A terminator that cannot be an index.
+    private static final long END = -1;
     private static final long SEED = 0x9E3779B97F4A7C15L;
 
     private final IdentityHashMap<Object, Integer> met = new IdentityHashMap<>();
     private final Set<Class<?>> without = new HashSet<>();
     private final Set<Class<?>> withoutSlotBits = new HashSet<>();
-    private final long[] slots; // a number for each, if they are taken apart
+    // One hash per slot, if slots are hashed separately.
+    private final long[] slots;
     private long value = SEED;
 
     Fingerprint() {
@@ -75,24 +79,24 @@ final class Fingerprint {
         Arrays.fill(this.slots, SEED);
     }
 
-    /** One that takes so many slots apart. */
+    /** Creates a fingerprint that hashes this many slots separately. */
     static Fingerprint ofSlots(int slots) {
         return new Fingerprint(slots);
     }
 
-    /** Leaves objects of {@code types} out from here on. */
+    /** Ignores objects of {@code types} from now on. */
     Fingerprint without(Class<?>... types) {
         without.addAll(List.of(types));
         return this;
     }
 
-    /** Leaves out from here on what objects of {@code type} mark as {@link SlotBits}. */
+    /** Ignores the {@link SlotBits} fields of {@code type} from now on. */
     Fingerprint withoutSlotBitsOf(Class<?> type) {
         withoutSlotBits.add(type);
         return this;
     }
 
-    /** Folds in all that {@code object} consists of. */
+    /** Adds {@code object} and everything that it refers to. */
     Fingerprint add(@Nullable Object object) {
         if (object == null) {
             fold(0);
@@ -108,7 +112,8 @@ final class Fingerprint {
         } else if (object instanceof Duration duration) {
             fold(duration.toNanos());
         } else if (object instanceof Throwable) {
-            fold(object.getClass().getName().hashCode()); // what it says matters to people only
+            // Only the type matters; the message is for people.
+            fold(object.getClass().getName().hashCode());
         } else if (!STATELESS.get(object.getClass()) && !without.contains(object.getClass())) {
             Integer known = VALUE.get(object.getClass()) ? null : met.putIfAbsent(object, met.size());
             if (known == null) {
@@ -120,17 +125,17 @@ final class Fingerprint {
         return this;
     }
 
-    /** Over everything, or what is not about one slot. */
+    /** Returns the hash of everything except the data that is hashed per slot. */
     long value() {
         return value;
     }
 
-    /** Over what is about {@code slot}. */
+    /** Returns the hash of the data of {@code slot}. */
     long ofSlot(int slot) {
         return slots[slot];
     }
 
-    /** {@code one} with {@code part} behind it. */
+    /** Combines the hash {@code one} with {@code part}, in an order-dependent way. */
     static long mix(long one, long part) {
         long mixed = (one ^ part) * 0xBF58476D1CE4E5B9L;
         return mixed ^ mixed >>> 29;
@@ -144,7 +149,8 @@ final class Fingerprint {
             }
         } else if (object instanceof long[] numbers) {
             for (int i = 0; i < numbers.length; i++) {
-                if (numbers[i] != 0) { // most places of a window are empty
+                if (numbers[i] != 0) {
+                    // Most positions of a window are empty.
                     fold(i);
                     fold(numbers[i]);
                 }
@@ -195,7 +201,8 @@ final class Fingerprint {
             }
         } else if (found.getClass().isArray()
                 && Array.getLength(found) == slots.length
-                && !(found instanceof BookieId[])) { // who never change places
+                && !(found instanceof BookieId[])) {
+                    // The members of an ensemble are never permuted.
             foldEach(found);
         } else {
             add(found);

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The recoverer alone, schedule by schedule; X numbers are the counterexamples of the protocol. */
+/**
+ * Tests the recovery state machine with hand-written event orders. X numbers refer to the counterexamples in
+ * docs/protocol.md.
+ */
 final class LedgerRecoveryTest {
     private final RecoveryHarness r = new RecoveryHarness();
     private final LedgerMetadata open = RecoveryHarness.open(Replication.DEFAULT, "b1", "b2", "b3");
@@ -72,7 +75,7 @@ final class LedgerRecoveryTest {
         assertThat(r.failure).isInstanceOf(LedgerException.NoSuchLedger.class);
     }
 
-    // ---- fencing (R47, first column)
+    // ---- fencing (R47)
 
     @Test
     void readsOnOnceEverySlotIsFenced() {
@@ -82,7 +85,8 @@ final class LedgerRecoveryTest {
         assertThat(r.reads).isEmpty();
         r.fencedEmpty(2);
 
-        assertThat(r.reads).startsWith("b3 e5", "b1 e5", "b2 e5"); // from the best confirmed id on
+        // Reading starts after the highest LAC.
+        assertThat(r.reads).startsWith("b3 e5", "b1 e5", "b2 e5");
     }
 
     @Test
@@ -98,7 +102,8 @@ final class LedgerRecoveryTest {
         r.pauseOver(TimerKind.FENCE);
 
         assertThat(r.reads).startsWith("b3 e5");
-        r.fenced(2, 9, 8); // too late to move the start
+        // This response is too late to change the starting entry.
+        r.fenced(2, 9, 8);
         assertThat(r.reads).startsWith("b3 e5");
     }
 
@@ -164,9 +169,8 @@ final class LedgerRecoveryTest {
 
     @Test
     void x6EveryReadFences() {
-        // Reads have no other kind: what asks for an entry is the effect that fences. A late answer that was never
-        // certain
-        // leaves the entry undecided instead of absent.
+        // The state machine has no read effect that does not fence. A response that is not definite leaves the entry
+        // undecided instead of absent.
         r.start(open);
         r.fencedEmpty(0);
         r.fencedEmpty(1);
@@ -191,7 +195,8 @@ final class LedgerRecoveryTest {
         }
 
         assertThat(r.reads).noneMatch(read -> read.startsWith("b4"));
-        assertThat(r.writes).hasSize(1); // and nobody learns of b4 before the end (R52)
+        // b4 is not written to the metadata before the close (R52).
+        assertThat(r.writes).hasSize(1);
         r.absentEverywhere(10);
         for (int entry = 0; entry < 10; entry++) {
             r.ok("b4", entry);
@@ -210,7 +215,7 @@ final class LedgerRecoveryTest {
 
         assertThat(r.reads).allMatch(read -> Integer.parseInt(read.substring(4)) >= 2000);
         r.absentEverywhere(2000);
-        // the length is that of the last sealed entry, from the fragment that has it
+        // The length comes from the last entry of the previous fragment, and is read from that fragment's bookies.
         assertThat(r.lengthReads).containsExactly("b2 e1999", "b3 e1999", "b1 e1999");
         r.recovery.onLengthReply(r.attempt, -1);
         r.recovery.onLengthReply(r.attempt, 777);
@@ -235,7 +240,8 @@ final class LedgerRecoveryTest {
     void x14WriteBacksAreTheBytesThatWereRead() {
         r.start(open).fencedAllEmpty();
         r.found(0, 0, -1);
-        r.found(1, 1, -1); // the writer's own confirmed id, not the recoverer's
+        // The entry carries the writer's LAC, not the recovery's.
+        r.found(1, 1, -1);
         r.ok("b1", 0);
         r.ok("b2", 0);
 
@@ -243,7 +249,7 @@ final class LedgerRecoveryTest {
         assertThat(r.copies.get(1).getLong(16)).isEqualTo(-1);
     }
 
-    // ---- write-backs and local changes
+    // ---- write-backs and unpublished ensemble changes
 
     @Test
     void aWriteBackIsFinishedAtTheAckQuorumAndTheLengthIsThatOfTheLastEntry() {
@@ -297,9 +303,11 @@ final class LedgerRecoveryTest {
         r.found(0, 1, -1);
         r.absentEverywhere(2);
         r.ok("b1", 0);
-        r.ok("b2", 0); // entry 0 is finished
+        // The write-back of entry 0 is complete.
+        r.ok("b2", 0);
         r.ok("b3", 1);
-        r.answer("b3", 0, Status.READ_ONLY); // the slot of b3 fails: its ack for entry 1 is withdrawn
+        // b3 fails, so its ack of entry 1 is discarded.
+        r.answer("b3", 0, Status.READ_ONLY);
         r.ok("b1", 1);
         assertThat(r.writes).hasSize(1);
         r.ok("b4", 1);
@@ -362,7 +370,7 @@ final class LedgerRecoveryTest {
         assertThat(r.failure).isInstanceOf(LedgerException.Unauthorized.class);
     }
 
-    // ---- closing (R48 steps 9 and 10)
+    // ---- closing (R48)
 
     @Test
     void somebodyElsesSealIsAdopted() {
@@ -408,7 +416,8 @@ final class LedgerRecoveryTest {
 
         assertThat(r.fences).endsWith("b7", "b2", "b3");
         assertThat(r.attempt).isEqualTo(2);
-        r.recovery.onFenceReply(1, 0, Status.NO_SUCH_ENTRY, null); // of the first attempt: nothing
+        // A response from the first attempt is ignored.
+        r.recovery.onFenceReply(1, 0, Status.NO_SUCH_ENTRY, null);
         r.fencedEmpty(1);
         assertThat(r.pauses).noneMatch(p -> p.attempt() == 2);
     }

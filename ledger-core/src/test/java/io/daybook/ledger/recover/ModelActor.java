@@ -1,9 +1,9 @@
 package io.daybook.ledger.recover;
 
-/** Whoever sends calls in a {@link ModelWorld}, and waits for metadata. */
+/** A writer or recovery in a {@link ModelWorld}, which sends requests to bookies and waits for metadata writes. */
 interface ModelActor {
     boolean ended();
 
-    /** Whether the answer to {@code call} cannot matter any more, according to what the actor has asked for since. */
+    /** Returns whether the response to {@code call} can no longer affect this actor, judging by its later requests. */
     boolean pastCaring(ModelCall call);
 }

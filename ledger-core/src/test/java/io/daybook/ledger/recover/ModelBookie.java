@@ -2,7 +2,9 @@ package io.daybook.ledger.recover;
 
 import java.util.TreeMap;
 
-/** What one bookie knows of the ledger of a {@link ModelWorld}. It does what it is asked at once and loses nothing. */
+/**
+ * One bookie's state of the ledger in a {@link ModelWorld}. It executes each request atomically and never loses data.
+ */
 final class ModelBookie {
     final TreeMap<Long, byte[]> entries = new TreeMap<>();
     boolean fenced;

@@ -1,16 +1,18 @@
 package io.daybook.ledger.recover;
 
-/** What may still go wrong in a {@link ModelWorld}. */
+/** The number of faults that may still be injected into a {@link ModelWorld}. */
 final class ModelBudget {
-    int failures; // calls that time out
-    int crashes; // processes that end
+    // Remaining request timeouts.
+    int failures;
+    // Remaining process crashes.
+    int crashes;
 
     ModelBudget(ModelShape shape) {
         this.failures = shape.failures();
         this.crashes = shape.crashes();
     }
 
-    /** Nothing goes wrong any more. */
+    /** Allows no further faults. */
     void clear() {
         failures = 0;
         crashes = 0;

@@ -5,13 +5,17 @@ import java.util.Arrays;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One call to a bookie: what it does there, and what its caller is told. It may be executed after its caller was told that it timed out. */
+/**
+ * One request to a model bookie: its effect on the bookie, and the response to its caller. It may still be executed
+ * after the caller has seen it time out.
+ */
 final class ModelCall {
     private static final String[] ACTS = {"is executed", "is answered", "times out"};
     private static final int EXECUTED = 0;
     private static final int ANSWERED = 1;
     private static final int TIMED_OUT = 2;
-    private static final long DOWN = 1; // outcomes of other calls are larger
+    // The outcome if the bookie is down. Other outcomes have larger numbers.
+    private static final long DOWN = 1;
 
     final int number;
     final ModelActor caller;
@@ -22,10 +26,12 @@ final class ModelCall {
     final BookieId bookie;
     private final ModelWorld world;
     private final ModelBookie at;
-    private final long detail; // what else tells it from others
+    // Additional data that distinguishes this request from others.
+    private final long detail;
     private final Function<ModelBookie, Answer> execute;
     private final Runnable timedOut;
-    private @Nullable Answer answer; // once executed
+    // Set once the request has been executed.
+    private @Nullable Answer answer;
     private boolean told;
 
     ModelCall(
@@ -53,12 +59,12 @@ final class ModelCall {
         this.timedOut = timedOut;
     }
 
-    /** Whether nothing that matters can come of it any more. */
+    /** Returns whether this request can no longer affect the model. */
     boolean over() {
         return heard() && (executed() || at.down || inVain());
     }
 
-    /** Whether nobody waits for the answer. */
+    /** Returns whether the caller no longer waits for the response. */
     private boolean heard() {
         return told || caller.ended() || world.leavesOutIdle() && caller.pastCaring(this);
     }
@@ -67,7 +73,7 @@ final class ModelCall {
         return answer != null;
     }
 
-    /** Whether its execution, now or later, changes nothing. */
+    /** Returns whether executing this request, now or later, would change nothing. */
     private boolean inVain() {
         return switch (kind) {
             case LENGTH -> true;
@@ -103,7 +109,10 @@ final class ModelCall {
         }
     }
 
-    /** Whether the connection has brought all that was asked, or answered, before: it keeps the order of calls alike. */
+    /**
+     * Returns whether all earlier requests (or responses) of the same kind on this connection have been delivered. A
+     * connection preserves their order.
+     */
     private boolean first(boolean answers) {
         for (ModelCall other : world.calls().underWay()) {
             if (other == this) {
@@ -125,7 +134,7 @@ final class ModelCall {
         how.run();
     }
 
-    /** Equal for equal calls of one caller to one bookie, whichever that is. */
+    /** Returns a hash that is equal for equal requests, whichever caller and bookie they connect. */
     long fingerprint() {
         return new Fingerprint()
                 .add(kind)
@@ -146,7 +155,7 @@ final class ModelCall {
         return "%s: %s %s of e%s, slot %s at %s".formatted(caller, kind, attempt, entry, slot, bookie);
     }
 
-    /** What is asked. */
+    /** The type of a request. */
     enum Kind {
         ADD,
         FENCE,
@@ -155,14 +164,15 @@ final class ModelCall {
         WRITE_BACK
     }
 
-    /** What the caller is told, with a number for its meaning. */
+    /** A response: a number that identifies its content, and the action that delivers it to the caller. */
     record Answer(long meaning, Runnable tell) implements Runnable {
         static final long OK = 2;
         static final long NOTHING = 3;
         static final long REFUSED = 4;
-        static final long OK_LENGTH = 2L << 32; // and the length
+        // The length is added to this value.
+        static final long OK_LENGTH = 2L << 32;
 
-        /** The meaning of an answer that brings {@code copy}. */
+        /** Returns the identifying number of a response that contains {@code copy}. */
         static long of(byte[] copy) {
             return 1L << 32 | Arrays.hashCode(copy) & 0xFFFFFFFFL;
         }

@@ -3,10 +3,12 @@ package io.daybook.ledger.recover;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The calls of a {@link ModelWorld}. */
+/** The bookie requests of a {@link ModelWorld}. */
 final class ModelCalls {
-    private final List<ModelCall> all = new ArrayList<>(); // ever sent, by number
-    private final List<ModelCall> underWay = new ArrayList<>(); // of which something may still come, in the order sent
+    // All requests ever sent, indexed by number.
+    private final List<ModelCall> all = new ArrayList<>();
+    // The requests that can still have an effect, in the order in which they were sent.
+    private final List<ModelCall> underWay = new ArrayList<>();
 
     int nextNumber() {
         return all.size();

@@ -2,7 +2,10 @@ package io.daybook.ledger.recover;
 
 import java.util.Arrays;
 
-/** Events of a {@link ModelWorld} as numbers: what kind, whose or which, and what of it. */
+/**
+ * A list of {@link ModelWorld} events. Each is packed into an int that holds its kind, the index of its actor or
+ * request, and an action.
+ */
 final class ModelEvents {
     static final int WRITER = 0;
     static final int RECOVERER = 1;

@@ -9,11 +9,11 @@ import io.netty.buffer.Unpooled;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** What must hold in a {@link ModelWorld} once its ledger is closed. */
+/** The invariants that must hold in a {@link ModelWorld} once its ledger is closed. */
 final class ModelInvariants {
     private ModelInvariants() {}
 
-    /** What does not hold, or null. */
+    /** Returns a description of a violated invariant, or null if all hold. */
     static @Nullable String violated(ModelWorld world) {
         LedgerMetadata record = world.record().now();
         if (!record.closed()) {
@@ -52,7 +52,7 @@ final class ModelInvariants {
                 : "the length is %s for %s entries".formatted(record.length(), last + 1);
     }
 
-    /** Payload and length; the confirmed id may differ. */
+    /** Compares the payload and length of two copies. Their LACs may differ. */
     private static boolean sameContent(byte[] one, byte[] other) {
         return Arrays.equals(one, 0, 16, other, 0, 16) && Arrays.equals(one, 24, one.length, other, 24, other.length);
     }

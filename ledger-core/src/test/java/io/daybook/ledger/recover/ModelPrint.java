@@ -4,23 +4,28 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The state of a {@link ModelWorld} as one number.
+ * Hashes the state of a {@link ModelWorld}.
  *
- * <p>{@link #ofClass} gives all states one number that differ only in the names of recoverers, and of bookies where these are alike
- * ({@link ModelShape#bookiesAlike}). One of them may stand for all: names decide nothing, so what can happen in one of these states can happen in the
- * others to whoever has the other name, and what must hold knows no names either.
+ * <p>{@link #ofClass} applies symmetry reduction. It gives the same hash to states that differ only by a permutation of
+ * the recoverers, or of the bookies if they are interchangeable ({@link ModelShape#bookiesAlike}). One state can
+ * represent such a class, because neither the transitions nor the invariants depend on identities.
  *
- * <p>A state is what all share, what each recoverer knows in general, and for each bookie what it holds, what is under way to it, and what each recoverer
- * knows of its slot. Renaming bookies changes the order of the last, so they are folded in ascending order; renaming recoverers changes their order
- * everywhere, so all orders are tried and the least number is taken. {@code ModelReductionTest} compares the classes with renamed worlds.
+ * <p>A state consists of shared data, each recoverer's general data, and per-bookie data: the bookie's entries, the
+ * requests in flight to it, and each recoverer's view of its slot. The per-bookie hashes are sorted, which makes the
+ * result independent of the order of the bookies. For recoverers, all permutations are hashed and the smallest hash is
+ * used. {@code ModelReductionTest} checks the classes against explicitly permuted worlds.
  */
 final class ModelPrint {
     private final ModelWorld world;
     private final boolean alike;
-    private final Fingerprint[] machines; // of each recoverer
-    private final long[] general; // what each recoverer knows and waits for, bookies aside
-    private final long[] own; // what each bookie is, and the writer's calls to it
-    private final long[][] calls; // of each recoverer to each bookie
+    // The state machine of each recoverer.
+    private final Fingerprint[] machines;
+    // Each recoverer's state and pending steps, apart from per-bookie data.
+    private final long[] general;
+    // Each bookie's state, and the writer's requests to it.
+    private final long[] own;
+    // The requests of each recoverer to each bookie.
+    private final long[][] calls;
     private long common;
 
     private ModelPrint(ModelWorld world, boolean alike) {
@@ -34,7 +39,7 @@ final class ModelPrint {
         this.calls = new long[recoverers][bookies];
     }
 
-    /** A number that no other state has. */
+    /** Returns a hash that identifies exactly this state. */
     static long ofState(ModelWorld world) {
         ModelPrint print = new ModelPrint(world, false);
         print.look();
@@ -43,7 +48,7 @@ final class ModelPrint {
         return print.inOrder(asNamed);
     }
 
-    /** A number that all states have that differ in names only, and no others. */
+    /** Returns a hash that is shared by exactly the states that are permutations of this one. */
     static long ofClass(ModelWorld world) {
         ModelPrint print = new ModelPrint(world, world.shape().bookiesAlike());
         print.look();
@@ -53,7 +58,10 @@ final class ModelPrint {
                 .orElseThrow();
     }
 
-    /** What recoverers and bookies are, each alone; what is under way is a set, whatever the order in which it came about. */
+    /**
+     * Hashes each recoverer and bookie separately. Requests in flight are hashed as a set, so their order does not
+     * matter.
+     */
     private void look() {
         Fingerprint shared = new Fingerprint()
                 .add(world.record().now())
@@ -95,7 +103,7 @@ final class ModelPrint {
         }
     }
 
-    /** The number of the state if the recoverers had these names. */
+    /** Returns the hash of the state with the recoverers in the given order. */
     private long inOrder(int[] order) {
         long[] bookies = own.clone();
         for (int i = 0; i < bookies.length; i++) {
@@ -117,7 +125,7 @@ final class ModelPrint {
         return value;
     }
 
-    /** All orders of so many. */
+    /** Returns all permutations of {@code size} elements. */
     private static List<int[]> orders(int size) {
         return switch (size) {
             case 1 -> List.of(new int[] {0});

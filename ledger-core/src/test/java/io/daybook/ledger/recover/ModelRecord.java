@@ -6,13 +6,19 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The ledger's record in a linearizable store whose answers arrive, and everything else that an actor waits for and no bookie gives. */
+/**
+ * The ledger's metadata in a linearizable store that never loses a response. This class also holds the other steps that
+ * actors wait for, apart from bookie requests, such as timers.
+ */
 final class ModelRecord {
-    private final List<ModelStep> all = new ArrayList<>(); // by number
-    private final List<ModelStep> steps = new ArrayList<>(); // not taken yet
+    // All steps ever created, indexed by number.
+    private final List<ModelStep> all = new ArrayList<>();
+    // The pending steps.
+    private final List<ModelStep> steps = new ArrayList<>();
     private LedgerMetadata record;
     private int version;
-    private @Nullable LedgerMetadata sealed; // as first written
+    // The first closed metadata that was written.
+    private @Nullable LedgerMetadata sealed;
 
     ModelRecord(LedgerMetadata record) {
         this.record = record;
@@ -30,13 +36,13 @@ final class ModelRecord {
         return record.closed();
     }
 
-    /** The record as it was first closed. */
+    /** Returns the first closed metadata that was written, or null if there is none. */
     @Nullable
     LedgerMetadata sealed() {
         return sealed;
     }
 
-    /** What has not come yet. */
+    /** Returns the pending steps. */
     List<ModelStep> steps() {
         return steps;
     }
@@ -45,7 +51,10 @@ final class ModelRecord {
         return all.get(number);
     }
 
-    /** Writes {@code next}, some time, if the record is at {@code expected} then; {@code caller} is told some time later. */
+    /**
+     * Schedules a step that writes {@code next} if the version is then {@code expected}. A later step reports the
+     * result to {@code caller}.
+     */
     void compareAndSet(ModelActor caller, LedgerMetadata next, int expected, Runnable applied, Runnable conflict) {
         later(caller, ModelStep.Kind.WRITE, next, expected, () -> false, () -> {
             boolean happens = version == expected;

@@ -20,7 +20,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A recoverer of a {@link ModelWorld}: the production state machine, which begins at some moment. */
+/** A recovering client in a {@link ModelWorld}. It runs the production state machine, and may start at any point. */
 final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
     private static final String[] ACTS = {"starts", "crashes"};
 
@@ -32,10 +32,13 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
     private boolean started;
 
     private int lastAttempt;
-    private boolean reading; // in this attempt, from here on
-    private long asked; // the last entry asked for, of each bookie
+    // This and the following fields describe the current attempt.
+    private boolean reading;
+    // The last entry that was requested from the bookies.
+    private long asked;
     private long undecided;
-    private final int[] stored; // answers to write-backs of each entry
+    // The number of write-back acknowledgements of each entry.
+    private final int[] stored;
     private boolean endFound;
     private boolean sealing;
     private @Nullable LedgerException failure;
@@ -60,7 +63,7 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
         alive = false;
     }
 
-    /** Why it gave up, or null. */
+    /** Returns why the recovery failed, or null if it has not. */
     @Nullable
     LedgerException failure() {
         return failure;
@@ -93,14 +96,17 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
     }
 
     /**
-     * Whether fences are not looked at any more: entries are read one at a time whatever fences have shown, and no copy of the only one confirms any, so the
-     * length of a confirmed one is never asked for.
+     * Returns whether further fence responses cannot matter. That is the case when entries are read one at a time
+     * regardless of those responses, and the ledger's only entry carries no LAC, so no length is ever taken from them.
      */
     private boolean pastFences() {
         return reading && shape.window() == 1 && shape.entries() == 1;
     }
 
-    /** Whether a write-back that comes after its quorum can only confirm what is confirmed. */
+    /**
+     * Returns whether further write-back responses for {@code entry} cannot matter, because it already has its ack
+     * quorum.
+     */
     private boolean pastWriteBack(long entry) {
         return shape.recoverersUntroubled()
                 && shape.window() == 1
@@ -111,7 +117,8 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
         if (ended()) {
             return;
         }
-        if (!started && (index == 0 || world.recoverers().get(index - 1).started)) { // one is like the other
+        if (!started && (index == 0 || world.recoverers().get(index - 1).started)) {
+            // Recoverers are interchangeable, so they start in index order.
             events.add(ModelEvents.RECOVERER, index, 0);
         } else if (started && world.budget().crashes > 0) {
             events.add(ModelEvents.RECOVERER, index, 1);
@@ -132,7 +139,7 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
         return name + " " + ACTS[what];
     }
 
-    /** Folds in what the future depends on. */
+    /** Adds the state that can affect later events to {@code print}. */
     void addTo(Fingerprint print) {
         print.add(alive).add(started).add(recovery.phase());
         if (!world.leavesOutIdle()) {
@@ -143,7 +150,7 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
         }
     }
 
-    /** Leaves out what of the machine cannot matter any more. */
+    /** Excludes the parts of the state machine that can no longer affect later events. */
     private void forget(Fingerprint print) {
         if (sealing || pastFences()) {
             print.without(FenceQuorum.class);

@@ -1,20 +1,23 @@
 package io.daybook.ledger.recover;
 
 /**
- * What a {@link StateSearch} may leave out because something else stands for it. {@code ModelReductionTest} searches small ledgers with and without each.
+ * The state-space reductions of a {@link StateSearch}. {@code ModelReductionTest} searches small models with and
+ * without each of them.
  */
 enum ModelReduction {
     /**
-     * What can no longer change anything does not happen, and what a machine no longer looks at does not tell states apart: answers that the machine drops
-     * whatever they say, adds to a bookie that is fenced, write-backs of what a bookie has, the votes on an entry that is decided.
+     * Skips events that cannot change anything, and ignores state that is never read again. Examples are responses that
+     * a state machine drops, adds to a fenced bookie, write-backs of entries that a bookie already has, and the
+     * responses for an entry that is already decided.
      *
-     * <p>Such an event leads from a state to one that differs in nothing that any later event reads; so what comes after it comes without it too.
+     * <p>Such an event only changes data that no later event reads, so every behavior after it is also possible without
+     * it.
      */
     IDLE,
 
     /**
-     * States that differ only in who has which name are one ({@link ModelPrint#ofClass}): recoverers always, bookies where each has the same part in the
-     * ledger.
+     * Merges states that differ only by a permutation ({@link ModelPrint#ofClass}). This always applies to recoverers,
+     * and to bookies if they all have the same role in the ledger.
      */
     NAMES
 }

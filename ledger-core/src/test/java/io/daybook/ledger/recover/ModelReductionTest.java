@@ -14,7 +14,10 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What a search leaves out changes nothing: small ledgers are searched with and without, and the results compared. */
+/**
+ * Checks that the state-space reductions are sound, by searching small models with and without them and comparing the
+ * results.
+ */
 final class ModelReductionTest {
     private static final Replication ONE = new Replication(1, 1, 1);
     private static final Replication TWO = new Replication(2, 2, 2);
@@ -25,7 +28,7 @@ final class ModelReductionTest {
     private static final Set<ModelReduction> IDLE = EnumSet.of(ModelReduction.IDLE);
     private static final Set<ModelReduction> ALL = EnumSet.allOf(ModelReduction.class);
 
-    /** One entry, a writer that lives on and may close, and one recoverer. */
+    /** One entry, a live writer that may close the ledger, and one recoverer. */
     private static final ModelShape CLOSING = new ModelShape(TWO, 2, 1, false, true, 1, 1, 0, true, 0);
 
     /** One entry, and a bookie that may fail and be replaced. */
@@ -72,7 +75,7 @@ final class ModelReductionTest {
         assertClassesAreRenamings(death(THREE, 2, 0));
     }
 
-    /** One entry on its way from a writer that has died. */
+    /** Returns a model with one entry in flight from a writer that has crashed. */
     private static ModelShape death(Replication replication, int recoverers, int crashes) {
         return new ModelShape(replication, replication.ensemble(), 1, true, false, recoverers, 1, 0, true, crashes);
     }
@@ -87,7 +90,8 @@ final class ModelReductionTest {
     }
 
     private static void assertClassesAreRenamings(ModelShape shape) {
-        Map<Long, Set<Long>> renamings = new HashMap<>(); // of the first state of each class
+        // The hashes of all permutations of the first state of each class.
+        Map<Long, Set<Long>> renamings = new HashMap<>();
         List<Renaming> all = renamings(shape);
         StateSearch search = search(shape, IDLE);
 
@@ -138,10 +142,10 @@ final class ModelReductionTest {
         return new StateSearch(shape, reductions);
     }
 
-    /** New names: the new number of each recoverer and each bookie. */
+    /** A permutation: the new index of each recoverer and each bookie. */
     private record Renaming(int[] recoverers, int[] bookies) {
 
-        /** The world in which the same happens to those who have the new names. */
+        /** Replays a path with the permuted recoverers and bookies. */
         ModelWorld replay(ModelShape shape, int[] path) {
             ModelWorld original = new ModelWorld(shape, IDLE);
             ModelWorld twin = new ModelWorld(shape, IDLE);

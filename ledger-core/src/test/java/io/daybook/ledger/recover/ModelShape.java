@@ -3,18 +3,19 @@ package io.daybook.ledger.recover;
 import io.daybook.ledger.Replication;
 
 /**
- * How large a {@link ModelWorld} is.
+ * The size and fault budget of a {@link ModelWorld}.
  *
- * @param bookies all of them registered; those that the first ensemble does not need can step in
- * @param entries the writer has so many, and may have handed in any number of them when something happens
- * @param ghost whether the writer has handed all of them in and died, with everything still on the wires; what it might have been told had it lived, counts
- *     as told: the crash of a writer at any moment
- * @param closes whether the writer may close
- * @param recoverers may begin at any moment
- * @param window entries a recoverer reads ahead and writes back at most
- * @param failures calls that time out, before or after they were executed
- * @param onlyAddsFail whether all of these are calls of the writer
- * @param crashes processes that end: the writer, a recoverer, or a bookie, which stays down until all is healed
+ * @param bookies the number of registered bookies; those outside the first ensemble are spares
+ * @param entries the number of entries, which the writer may submit at any point
+ * @param ghost whether the writer has already sent all entries and crashed. Every entry that reaches an ack quorum then
+ *     counts as acknowledged, which models a crash of the writer at any moment.
+ * @param closes whether the writer may close the ledger
+ * @param recoverers the number of recovering clients, which may start at any point
+ * @param window the maximum number of entries that a recoverer reads ahead and writes back
+ * @param failures the number of requests that may time out, before or after they are executed
+ * @param onlyAddsFail whether only the writer's requests time out
+ * @param crashes the number of crashes of the writer, a recoverer or a bookie; a bookie stays down until the final
+ *     recovery
  */
 record ModelShape(
         Replication replication,
@@ -28,12 +29,15 @@ record ModelShape(
         boolean onlyAddsFail,
         int crashes) {
 
-    /** Whether bookies may change names: each has the same part in every entry, the machines read entries one at a time, and nobody is ever replaced. */
+    /**
+     * Returns whether the bookies are interchangeable: every bookie stores every entry, entries are read one at a time,
+     * and no bookie is ever replaced.
+     */
     boolean bookiesAlike() {
         return ghost && window == 1 && bookies == replication.ensemble() && bookies == replication.writeQuorum();
     }
 
-    /** Whether every call of a recoverer is answered in the end. */
+    /** Returns whether every request of a recoverer eventually gets a response. */
     boolean recoverersUntroubled() {
         return crashes == 0 && (failures == 0 || onlyAddsFail);
     }

@@ -3,12 +3,16 @@ package io.daybook.ledger.recover;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A metadata write on its way, the answer to one, or a pause: something that an actor waits for, once. Nothing happens if it is {@code moot} by then. */
+/**
+ * A one-time step that an actor waits for: a metadata write, its response, or a timer. The step does nothing if it is
+ * {@code moot} when it runs.
+ */
 final class ModelStep {
     final int number;
     final ModelActor owner;
     final Kind kind;
-    private final @Nullable Object subject; // with detail, tells it from the others of its owner
+    // Together with detail, this distinguishes the step from others of its owner.
+    private final @Nullable Object subject;
     private final long detail;
     private final BooleanSupplier moot;
     private final Runnable run;
@@ -40,7 +44,7 @@ final class ModelStep {
         run.run();
     }
 
-    /** Equal for equal steps of one owner. */
+    /** Returns a hash that is equal for equal steps of one owner. */
     long fingerprint() {
         return new Fingerprint().add(kind).add(subject).add(detail).value();
     }
@@ -50,7 +54,7 @@ final class ModelStep {
         return "%s: %s %s %s".formatted(owner, kind, detail, subject);
     }
 
-    /** What is waited for. */
+    /** The type of a step. */
     enum Kind {
         WRITE,
         WRITTEN,

@@ -1,6 +1,6 @@
 package io.daybook.ledger.recover;
 
-/** Something that must hold in a {@link ModelWorld} does not. */
+/** An invariant of a {@link ModelWorld} is violated. */
 final class ModelViolation extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -16,12 +16,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The production state machines of one ledger, a writer and some recoverers, among model bookies and one model record. Nothing
- * happens by itself: {@link #enabled()} lists every event that could come next, as often as the {@link ModelShape} still allows it, and
- * whoever drives the world takes one.
+ * The model that {@link StateSearch} checks: the production state machines of one ledger's writer and recoverers, with
+ * model bookies and model metadata. {@link #enabled()} lists every event that can happen next within the limits of the
+ * {@link ModelShape}, and the caller chooses one.
  *
- * <p>A call to a bookie is sent, executed, and told, each an event of its own; it may be executed after its caller was told that it timed
- * out. Bookies are atomic and lose nothing; metadata is linearizable and its replies arrive.
+ * <p>Sending a bookie request, executing it and delivering its response are separate events. A request may be executed
+ * after its caller has seen it time out. Bookies execute requests atomically and lose no data. The metadata store is
+ * linearizable and loses no responses.
  */
 final class ModelWorld {
     static final LedgerId LEDGER = new LedgerId(7);
@@ -56,11 +57,11 @@ final class ModelWorld {
         }
     }
 
-    // ---- what can happen
+    // ---- events
 
     /**
-     * Every event that can come next, each as a number that {@link #take} understands here and in every world with the same past. Empty
-     * when the story has ended.
+     * Returns the events that can happen next, or none if the run has ended. Each is a number that {@link #take}
+     * accepts in this world and in every world with the same history.
      */
     ModelEvents enabled() {
         ModelEvents events = new ModelEvents();
@@ -68,7 +69,8 @@ final class ModelWorld {
                 && writer.ended()
                 && recoverers.stream().allMatch(ModelRecoverer::ended)
                 && !shape.ghost()) {
-            return events; // what is still on the wires can only add copies
+            // Requests that are still in flight can only add copies.
+            return events;
         }
         writer.offer(events);
         for (int i = 0; i < recoverers.size(); i++) {
@@ -92,7 +94,7 @@ final class ModelWorld {
         return events;
     }
 
-    /** Takes one of {@link #enabled()}; returns what it violated, or null. */
+    /** Executes one of the {@link #enabled()} events. Returns a description of the violated invariant, or null. */
     @Nullable
     String take(int event) {
         int number = ModelEvents.number(event);
@@ -117,7 +119,7 @@ final class ModelWorld {
         }
     }
 
-    /** What an event of this world is, in words. */
+    /** Returns a readable description of an event. */
     String told(int event) {
         int number = ModelEvents.number(event);
         int what = ModelEvents.what(event);
@@ -130,7 +132,7 @@ final class ModelWorld {
         };
     }
 
-    /** After the last event: whatever happened, one more recoverer gets the ledger sealed once all is up (I16). */
+    /** Checks liveness after the last event: once all bookies are up, one more recovery must close the ledger (I16). */
     @Nullable
     String heal() {
         budget.clear();
@@ -152,7 +154,9 @@ final class ModelWorld {
         return record.closed() ? null : "not sealed although all is up (I16): " + last.failure();
     }
 
-    /** How the ledger looks: its record, what was acknowledged, and what each bookie has, in the order of what it has. */
+    /**
+     * Describes the outcome: the metadata, the acknowledged entries, and the contents of the bookies in sorted order.
+     */
     String outcome() {
         List<String> copies = bookies.values().stream()
                 .map(bookie -> (bookie.fenced ? "fenced" : "open") + bookie.entries.keySet())
@@ -162,7 +166,7 @@ final class ModelWorld {
                 .formatted(record.now().state(), record.now().lastEntry(), writer.acknowledged(), copies);
     }
 
-    // ---- what there is
+    // ---- accessors
 
     ModelShape shape() {
         return shape;
@@ -213,7 +217,7 @@ final class ModelWorld {
         return names.indexOf(id);
     }
 
-    /** Bookies outside {@code members} that are up, one for each of {@code slots} as far as there are any. */
+    /** Chooses a running bookie outside {@code members} for each of {@code slots}, as far as there are any. */
     Choice spares(List<BookieId> members, List<Integer> slots) {
         List<BookieId> chosen = new ArrayList<>();
         bookies.forEach((id, bookie) -> {

@@ -15,9 +15,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The writer of a {@link ModelWorld}: the production state machine, with entries to append. */
+/**
+ * The writer in a {@link ModelWorld}. It runs the production state machine, and has a fixed number of entries to
+ * append.
+ */
 final class ModelWriter implements ModelActor, AppendEffects<Long> {
-    static final int PAYLOAD = 10; // bytes of each entry
+    // The payload size of each entry, in bytes.
+    static final int PAYLOAD = 10;
 
     private static final String[] ACTS = {"appends", "closes", "crashes"};
 
@@ -25,7 +29,8 @@ final class ModelWriter implements ModelActor, AppendEffects<Long> {
     private final ModelShape shape;
     private final AppendProtocol<Long> protocol;
     private final List<byte[]> sent = new ArrayList<>();
-    private final int[] copies; // of each entry, of a ghost
+    // The number of stored copies of each entry. Used only for a ghost writer; see ModelShape.
+    private final int[] copies;
     private long acknowledged = -1;
     private boolean alive = true;
     private boolean askedToClose;
@@ -44,7 +49,7 @@ final class ModelWriter implements ModelActor, AppendEffects<Long> {
                 DecisionTrace.none(ModelWorld.LEDGER));
     }
 
-    /** Hands all entries in and dies. */
+    /** Sends all entries and then crashes. */
     void becomeGhost() {
         while (protocol.nextEntry() < shape.entries()) {
             append();
@@ -56,12 +61,12 @@ final class ModelWriter implements ModelActor, AppendEffects<Long> {
         alive = false;
     }
 
-    /** The last entry that was acknowledged, or −1. */
+    /** Returns the last acknowledged entry, or -1 if there is none. */
     long acknowledged() {
         return acknowledged;
     }
 
-    /** What was sent as {@code entry}. */
+    /** Returns the bytes that were sent as {@code entry}. */
     byte[] sent(long entry) {
         return sent.get((int) entry);
     }
@@ -109,7 +114,10 @@ final class ModelWriter implements ModelActor, AppendEffects<Long> {
         return "writer " + ACTS[what];
     }
 
-    /** Folds in what the future depends on. What the machine of a ghost knows does not count: it is never told anything. */
+    /**
+     * Adds the state that can affect later events to {@code print}. The state machine of a crashed writer is ignored,
+     * because it receives no more events.
+     */
     void addTo(Fingerprint print) {
         print.add(alive).add(acknowledged).add(askedToClose);
         if (shape.ghost()) {
@@ -145,7 +153,8 @@ final class ModelWriter implements ModelActor, AppendEffects<Long> {
                         entry,
                         slot,
                         id,
-                        0, // the tenure says which slot
+                        // The tenure already identifies the slot.
+                        0,
                         bookie -> {
                             boolean refused = bookie.fenced;
                             if (!refused) {
@@ -164,7 +173,7 @@ final class ModelWriter implements ModelActor, AppendEffects<Long> {
         protocol.onAddReplies(id, slot, tenure, new long[] {entry}, 0, 1, status, unanswered);
     }
 
-    /** A ghost might have been told in time. */
+    /** Counts a stored copy for a ghost writer, which might have received the acknowledgement before it crashed. */
     private void stored(long entry) {
         if (shape.ghost()) {
             copies[(int) entry]++;

@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A recoverer in the situations of state-machines.md among the test resources. Its ledger has entries 0 to 4 on b0, b2, b3 and those from 5 on, if there are any, on b1,
- * b2, b3.
+ * Brings a recovery into the situations of the test resource state-machines.md. Its ledger has entries 0 to 4 on b0, b2
+ * and b3, and any entries from 5 on b1, b2 and b3.
  */
 final class RecovererSituation implements StateMachine.Driven {
     private static final Set<String> NOTHING_IN_BULK = Set.of(
@@ -42,9 +42,12 @@ final class RecovererSituation implements StateMachine.Driven {
     private final LedgerRecovery recovery = h.recovery;
     private final LedgerMetadata record = RecoveryHarness.open(Replication.DEFAULT, "b0", "b2", "b3")
             .withLastFragment(new Fragment(5, ids("b1", "b2", "b3")));
-    private int fenced; // slots that have answered the fence
-    private int slot; // of the next answer to a read
-    private long entry = 5; // to be decided next
+    // The number of slots that have responded to the fence.
+    private int fenced;
+    // The slot that sends the next read response.
+    private int slot;
+    // The next entry to be decided.
+    private long entry = 5;
 
     private static RecovererSituation begun() {
         return new RecovererSituation();
@@ -58,7 +61,7 @@ final class RecovererSituation implements StateMachine.Driven {
         return claiming().then(s -> s.h.commit());
     }
 
-    /** b1 and b2 are fenced, and have nothing; b3 is silent. */
+    /** b1 and b2 are fenced and have no entries. b3 has not responded. */
     private static RecovererSituation covered() {
         return fencing().then(s -> {
             s.h.fencedEmpty(0);
@@ -71,7 +74,7 @@ final class RecovererSituation implements StateMachine.Driven {
         return covered().then(s -> s.h.pauseOver(TimerKind.FENCE));
     }
 
-    /** b1 and b2 have shown entry 6, with 4 confirmed; 5 and 6 are asked of b1. */
+    /** b1 and b2 have returned entry 6 with LAC 4. Entries 5 and 6 have been requested from b1. */
     private static RecovererSituation inBulk() {
         return fencing().then(s -> {
             s.h.bulk = true;
@@ -102,7 +105,7 @@ final class RecovererSituation implements StateMachine.Driven {
         return endKnown().then(s -> s.h.ok("b2", 5));
     }
 
-    /** The last attempt that is allowed. */
+    /** The recovery is closing the ledger in its last allowed attempt. */
     private static RecovererSituation closingAgain() {
         return begun().then(s -> {
             for (int i = 0; i < 15; i++) {
@@ -120,7 +123,7 @@ final class RecovererSituation implements StateMachine.Driven {
         });
     }
 
-    /** The last fragment is empty, so that the length is with an earlier one. */
+    /** The last fragment is empty, so the length must be read from an earlier one. */
     private static RecovererSituation length() {
         return scanning().then(s -> s.absentEverywhere(5));
     }
@@ -300,7 +303,7 @@ final class RecovererSituation implements StateMachine.Driven {
                 s -> s.recovery.onWriteBackReply(s.h.attempt, id("b9"), 1, -1, 5, Status.OK, null));
     }
 
-    /** b2 answers. */
+    /** Delivers a write-back response from b2. */
     private void reply(Status status, @Nullable String unanswered) {
         int tenure = h.adds.isEmpty() ? 0 : h.newest("b2", 5).tenure();
         recovery.onWriteBackReply(h.attempt, id("b2"), 1, tenure, 5, status, unanswered);

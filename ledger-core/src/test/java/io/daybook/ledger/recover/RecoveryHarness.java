@@ -19,26 +19,34 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Drives a {@link LedgerRecovery} by hand: keeps what it asks for, answers when the test says so. */
+/**
+ * Drives a {@link LedgerRecovery} step by step. It records the requested effects, and delivers responses when the test
+ * says so.
+ */
 final class RecoveryHarness implements LedgerRecovery.Effects {
     static final LedgerId LEDGER = new LedgerId(7);
 
     final List<LedgerMetadata> writes = new ArrayList<>();
     final List<String> fences = new ArrayList<>();
-    final List<String> reads = new ArrayList<>(); // "b1 e3"
+    // The fencing reads, in the form "b1 e3".
+    final List<String> reads = new ArrayList<>();
     final List<Add> adds = new ArrayList<>();
     final List<String> lengthReads = new ArrayList<>();
     final List<BookieId> spares = new ArrayList<>();
     final List<BookieId> suspects = new ArrayList<>();
     final List<Pause> pauses = new ArrayList<>();
     final List<ByteBuf> copies = new ArrayList<>();
-    final List<String> effects = new ArrayList<>(); // all but pick, in order, as state-machines.md calls them
+    // The effects in order, without pick, under their names in state-machines.md.
+    final List<String> effects = new ArrayList<>();
     final DecisionTrace trace = new DecisionTrace(LEDGER);
     final LedgerRecovery recovery = new LedgerRecovery(LEDGER, RecoveryLimits.DEFAULT, this, trace);
     final List<Bulk> bulks = new ArrayList<>();
-    boolean bulk; // bookies can read in bulk
-    int copyBytes; // padding of copies
-    int attempt = -1; // nothing was asked
+    // Whether the bookies support bulk reads.
+    boolean bulk;
+    // The padding of each copy, in bytes.
+    int copyBytes;
+    // The current attempt, or -1 before the first request.
+    int attempt = -1;
     int expectedVersion = -1;
 
     @Nullable
@@ -52,7 +60,7 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
                 replication, DigestType.CRC32C, Password.EMPTY, AppendHarness.ids(members), 0, 1, Map.of());
     }
 
-    /** A packaged entry without payload; its length field is ten times its id plus ten. */
+    /** Returns an encoded entry without a payload. Its length field is {@code 10 * (entry + 1)}. */
     ByteBuf copy(long entry, long lac) {
         ByteBuf copy = Unpooled.buffer()
                 .writeLong(LEDGER.value())
@@ -88,7 +96,7 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
         recovery.onFenceReply(attempt, slot, Status.NO_SUCH_ENTRY, null);
     }
 
-    /** All three are fenced, and have nothing. */
+    /** Lets all three bookies respond to the fence without an entry. */
     void fencedAllEmpty() {
         for (int slot = 0; slot < 3; slot++) {
             fencedEmpty(slot);
@@ -103,7 +111,7 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
         recovery.onReadReply(attempt, slot, entry, Status.OK, copy(entry, lac));
     }
 
-    /** The newest bulk read brings so many. */
+    /** Responds to the latest bulk read with this many entries. */
     void delivered(int copies) {
         deliver(bulks.get(bulks.size() - 1), copies);
     }
@@ -121,7 +129,7 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
         recovery.onReadReply(attempt, slot, entry, Status.NO_SUCH_ENTRY, null);
     }
 
-    /** All three certainly lack {@code entry}. */
+    /** Lets all three bookies report {@code entry} absent. */
     void absentEverywhere(long entry) {
         for (int slot = 0; slot < 3; slot++) {
             absent(slot, entry);
@@ -132,7 +140,7 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
         recovery.onReadReply(attempt, slot, entry, status, null);
     }
 
-    /** The newest write-back to the bookie is answered. */
+    /** Responds to the latest write-back of the entry to the bookie. */
     void answer(String bookie, long entry, Status status) {
         Add add = newest(bookie, entry);
         recovery.onWriteBackReply(attempt, add.bookie, add.slot, add.tenure, entry, status, null);

@@ -31,13 +31,19 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Incidents of recoveries: each is played with the product, and with the mistake that must make it fail. */
+/**
+ * Regression tests for known classes of recovery bugs. Each scenario must pass with the real code, and fail with the
+ * corresponding bug planted.
+ */
 final class RecoveryLessonsTest {
 
-    // ---- RG-03: Recovery began below the last fragment because the confirmed id it had heard of was old, and wrote
-    // fragments in the wrong order.
+    // ---- RG-03: A recovery started before the last fragment because it had seen a stale LAC, and wrote fragments out
+    // of order.
 
-    /** RG-03. The mutant: recovery begins where the best confirmed id it has heard of says, below the last fragment (R48 step 4). */
+    /**
+     * RG-03. Planted bug: the recovery starts at the highest LAC that it has seen, even if that is before the last
+     * fragment (R48).
+     */
     @Test
     void rg03AStaleConfirmedIdNeverLeadsARecoveryBelowTheLastFragment() {
         Lesson.<String>of(bug -> PlantedProgram.play(bug, StaleConfirmedId.class))
@@ -45,7 +51,10 @@ final class RecoveryLessonsTest {
                 .fails("R48 step 4 is taken away", "STARTS_BELOW", "a fragment at 0 would start below 5");
     }
 
-    /** Entries 0 to 4 were stored by b1, b2, b3 and entry 5 by b2 and b3, all before any confirmed id was told; b4, the newcomer, fails. */
+    /**
+     * Entries 0 to 4 are on b1, b2 and b3, and entry 5 is on b2 and b3. None of them carries a LAC. The replacement
+     * bookie b4 then fails.
+     */
     static final class StaleConfirmedId implements Runnable {
         @Override
         public void run() {
@@ -97,9 +106,9 @@ final class RecoveryLessonsTest {
         }
     }
 
-    // ---- RG-04: One bookie that was gone for good blocked every recovery of its ledgers.
+    // ---- RG-04: One permanently lost bookie blocked every recovery of its ledgers.
 
-    /** RG-04. The mutant: recovery waits for the fence of every bookie (R12, the other way round). */
+    /** RG-04. Planted bug: the recovery waits until every bookie is fenced, instead of a covering set (R12). */
     @Test
     void rg04ABookieThatIsGoneForGoodBlocksNoRecovery() {
         Lesson.<String>of(bug -> PlantedProgram.play(bug, GoneForGood.class))
@@ -126,16 +135,16 @@ final class RecoveryLessonsTest {
         }
     }
 
-    // ---- RG-14: Close, recovery and deletion of one ledger met, and one of them overwrote the other's end.
+    // ---- RG-14: A close, a recovery and a deletion of one ledger raced, and one overwrote the result of another.
 
-    /** A way to bring a ledger to an end. */
+    /** An operation that ends a ledger. */
     private enum End {
         CLOSE,
         RECOVER,
         DELETE
     }
 
-    /** RG-14. The mutants: the writer closes, or a recovery seals, whatever the record has become (R9, R6). */
+    /** RG-14. Planted bugs: the writer or a recovery closes the ledger regardless of its current metadata (R9, R6). */
     @Test
     void rg14OfTwoEndsOfALedgerNeitherOverwritesTheOther() {
         Lesson.<String>of(bug -> PlantedProgram.play(bug, AllPairsOfEnds.class))
@@ -157,7 +166,7 @@ final class RecoveryLessonsTest {
         }
     }
 
-    /** Two clients end one ledger, the second a little later. */
+    /** Two clients end the same ledger, the second slightly later. */
     private static final class TwoEnds {
         private final ClientWorld cluster = new ClientWorld(14, 3);
         private final LedgerClient writing;
@@ -216,7 +225,7 @@ final class RecoveryLessonsTest {
             };
         }
 
-        /** Once the record says that the ledger is closed, or is gone, it stays so. */
+        /** Checks that the metadata does not change once the ledger is closed or deleted. */
         private void look() {
             Node now = cluster.world.metadata().node(path);
             if (now == null) {

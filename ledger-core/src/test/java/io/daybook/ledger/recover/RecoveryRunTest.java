@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What recoveries ask of bookies, and make of what these answer. */
+/** Tests the requests that a recovery sends to bookies, and how it interprets the responses. */
 final class RecoveryRunTest {
     private final ClientWorld cluster = new ClientWorld(3, 3);
     private final LedgerWriter writer = cluster.world.await(cluster.client("w").create(LedgerOptions.DEFAULT));
@@ -28,7 +28,8 @@ final class RecoveryRunTest {
             cluster.world.await(writer.append(payload("entry")));
         }
         List<BookieId> members = writer.metadata().lastFragment().bookies();
-        cluster.bookies.fake(members.get(0)).ledgers.clear(); // slow: it never got them
+        // This bookie was slow and never received the entries.
+        cluster.bookies.fake(members.get(0)).ledgers.clear();
         cluster.bookies.fake(members.get(1)).down = true;
         cluster.bookies.fake(members.get(2)).down = true;
 
@@ -48,7 +49,8 @@ final class RecoveryRunTest {
     @Test
     void writeBacksConfirmNothingThatTheWriterDidNot() {
         for (int i = 0; i < 300; i++) {
-            writer.append(payload("entry")); // all at once: nothing is confirmed when they go out
+            // All entries are sent together, so none of them carries a LAC.
+            writer.append(payload("entry"));
         }
         cluster.world.runFor(Duration.ofNanos(1));
 

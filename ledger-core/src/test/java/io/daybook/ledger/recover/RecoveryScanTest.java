@@ -12,7 +12,7 @@ import io.daybook.ledger.session.RecoveryLimits;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** How a recovery reads on, and what it concludes from the answers. */
+/** Tests how a recovery reads forward, and what it concludes from the responses. */
 final class RecoveryScanTest {
     private final RecoveryHarness r = new RecoveryHarness();
     private final LedgerMetadata open = RecoveryHarness.open(Replication.DEFAULT, "b1", "b2", "b3");
@@ -23,7 +23,7 @@ final class RecoveryScanTest {
         assertThat(r.allReleased()).isTrue();
     }
 
-    // ---- one by one (R47, second column)
+    // ---- single reads (R47)
 
     @Test
     void anEmptyLedgerIsSealedEmpty() {
@@ -72,7 +72,8 @@ final class RecoveryScanTest {
         assertThat(r.failure)
                 .isInstanceOf(LedgerException.RecoveryUndecided.class)
                 .hasMessageContaining("entry 0");
-        assertThat(r.writes).hasSize(1); // the ledger stays in recovery
+        // The ledger stays IN_RECOVERY.
+        assertThat(r.writes).hasSize(1);
     }
 
     @Test
@@ -80,7 +81,8 @@ final class RecoveryScanTest {
         r.start(open).fencedAllEmpty();
         r.found(0, 1, -1);
         r.found(1, 1, -1);
-        assertThat(r.adds).isEmpty(); // entry 0 is not known to exist
+        // Entry 0 is not known to exist yet.
+        assertThat(r.adds).isEmpty();
         r.found(2, 0, -1);
 
         assertThat(r.adds).extracting(RecoveryHarness.Add::entry).containsExactly(0L, 0L, 0L, 1L, 1L, 1L);
@@ -112,7 +114,8 @@ final class RecoveryScanTest {
         for (int entry = 0; entry < RecoveryLimits.DEFAULT.windowEntries(); entry++) {
             r.found(0, entry, -1);
         }
-        assertThat(r.reads).hasSize(3 * RecoveryLimits.DEFAULT.windowEntries()); // all wait to be written back
+        // All of these entries are waiting for their write-backs.
+        assertThat(r.reads).hasSize(3 * RecoveryLimits.DEFAULT.windowEntries());
 
         r.ok("b1", 0);
         r.ok("b2", 0);
@@ -120,9 +123,9 @@ final class RecoveryScanTest {
         assertThat(r.reads).hasSize(3 * (RecoveryLimits.DEFAULT.windowEntries() + 1));
     }
 
-    // ---- in bulk
+    // ---- bulk reads
 
-    /** Claims; each bookie shows entry {@code last}, of which none is confirmed. */
+    /** Claims the ledger, and lets each bookie respond to the fence with entry {@code last}, which carries no LAC. */
     private void fencedAllShow(long last) {
         r.bulk = true;
         r.start(open);
@@ -135,7 +138,8 @@ final class RecoveryScanTest {
     void entriesThatBookiesHaveShownComeInBulk() {
         fencedAllShow(9);
         assertThat(r.bulks).extracting(RecoveryHarness.Bulk::toString).containsExactly("b1 e0-9");
-        assertThat(r.reads).hasSize(3 * 4); // behind the last one shown
+        // Single reads are used only after the last entry that the fence step returned.
+        assertThat(r.reads).hasSize(3 * 4);
         assertThat(r.reads).startsWith("b2 e10", "b3 e10", "b1 e10");
 
         r.delivered(10);
@@ -145,14 +149,16 @@ final class RecoveryScanTest {
             r.ok("b3", entry);
         }
 
-        assertThat(r.adds).hasSize(30); // a bulk read is no acknowledgement either
+        // A bulk read does not count as an acknowledgement either.
+        assertThat(r.adds).hasSize(30);
         assertThat(r.lastWrite().lastEntry()).isEqualTo(9);
     }
 
     @Test
     void anEndIsNeverConcludedFromABulkRead() {
         fencedAllShow(9);
-        r.delivered(3); // the answer is full, or b1 has a hole
+        // Either the response is full or b1 lacks the next entry.
+        r.delivered(3);
         assertThat(r.bulks).extracting(RecoveryHarness.Bulk::toString).endsWith("b1 e3-9");
         r.delivered(0);
         assertThat(r.bulks).extracting(RecoveryHarness.Bulk::toString).endsWith("b2 e3-9");
@@ -190,7 +196,8 @@ final class RecoveryScanTest {
             r.fenced(slot, 9, -1);
         }
 
-        assertThat(r.reads).hasSize(3 * (10 + 4)); // all that were shown, and a few more
+        // These are the ten entries known from the fence step, and four more.
+        assertThat(r.reads).hasSize(3 * (10 + 4));
     }
 
     @Test

@@ -14,10 +14,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A state machine of the protocol with the situations it can be brought into and the events it can be given, both by the names state-machines.md among the test resources
- * uses.
+ * Describes a protocol state machine for the table tests: the situations that it can be brought into and the events
+ * that it can receive, under their names in the test resource state-machines.md.
  *
- * @param <M> the machine in some situation
+ * @param <M> the driver of the machine in one situation
  */
 public final class StateMachine<M extends StateMachine.Driven> {
     final Class<?> type;
@@ -32,17 +32,23 @@ public final class StateMachine<M extends StateMachine.Driven> {
         situations.put(name, into);
     }
 
-    /** {@code method} is as {@link #eventMethods} has it. */
+    /** Registers an event. {@code method} must have the form that {@link #eventMethods} returns. */
     public void event(String name, String method, Consumer<M> fire) {
         eventNotIn(Set.of(), name, method, fire);
     }
 
-    /** An event that cannot come about in {@code excluded}; another one with the same method can. */
+    /**
+     * Registers an event that cannot occur in the {@code excluded} situations. Another event with the same method must
+     * cover those.
+     */
     public void eventNotIn(Set<String> excluded, String name, String method, Consumer<M> fire) {
         events.put(name, new Event<>(method, excluded, fire));
     }
 
-    /** Whatever a driver can tell the machine: its methods that answer nothing; those without arguments have parentheses. */
+    /**
+     * Returns the names of the machine's event methods, which are its void methods. A method without parameters ends in
+     * parentheses.
+     */
     TreeSet<String> eventMethods() {
         TreeSet<String> names = new TreeSet<>();
         Arrays.stream(type.getDeclaredMethods())
@@ -58,7 +64,10 @@ public final class StateMachine<M extends StateMachine.Driven> {
         return method.getName() + (method.getParameterCount() == 0 ? "()" : "");
     }
 
-    /** What the machine really does with {@code event}; repeats of an effect are told once. */
+    /**
+     * Fires {@code event} in {@code situation} and returns the actual outcome. Consecutive equal effects are listed
+     * once.
+     */
     Outcome fire(String situation, String event) {
         M machine = situations.get(situation).get();
         try {
@@ -84,7 +93,7 @@ public final class StateMachine<M extends StateMachine.Driven> {
         }
     }
 
-    /** The state the machine is in when it has been brought into {@code situation}. */
+    /** Returns the machine's state in {@code situation}. */
     String stateIn(String situation) {
         M machine = situations.get(situation).get();
         String state = machine.state();
@@ -92,20 +101,20 @@ public final class StateMachine<M extends StateMachine.Driven> {
         return state;
     }
 
-    /** Whether {@code event} can come about in {@code situation}. */
+    /** Returns whether {@code event} can occur in {@code situation}. */
     boolean possible(String situation, String event) {
         return !events.get(event).excluded.contains(situation);
     }
 
-    /** A machine that has been brought somewhere. */
+    /** A state machine that has been brought into a situation. */
     public interface Driven {
-        /** What it asked for, in order; to be cleared. */
+        /** Returns the mutable list of requested effects, in order. */
         List<String> effects();
 
-        /** Where it is now. */
+        /** Returns the current state. */
         String state();
 
-        /** Ends it, and checks that nothing leaks. */
+        /** Ends the machine and checks that no buffer leaks. */
         void end();
     }
 

@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Holds the tables of state-machines.md among the test resources against the machines: every event in every situation, fired. */
+/**
+ * Checks the tables in the test resource state-machines.md against the real state machines, by firing every event in
+ * every situation.
+ */
 final class StateMachineTablesTest {
     private static final String WRITER = "The writer";
     private static final String RECOVERER = "The recoverer";
@@ -79,7 +82,7 @@ final class StateMachineTablesTest {
         return new StateTable(page().replace(row, altered), WRITER).differences(WriterSituation.machine());
     }
 
-    /** The line that is about this situation alone. */
+    /** Returns the table row for this event that names only this situation. */
     private static String rowOf(String situation, String event) throws IOException {
         return page().lines()
                 .filter(line -> line.startsWith("| %s | %s | ".formatted(situation, event)))

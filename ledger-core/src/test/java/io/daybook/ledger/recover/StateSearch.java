@@ -8,11 +8,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at every state a {@link ModelWorld} can come to, in whatever order things happen (D8): depth first, each state once,
- * without what {@link ModelReduction} says may be left out.
+ * An explicit-state model checker that visits every reachable state of a {@link ModelWorld}, in every order of events.
+ * It searches depth first, visits each state once, and applies the chosen {@link ModelReduction}s.
  *
- * <p>States are told apart by a number of 64 bits, as explicit-state model checkers do: among ten million states two share one
- * with a probability of three in a million. A state is reached again by taking the same steps again, since machines cannot be copied.
+ * <p>States are identified by a 64-bit hash. Among ten million states, a collision has a probability of three in a
+ * million. The state machines cannot be copied, so backtracking replays the path from the start.
  */
 final class StateSearch {
     private final ModelShape shape;
@@ -28,20 +28,21 @@ final class StateSearch {
         this.reductions = reductions;
     }
 
-    /** Searches all states; returns how the first violation came about, or null if there is none. */
+    /** Searches all states. Returns the events that led to the first violation, or null if there is none. */
     @Nullable
     String run(long statesMax) {
         return run(statesMax, world -> {});
     }
 
-    /** The same; shows each new state to {@code visitor}, which may look and not touch. */
+    /** Searches all states, and passes each new one to {@code visitor}, which must not modify it. */
     @Nullable
     String run(long statesMax, Consumer<ModelWorld> visitor) {
         ModelWorld world = new ModelWorld(shape, reductions);
         seen.add(print(world));
         visitor.accept(world);
         path.add(new Branch(world.enabled()));
-        boolean fresh = true; // whether the world stands where the path ends
+        // Whether the world is in the state at the end of the path, so that no replay is needed.
+        boolean fresh = true;
         while (!path.isEmpty()) {
             Branch branch = path.get(path.size() - 1);
             if (branch.next == branch.events.length) {
@@ -82,7 +83,7 @@ final class StateSearch {
         return reductions.contains(ModelReduction.NAMES) ? ModelPrint.ofClass(world) : ModelPrint.ofState(world);
     }
 
-    /** The events that led to the state that is being visited. */
+    /** Returns the events that led to the state that is being visited. */
     int[] path() {
         return path.stream().mapToInt(Branch::taken).toArray();
     }
@@ -115,7 +116,7 @@ final class StateSearch {
                 .formatted(states(), transitions, ends, deepest);
     }
 
-    /** A state on the path, and which of its events has been taken. */
+    /** A state on the current path, with the position in its list of enabled events. */
     private static final class Branch {
         final int[] events;
         int next;
@@ -129,7 +130,7 @@ final class StateSearch {
         }
     }
 
-    /** Numbers, each once. */
+    /** A set of long values. */
     private static final class LongSet {
         private long[] places = new long[1 << 16];
         private int size;

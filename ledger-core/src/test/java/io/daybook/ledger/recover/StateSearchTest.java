@@ -10,19 +10,19 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Small ledgers in every order in which things can happen (D8). */
+/** Model-checks small ledgers in every possible order of events. */
 final class StateSearchTest {
     private static final Replication TWO = new Replication(2, 2, 2);
     private static final Replication THREE = new Replication(3, 3, 2);
     private static final long STATES_MAX = 100_000_000;
 
-    /** One entry to two bookies, one of which may fail and be replaced, while the ledger is taken over. */
+    /** One entry on two bookies, one of which may fail and be replaced during a recovery. */
     private static final ModelShape CHANGE = new ModelShape(TWO, 3, 1, false, false, 1, 1, 1, true, 0);
 
-    /** The same with a second entry. */
+    /** Two entries on two bookies, one of which may fail and be replaced during a recovery. */
     private static final ModelShape TWO_ENTRIES = new ModelShape(TWO, 3, 2, false, false, 1, 1, 1, true, 0);
 
-    /** One entry on its way to three bookies from a writer that has died, and one taker. */
+    /** One entry in flight to three bookies from a crashed writer, and one recoverer. */
     private static final ModelShape DEATH = death(THREE, 1, 0);
 
     @Test
@@ -67,7 +67,7 @@ final class StateSearchTest {
 
     // ---- planted bugs
 
-    /** A search that complains of what it finds. */
+    /** Searches the model, and fails if an invariant is violated. */
     private static void searched(ModelShape shape) {
         String violated = search(shape);
         if (violated != null) {

@@ -8,16 +8,20 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** What state-machines.md among the test resources says of one machine: its section's tables, and where they differ from the machine. */
+/**
+ * Parses one state machine's tables from the test resource state-machines.md, and compares them with the real machine.
+ */
 final class StateTable {
-    /** In the first cell of a row: each situation in which the event has no row of its own. */
+    /** Values of a row's first cell that stand for every situation without its own row for the event. */
     private static final Set<String> OTHERS = Set.of("any", "any other");
 
-    /** For an event that has no place in a situation. */
+    /** The effects cell of an event that cannot occur in a situation. */
     private static final List<String> IMPOSSIBLE = List.of("cannot come about");
 
-    private final Map<String, String> situations = new LinkedHashMap<>(); // name to state
-    private final Map<String, String> events = new LinkedHashMap<>(); // name to method
+    // Maps a situation's name to its state.
+    private final Map<String, String> situations = new LinkedHashMap<>();
+    // Maps an event's name to its method.
+    private final Map<String, String> events = new LinkedHashMap<>();
     private final List<Row> rows = new ArrayList<>();
 
     /** A row of the main table. */
@@ -79,7 +83,7 @@ final class StateTable {
         return events;
     }
 
-    /** Where page and machine differ, a sentence each; empty if nowhere. */
+    /** Returns one sentence for each difference between the tables and the machine. */
     <M extends StateMachine.Driven> List<String> differences(StateMachine<M> machine) {
         List<String> found = new ArrayList<>();
         names(machine, found);

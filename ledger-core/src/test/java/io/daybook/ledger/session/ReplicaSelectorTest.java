@@ -125,7 +125,7 @@ final class ReplicaSelectorTest {
         }
     }
 
-    /** After how many milliseconds a read is sent to a second bookie as well. */
+    /** Returns the number of milliseconds after which a read is also sent to a second bookie. */
     private long hedgedAfter(boolean several) {
         ReplicaSelector.Search search = search(0, several);
         next(search);

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Decisions can be read by others than those who took them. */
+/** Tests that one client can read the decision traces that another has stored. */
 final class TraceStoreTest {
     private final ClientWorld cluster = new ClientWorld(8, 4);
     private final LedgerClient client = cluster.client("c");
@@ -35,7 +35,8 @@ final class TraceStoreTest {
     }
 
     private List<String> decisions() {
-        cluster.world.runFor(Duration.ofSeconds(1)); // they follow the outcome
+        // A trace is stored after its operation has completed.
+        cluster.world.runFor(Duration.ofSeconds(1));
         return await(other.decisions(writer.ledger()));
     }
 

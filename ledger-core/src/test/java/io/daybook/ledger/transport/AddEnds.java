@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The ends of adds, in order. */
+/** Collects the results of adds, in order. */
 final class AddEnds {
     record End(long entryId, Status status, @Nullable UnreachableException failure) {}
 
@@ -17,7 +17,7 @@ final class AddEnds {
     boolean inCall;
     boolean toldInCall;
 
-    /** What hears of a group whose first entry is {@code first}. */
+    /** Returns a listener for a group whose first entry is {@code first}. */
     Bookies.AddListener of(long first) {
         return (bookie, from, to, status, failure) -> {
             toldInCall |= inCall;
@@ -27,7 +27,7 @@ final class AddEnds {
         };
     }
 
-    /** Entries of one ledger from {@code first} on, with so many bytes each. */
+    /** Creates a group of consecutive entries of one ledger, starting at {@code first}, with the given sizes. */
     static Request.GroupAdd group(long ledgerId, long first, int... sizes) {
         ByteBuf entries = Unpooled.buffer();
         for (int i = 0; i < sizes.length; i++) {

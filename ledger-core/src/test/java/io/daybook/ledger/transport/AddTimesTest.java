@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** How long an add may take, and what is open until then. */
+/** Tests the timeouts of adds, and the accounting of their bytes in flight. */
 final class AddTimesTest extends PoolFixture {
 
     @Test
@@ -38,7 +38,7 @@ final class AddTimesTest extends PoolFixture {
         assertThat(onLoopGet(() -> pool.outstandingBytes(BOOKIE))).isZero();
     }
 
-    /** Answers each add in its turn, one every so many milliseconds. */
+    /** Responds to the adds in order, one every {@code millis} milliseconds. */
     private void answerOneEvery(long millis) {
         long[] free = {0};
         bookie.script((conn, request) -> {

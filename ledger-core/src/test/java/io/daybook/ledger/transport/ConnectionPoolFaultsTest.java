@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** One pool in a world where frames are late and connections break. */
+/** Tests a connection pool on a simulated network that delays frames and breaks connections. */
 final class ConnectionPoolFaultsTest {
     private static final BookieId BOOKIE = new BookieId("b1");
 
@@ -66,7 +66,8 @@ final class ConnectionPoolFaultsTest {
             var ends = new AddEnds();
             List<ByteBuf> sent = new ArrayList<>();
             for (int i = 0; i < 200; i++) {
-                long entry = i / 2; // each entry twice
+                // Send each entry twice.
+                long entry = i / 2;
                 Request.GroupAdd add = AddEnds.group(1, entry, 16 + 50 * (i % 7));
                 sent.add(add.entries());
                 mine.schedule(i * 3_000_000L, () -> lonely.add(BOOKIE, add, Duration.ofMillis(400), ends.of(entry)));

@@ -208,14 +208,15 @@ final class ConnectionPoolTest extends PoolFixture {
         bookie.script(null);
         assertThat(failure(call(read(1), Response.Read.class, TIMEOUT))).hasMessageContaining("in time");
         bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.refusing(request, Status.OK)));
-        world.runFor(Duration.ofMillis(100)); // it brought no answer at all: left alone for a moment
+        // The connection never received a response, so wait for the reconnect backoff.
+        world.runFor(Duration.ofMillis(100));
 
         assertThat(world.await(call(read(2), Response.Read.class, TIMEOUT)).status())
                 .isEqualTo(Status.OK);
         assertThat(bookie.connections).hasSize(2);
     }
 
-    /** The switch: the connection is slow, but it lives. */
+    /** The opposite case: the connection is slow but alive. */
     @Test
     void rg22_aConnectionThatStillBringsAnswersIsKept() {
         bookie.script((conn, request) -> {

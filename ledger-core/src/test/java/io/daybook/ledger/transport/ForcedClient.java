@@ -24,7 +24,10 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** A client that believes anybody, and shows the certificate it was given, whatever the other side wants to see. */
+/**
+ * A TLS test client that trusts any server, and always presents the given certificate, whichever issuers the server
+ * requests.
+ */
 public final class ForcedClient implements AutoCloseable {
     private final SSLSocket socket;
     private final DataInputStream in;
@@ -37,10 +40,10 @@ public final class ForcedClient implements AutoCloseable {
     }
 
     /**
-     * TLS over an open connection.
+     * Starts TLS on an open socket.
      *
-     * @param shown null: none
-     * @param versions such as {@code TLSv1.3}
+     * @param shown the certificate to present, or null for none
+     * @param versions the protocol versions, such as {@code TLSv1.3}
      */
     public static SSLSocket over(Socket open, HostPort to, @Nullable TlsCredentials shown, String... versions)
             throws IOException, GeneralSecurityException {
@@ -58,12 +61,16 @@ public final class ForcedClient implements AutoCloseable {
         return new ForcedClient(over(new Socket(to.host(), to.port()), to, shown, versions));
     }
 
-    /** Sends a frame and returns the next one; an IOException if the other side turns it away. */
+    /**
+     * Sends a frame and returns the response.
+     *
+     * @throws IOException if the server refuses the connection
+     */
     public byte[] ask(byte[] frame) throws IOException {
         return ask(List.of(frame)).get(0);
     }
 
-    /** Sends frames together and returns as many. */
+    /** Sends several frames together, and returns the same number of responses. */
     public List<byte[]> ask(List<byte[]> frames) throws IOException {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         for (byte[] frame : frames) {
@@ -85,7 +92,7 @@ public final class ForcedClient implements AutoCloseable {
         return new String(ask(text.getBytes(StandardCharsets.US_ASCII)), StandardCharsets.US_ASCII);
     }
 
-    /** The certificate that the other side has shown. */
+    /** Returns the server's certificate. */
     public X509Certificate peer() throws IOException {
         return (X509Certificate) socket.getSession().getPeerCertificates()[0];
     }

@@ -8,7 +8,7 @@ import io.netty.buffer.Unpooled;
 import java.util.Arrays;
 import java.util.List;
 
-/** The splitter of a connection's bytes under fuzz. */
+/** The fuzz targets of {@link FrameSplitter}. */
 public final class FrameTargets {
     private static final int FRAME_BYTES_MAX = 5 << 20;
 
@@ -20,7 +20,10 @@ public final class FrameTargets {
         return List.of(Target.of("frames", FrameTargets::split, TransportException.class, List.of(two, begun)));
     }
 
-    /** The bytes at once, and in pieces whose size the first byte tells: the same frames. */
+    /**
+     * Checks that the input yields the same frames whether it arrives whole or in pieces. Its first byte sets the piece
+     * size.
+     */
     private static void split(byte[] input) {
         String whole = frames(input, Math.max(1, input.length));
         String pieces = frames(input, Math.max(1 + input.length / 256, input.length == 0 ? 0 : input[0] & 0xFF));

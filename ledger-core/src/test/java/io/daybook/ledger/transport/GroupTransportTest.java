@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A group of adds has one answer, one deadline and one fate on its connection. */
+/** Tests how a connection sends group adds and reports their results, including partial responses and timeouts. */
 final class GroupTransportTest {
     private static final BookieId BOOKIE = new BookieId("b1");
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -54,7 +54,7 @@ final class GroupTransportTest {
             },
             PoolConfig.DEFAULT);
 
-    /** So ended the entries of a group from one to before another. */
+    /** The result of a range of a group's entries. */
     private record End(
             int group,
             int from,
@@ -160,8 +160,9 @@ final class GroupTransportTest {
         });
         send(5);
         world.runFor(TIMEOUT.minusMillis(500));
+        // Another request shows that the connection is alive.
         loop.enter(() -> pool.call(BOOKIE, new Request.ReadLac(Tag.V2, 3), Response.ReadLac.class, TIMEOUT)
-                .thenAccept(Response::release)); // the connection lives
+                .thenAccept(Response::release));
         until(1);
 
         assertThat(ends.get(0).failure().sent()).isTrue();

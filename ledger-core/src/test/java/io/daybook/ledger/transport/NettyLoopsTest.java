@@ -153,12 +153,14 @@ final class NettyLoopsTest extends LoopContract {
         });
 
         assertThat(await(fired)).isLessThan(10);
+        // The operating system needs some time to deliver the byte. A second of starvation would be about a million
+        // passes.
         assertThat(await(heard))
-                .isLessThan(20_000); // the system takes its time to carry a byte; a second has a million passes
+                .isLessThan(20_000);
         transport.close();
     }
 
-    /** Tells in which pass the first frame came. */
+    /** Records the pass in which the first frame arrived. */
     private record Ear(CompletableFuture<Integer> heard, AtomicInteger passes) implements ConnHandler {
         @Override
         public void onFrame(Conn conn, ByteBuf frame) {

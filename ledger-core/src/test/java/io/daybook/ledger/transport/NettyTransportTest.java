@@ -93,7 +93,7 @@ final class NettyTransportTest extends TransportContract {
         assertThat(await(quiet.closed)).isNull();
     }
 
-    /** A name with an empty part, which no name server is asked for. */
+    /** Uses a name with an empty label, which fails without a DNS query. */
     @Test
     void saysThatThereIsNoHostOfThatName() {
         assertThatThrownBy(() -> await(
@@ -102,7 +102,7 @@ final class NettyTransportTest extends TransportContract {
                 .hasMessageContaining("no..host:1");
     }
 
-    /** The system leaves connections unanswered while a listener's queue is full. */
+    /** Relies on the operating system not completing connections while a listener's backlog is full. */
     @Test
     void givesUpConnectingInTime() throws IOException {
         InetAddress loopback = InetAddress.getLoopbackAddress();
@@ -163,7 +163,8 @@ final class NettyTransportTest extends TransportContract {
     @Test
     void aBurstOfConnectionsIsCutOffAtTheListener() throws Exception {
         try (NettyTransport few = NettyTransport.open(
-                loops, DataSize.bytes(FRAME_SIZE_MAX), DataSize.mebibytes(1), 8)) { // and two for a burst
+                loops, DataSize.bytes(FRAME_SIZE_MAX), DataSize.mebibytes(1), 8)) {
+                    // The listener allows two more in a burst.
             Transport.Listener listener = await(few.listen(anyAddress(), conn -> new Quiet(), serverLoop()));
             List<Socket> sockets = new ArrayList<>();
             for (int i = 0; i < 11; i++) {
@@ -215,7 +216,10 @@ final class NettyTransportTest extends TransportContract {
         await(quiet.closed);
     }
 
-    /** Counts what it gets; checks that frames are what {@link #framesOfAllSizesArriveWholeAndInOrder} sends. */
+    /**
+     * Counts the frames that it receives, and checks that they are those of
+     * {@link #framesOfAllSizesArriveWholeAndInOrder}.
+     */
     private static final class Quiet implements ConnHandler {
         final CompletableFuture<@Nullable Throwable> closed = new CompletableFuture<>();
         final List<Integer> sizes = new ArrayList<>();

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** One pool that speaks with one scripted bookie, in a calm world. */
+/** A test fixture with one connection pool and one scripted bookie, on a simulated network without faults. */
 abstract class PoolFixture {
     static final BookieId BOOKIE = new BookieId("b1");
     static final byte[] KEY = new byte[20];

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** A bookie that answers as a test tells it to. */
+/** A bookie whose responses the test controls. */
 final class ScriptedBookie {
     final List<Request> requests = new ArrayList<>();
     final List<Conn> connections = new ArrayList<>();
@@ -37,7 +37,7 @@ final class ScriptedBookie {
         node.transport().listen(address, this::accept, node.loop("loop-0"));
     }
 
-    /** What to do with each request; null to say nothing. */
+    /** Sets the handler for each request, or null to send no responses. */
     void script(@Nullable BiConsumer<Conn, Request> script) {
         this.script = script;
     }

@@ -44,14 +44,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who gets no encrypted connection, on either side (S-2). The reason is known to the side that refuses, and to no other. */
+/**
+ * Tests which peers are refused a TLS connection, by the client or by the bookie. Only the refusing side learns the
+ * reason.
+ */
 final class TlsNegativesTest {
     private static final DataSize FRAME_MAX = DataSize.mebibytes(1);
     private static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final HostPort ANY = new HostPort("127.0.0.1", 0);
     private static final String UNKNOWN = "unable to find valid certification path";
 
-    /** The beginning of a handshake in TLS 1.1, without anything newer. */
+    /** A TLS 1.1 ClientHello that offers no newer version. */
     private static final byte[] HELLO_OF_TLS_1_1 =
             HexFormat.of().parseHex("160301002d01000029" + "0302" + "00".repeat(32) + "00" + "0002002f" + "0100");
 
@@ -92,7 +95,7 @@ final class TlsNegativesTest {
         return opened;
     }
 
-    /** Where somebody listens that sends every frame back, and notes whom it refuses. */
+    /** Starts a server that echoes every frame and records its refusals, and returns its address. */
     private static HostPort bookie(TlsMode mode, TlsConfig files) {
         return listen(transport(mode, files), new Echoing());
     }
@@ -135,7 +138,7 @@ final class TlsNegativesTest {
         return TlsCredentials.load(TlsConfig.of(file, authority.file()));
     }
 
-    /** Our own way of loading would refuse it. */
+    /** Loads weak credentials directly, because Daybook's loader would reject them. */
     private static TlsCredentials weak() throws Exception {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
         generator.initialize(1024);
@@ -149,7 +152,10 @@ final class TlsNegativesTest {
         void run(HostPort address) throws Exception;
     }
 
-    /** The client hears nothing but that it is refused. */
+    /**
+     * Checks that the server refuses the attempt for {@code reason}, and that the client learns only that it was
+     * refused.
+     */
     private static void refused(String reason, Attempt attempt) {
         Echoing acceptor = new Echoing();
         HostPort address = listen(server, acceptor);
@@ -189,7 +195,8 @@ final class TlsNegativesTest {
                     socket.shutdownOutput();
                 }
                 socket.setSoTimeout(10_000);
-                socket.getInputStream().readAllBytes(); // an alert at most, then the end
+                // The server sends at most an alert, and then closes the connection.
+                socket.getInputStream().readAllBytes();
             } catch (SocketException reset) {
                 assertThat(reset).hasMessageContaining("reset");
             }
@@ -237,13 +244,13 @@ final class TlsNegativesTest {
         transports.add(plain);
         HostPort echo = Awaiting.real(plain.listen(ANY, new Echoing(), loop())).address();
 
-        // the echo is no answer to the request for TLS
+        // The echo is not a valid response to the STARTTLS request.
         assertThatThrownBy(() -> ask(client, echo, false)).isInstanceOf(TransportException.class);
         assertThatThrownBy(() -> ask(client, echo, true)).isInstanceOf(TransportException.class);
         assertThatThrownBy(() -> ask(plain, bookie, true)).hasMessageContaining("tls.mode");
     }
 
-    // ---- who gets one
+    // ---- accepted peers
 
     @Test
     void servesWhoIsRightWithOrWithoutAnIntermediate() throws Exception {
@@ -293,7 +300,7 @@ final class TlsNegativesTest {
         public void onClosed(Conn conn, @Nullable Throwable cause) {}
     }
 
-    /** Keeps the answer to one frame. */
+    /** Captures the response to one frame. */
     private static final class Asking extends Echo {
         private final CompletableFuture<String> answer = new CompletableFuture<>();
 

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What holds for connections in clear holds for encrypted ones, once both sides know of them: the side that connects is the first to. */
+/**
+ * Runs the transport contract over TLS. The connecting side finishes its handshake first, so the contract applies once
+ * both sides have the connection.
+ */
 final class TlsTransportTest extends TransportContract {
     private static final int FRAME_SIZE_MAX = 2 << 20;
 
@@ -85,7 +88,7 @@ final class TlsTransportTest extends TransportContract {
         };
     }
 
-    /** Connects to whatever address it is given as to bookie b1. */
+    /** Treats every address that it connects to as bookie b1. */
     @Override
     protected Transport client() {
         return new Transport() {

@@ -55,7 +55,7 @@ class UnfinishedFramesTest {
                 FRAME_SIZE_MAX, PooledByteBufAllocator.DEFAULT, unfinished, bytes -> evicted.add(number));
     }
 
-    /** The first bytes of a frame of the largest size. */
+    /** Feeds the first bytes of a frame of the maximum size. */
     private static void feed(FrameSplitter splitter, int bytes) {
         ByteBuf in = Unpooled.buffer().writeInt(FRAME_SIZE_MAX - 4).writeZero(bytes);
         assertThat(splitter.next(in)).isNull();

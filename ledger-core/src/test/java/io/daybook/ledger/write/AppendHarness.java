@@ -19,11 +19,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Drives an {@link AppendProtocol} by hand: keeps what it asks for, answers when the test says so. */
+/**
+ * Drives an {@link AppendProtocol} step by step. It records the requested effects, and delivers responses when the test
+ * says so.
+ */
 public class AppendHarness implements AppendEffects<String> {
     static final LedgerId LEDGER = new LedgerId(7);
 
-    /** Bytes a bookie may be behind: two of the bodies that {@link #append()} makes. */
+    /** The lag budget of a bookie, which equals two of the bodies that {@link #append()} creates. */
     static final long BUDGET = 16;
 
     final List<Send> sends = new ArrayList<>();
@@ -36,9 +39,9 @@ public class AppendHarness implements AppendEffects<String> {
     final List<BookieId> back = new ArrayList<>();
     final Map<BookieId, Long> outstanding = new TreeMap<>();
     final List<Long> pauses = new ArrayList<>();
+    // The effects in order, without queries, under their names in the test resource state-machines.md.
     final List<String> effects =
-            new ArrayList<>(); // all but the questions, in order, as state-machines.md among the test
-    // resources calls them
+            new ArrayList<>();
     final DecisionTrace trace = new DecisionTrace(LEDGER);
     final LedgerMetadata created;
     final AppendProtocol<String> protocol;
@@ -83,7 +86,7 @@ public class AppendHarness implements AppendEffects<String> {
         return entry;
     }
 
-    /** The bookie's newest add of the entry is answered. */
+    /** Responds to the latest add of the entry to the bookie. */
     void answer(String bookie, long entry, Status status) {
         Send send = newest(bookie, entry);
         reply(send, status, null);
@@ -100,12 +103,12 @@ public class AppendHarness implements AppendEffects<String> {
         reply(send, Status.OK, "timed out");
     }
 
-    /** An add is answered, or fails without an answer. */
+    /** Delivers the response to an add, or a failure without a response. */
     void reply(Send send, Status status, @Nullable String unanswered) {
         protocol.onAddReplies(send.bookie, send.slot, send.tenure, new long[] {send.entry}, 0, 1, status, unanswered);
     }
 
-    /** The last metadata write succeeds. */
+    /** Lets the latest metadata write succeed. */
     void commit() {
         protocol.onCommitted(expectedVersion + 1);
     }

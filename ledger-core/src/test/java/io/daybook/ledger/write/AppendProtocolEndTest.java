@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** How a writer alone meets conflicts and refusals, how it ends, and what it leaves; X numbers are the counterexamples of the protocol. */
+/**
+ * Tests how the writer's state machine handles metadata conflicts, refusals, closing and repair hints. X numbers refer
+ * to the counterexamples in docs/protocol.md.
+ */
 final class AppendProtocolEndTest {
     private final AppendHarness w = new AppendHarness(Replication.DEFAULT, "b1", "b2", "b3").spare("b4", "b5", "b6");
 
@@ -34,7 +37,8 @@ final class AppendProtocolEndTest {
         w.ok("b2", 0);
         w.append();
         w.lose("b1", 1);
-        w.commit(); // fragments 0 and 1
+        // There are now fragments at entries 0 and 1.
+        w.commit();
         w.append();
         w.lose("b2", 2);
         LedgerMetadata repaired = w.protocol
@@ -227,7 +231,8 @@ final class AppendProtocolEndTest {
         w.ok("b1", 0);
         w.ok("b2", 0);
         w.protocol.onMemberGone(id("b1"));
-        w.commit(); // a fragment at 1 without entries
+        // This leaves an empty fragment at entry 1.
+        w.commit();
         w.protocol.close();
         assertThat(w.lastWrite().fragments()).hasSize(1);
 
@@ -304,7 +309,7 @@ final class AppendProtocolEndTest {
         assertThat(w.allReleased()).isTrue();
     }
 
-    // ---- what is left to repair (R45), and the trace (R98)
+    // ---- repair hints (R45) and the decision trace (R98)
 
     @Test
     void aCopyThatArrivesLateIsNoHintAMissingOneIs() {
@@ -313,7 +318,8 @@ final class AppendProtocolEndTest {
             w.ok("b1", entry);
             w.ok("b2", entry);
         }
-        w.ok("b3", 0, 1, 2, 3, 5, 6, 7, 8, 9); // all confirmed by then
+        // All of these are already confirmed.
+        w.ok("b3", 0, 1, 2, 3, 5, 6, 7, 8, 9);
 
         w.protocol.close();
         w.commit();

@@ -17,7 +17,10 @@ import io.daybook.ledger.write.AppendProtocol.Mode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The writer alone, schedule by schedule; X numbers are the counterexamples of the protocol. */
+/**
+ * Tests the writer's state machine with hand-written event orders. X numbers refer to the counterexamples in
+ * docs/protocol.md.
+ */
 final class AppendProtocolTest {
     private final AppendHarness w = new AppendHarness(Replication.DEFAULT, "b1", "b2", "b3").spare("b4", "b5", "b6");
 
@@ -116,7 +119,8 @@ final class AppendProtocolTest {
         assertThat(w.sends).noneMatch(s -> ids("b4", "b5", "b6").contains(s.bookie()));
         assertThat(w.acknowledged).isEmpty();
 
-        w.commit(); // b1 is replaced; now the other two
+        // The replacement of b1 is committed. The other two follow.
+        w.commit();
         assertThat(w.sentTo("b4")).containsExactly("e0", "e1");
         assertThat(w.lastWrite().lastFragment()).isEqualTo(new Fragment(0, ids("b4", "b5", "b6")));
         w.ok("b4", 0, 1);
@@ -131,14 +135,16 @@ final class AppendProtocolTest {
         w.append();
         w.append();
         w.ok("b1", 1);
-        w.ok("b2", 1); // acked twice, but behind entry 0
+        // Entry 1 has two acks, but must wait for entry 0.
+        w.ok("b2", 1);
         w.lose("b1", 0);
         w.commit();
 
         w.ok("b2", 0);
         w.ok("b3", 0);
         assertThat(w.acknowledged).containsExactly("e0");
-        assertThat(w.protocol.lastAddConfirmed()).isZero(); // entry 1 is on one listed bookie only
+        // Entry 1 is now on only one listed bookie.
+        assertThat(w.protocol.lastAddConfirmed()).isZero();
 
         w.ok("b4", 1);
         assertThat(w.acknowledged).containsExactly("e0", "e1");
@@ -168,12 +174,14 @@ final class AppendProtocolTest {
         w.append();
         AppendHarness.Send first = w.newest("b1", 0);
         w.lose("b1", 0);
-        w.commit(); // b4 for b1
+        // b4 replaces b1.
+        w.commit();
         w.suspects.clear();
         w.spares.clear();
         w.spare("b1");
         w.lose("b4", 0);
-        w.commit(); // b1 for b4
+        // b1 replaces b4.
+        w.commit();
 
         assertThat(w.protocol.ensemble().members()).isEqualTo(ids("b1", "b2", "b3"));
         w.reply(first, Status.OK, null);
@@ -254,7 +262,8 @@ final class AppendProtocolTest {
         wide.append();
         wide.append();
         wide.append();
-        wide.lose("b1", 0); // no write set has both its slot and b4's
+        // No write set contains the slots of both b1 and b4.
+        wide.lose("b1", 0);
         wide.lose("b4", 3);
         assertThat(wide.protocol.mode()).isEqualTo(Mode.RUN);
         wide.spare("b7");
@@ -302,7 +311,8 @@ final class AppendProtocolTest {
 
         alone.reply(early, Status.OK, null);
         alone.ok("b2", 0);
-        assertThat(alone.acknowledged).isEmpty(); // what it said before it failed does not count
+        // Its acks from before the failure do not count.
+        assertThat(alone.acknowledged).isEmpty();
         alone.lose("b3", 0);
         alone.ok("b1", 0);
         assertThat(alone.acknowledged).containsExactly("e0");
@@ -345,7 +355,7 @@ final class AppendProtocolTest {
         assertThat(few.ended).isNotNull();
     }
 
-    // ---- a bookie that is too far behind
+    // ---- lagging bookies
 
     @Test
     void aBookieTooFarBehindTheOthersIsReplaced() {
@@ -387,7 +397,8 @@ final class AppendProtocolTest {
         assertThat(w.allReleased()).isTrue();
         w.protocol.close();
         w.commit();
-        w.ok("b3", 0); // late, but there
+        // The ack is late, but the copy exists.
+        w.ok("b3", 0);
         assertThat(w.protocol.copiesSettled()).isFalse();
         w.lose("b3", 1);
         assertThat(w.protocol.copiesSettled()).isTrue();
@@ -415,7 +426,8 @@ final class AppendProtocolTest {
         w.ok("b1", 0, 1, 2, 3);
         w.ok("b2", 0, 1, 2, 3);
         w.lose("b3", 4);
-        w.commit(); // b4 for b3 from entry 4 on
+        // b4 replaces b3 from entry 4.
+        w.commit();
         assertThat(w.protocol.repairHints()).isEmpty();
 
         w.ok("b3", 0, 1);

@@ -11,7 +11,7 @@ import io.daybook.ledger.write.AppendProtocol.Mode;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A writer with deferred sync, schedule by schedule (R106–R110). */
+/** Tests the deferred-sync state machine with hand-written event orders (R106–R110). */
 final class DeferredAcksTest {
     private DeferredHarness w = harness(32, "b4", "b5");
 
@@ -106,7 +106,8 @@ final class DeferredAcksTest {
 
         assertThat(w.protocol.lastAddConfirmed()).isEqualTo(1);
         assertThat(w.acks.lastAddAccepted()).isEqualTo(2);
-        assertThat(w.forces).hasSize(2); // nobody wants entry 2 on disk yet
+        // No force has been requested for entry 2 yet.
+        assertThat(w.forces).hasSize(2);
         w.force("g");
         assertThat(w.forces).hasSize(4);
         w.synced("b1");
@@ -301,7 +302,8 @@ final class DeferredAcksTest {
         w.append();
         w.answer("b3", 0, Status.FENCED);
 
-        assertThat(w.failures).hasSize(2); // entry 2, and the force; 0 and 1 were told already
+        // Entry 2 and the force fail. Entries 0 and 1 had already completed.
+        assertThat(w.failures).hasSize(2);
         assertThat(w.failures).allMatch(f -> f instanceof LedgerException.Fenced && f.outcome() == Outcome.UNKNOWN);
         w.force("g");
         assertThat(w.failures).hasSize(3);
@@ -312,7 +314,8 @@ final class DeferredAcksTest {
     void confirmedEntriesOutliveTheWindowTheyWereIn() {
         for (int round = 0;
                 round < 20;
-                round++) { // past the places of a window that has never grown, and past one that has
+                round++) {
+                    // Wrap around the window's ring, both before and after it has grown.
             int burst = round % 3 == 0 ? 300 : 50;
             for (int i = 0; i < burst; i++) {
                 long entry = w.append();
@@ -326,7 +329,8 @@ final class DeferredAcksTest {
             w.synced("b2");
             assertThat(w.protocol.lastAddConfirmed()).isEqualTo(w.protocol.nextEntry() - 1);
         }
-        assertThat(w.protocol.repairHints()).allMatch(hint -> hint.lastEntry() <= 1); // b3 never got to accept these
+        // b3 never accepted these entries.
+        assertThat(w.protocol.repairHints()).allMatch(hint -> hint.lastEntry() <= 1);
         assertThat(w.allReleased()).isTrue();
     }
 }

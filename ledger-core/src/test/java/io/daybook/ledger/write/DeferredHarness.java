@@ -8,7 +8,7 @@ import io.daybook.ledger.protocol.Status;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Drives {@link DeferredAcks} and the protocol behind them by hand, as {@link DeferredSyncWriter} does. */
+/** Drives {@link DeferredAcks} and its protocol step by step, in the way that {@link DeferredSyncWriter} does. */
 final class DeferredHarness extends AppendHarness implements DeferredAcks.Effects<String> {
     final List<Force> forces = new ArrayList<>();
     final List<String> forced = new ArrayList<>();
@@ -52,7 +52,7 @@ final class DeferredHarness extends AppendHarness implements DeferredAcks.Effect
         after(super::commit);
     }
 
-    /** The bookie has these entries in memory, and says so over {@code connection}. */
+    /** Acknowledges these entries from the bookie's memory, over {@code connection}. */
     void accept(String bookie, int connection, long... entries) {
         for (long entry : entries) {
             Send send = newest(bookie, entry);
@@ -68,7 +68,7 @@ final class DeferredHarness extends AppendHarness implements DeferredAcks.Effect
         after(() -> acks.close(atOnce));
     }
 
-    /** The bookie's latest force is answered. */
+    /** Lets the latest force to the bookie succeed. */
     void synced(String bookie) {
         forceReply(newestForce(bookie));
     }
@@ -89,7 +89,7 @@ final class DeferredHarness extends AppendHarness implements DeferredAcks.Effect
                 .orElseThrow();
     }
 
-    /** Bookies that were asked to sync, in order. */
+    /** Returns the bookies that were sent a force, in order. */
     List<String> forcesSent() {
         return forces.stream().map(f -> f.bookie + "@" + f.connection).toList();
     }
@@ -113,7 +113,7 @@ final class DeferredHarness extends AppendHarness implements DeferredAcks.Effect
         super.acknowledged(waiter, entry);
     }
 
-    /** Each waiter hears once, as a promise is completed once. */
+    /** Records only the first completion of each waiter, as a promise would. */
     @Override
     public void acknowledged(String waiter, long entry) {
         if (!acknowledged.contains(waiter)) {

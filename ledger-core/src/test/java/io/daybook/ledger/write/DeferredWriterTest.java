@@ -31,7 +31,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Deferred sync and explicit ids through the whole client, over fake bookies that answer from memory. */
+/** Tests deferred sync and explicit ids through the whole client, with fake bookies that acknowledge from memory. */
 final class DeferredWriterTest {
     private static final LedgerOptions DEFERRED = LedgerOptions.DEFAULT.withDeferredSync(true);
     private static final LedgerOptions EXPLICIT = LedgerOptions.DEFAULT.withExplicitIds(true);
@@ -139,7 +139,8 @@ final class DeferredWriterTest {
         cluster.bookies.fake(members.get(1)).crash();
 
         assertThat(await(writer.force())).isEqualTo(9);
-        cluster.bookies.fakes.values().forEach(FakeBookies.Fake::crash); // nothing forced is lost by that
+        // A crash loses no forced entry.
+        cluster.bookies.fakes.values().forEach(FakeBookies.Fake::crash);
         LedgerReader reader = await(client.openAndRecover(writer.ledger(), OpenOptions.DEFAULT));
         assertThat(texts(reader)).hasSize(10);
     }
@@ -291,7 +292,8 @@ final class DeferredWriterTest {
 
         CompletableFuture<LedgerMetadata> closed = writer.close();
         cluster.world.runUntil(held::isDone, Duration.ofSeconds(5));
-        assertThat(closed).isNotDone(); // which may take long
+        // The append has failed without waiting for the close, which may take long.
+        assertThat(closed).isNotDone();
         assertThat(await(closed).lastEntry()).isZero();
 
         assertThat(failure(held))

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a pass of the writer sends to a bookie leaves as one group. */
+/** Tests that the adds of one loop pass are sent to each bookie as one group. */
 final class GroupWritesTest {
     private static final String GROUPS = "durable-fence,group-add";
 
@@ -51,7 +51,7 @@ final class GroupWritesTest {
                 client.create(LedgerOptions.DEFAULT.withReplication(Replication.parse(replication))));
     }
 
-    /** Hands in {@code count} entries before the loop comes to any. */
+    /** Submits {@code count} entries before the loop processes any of them. */
     private static List<CompletableFuture<Long>> burst(LedgerWriter writer, int count, int size) {
         List<CompletableFuture<Long>> all = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -110,7 +110,8 @@ final class GroupWritesTest {
         LedgerWriter writer = writer(cluster, client, "4/3/2");
 
         burst(writer, 40, 100).forEach(cluster.world::await);
-        cluster.world.runFor(Duration.ofSeconds(1)); // two copies of three acknowledge; the third may be on its way
+        // Two of three replicas acknowledge an entry, so the third may still be in flight.
+        cluster.world.runFor(Duration.ofSeconds(1));
 
         for (BookieId bookie : writer.metadata().lastFragment().bookies()) {
             assertThat(cluster.bookies.fake(bookie).groups).isEqualTo(1);
@@ -158,7 +159,7 @@ final class GroupWritesTest {
         client.close();
     }
 
-    /** The first of them, and others of the same loop. */
+    /** Creates {@code count} writers that run on the same loop. */
     private static List<LedgerWriter> neighbours(int count, Supplier<LedgerWriter> more) {
         List<LedgerWriter> found = new ArrayList<>();
         while (found.size() < count) {
@@ -177,7 +178,8 @@ final class GroupWritesTest {
         LedgerClient client = cluster.client("c");
         List<LedgerWriter> writers = neighbours(12, () -> writer(cluster, client, replication));
 
-        together(cluster, writers); // now it is known how much a pass brings
+        // This pass lets the batcher learn the size of a pass.
+        together(cluster, writers);
         List<Integer> before = groups(cluster);
         together(cluster, writers);
 
@@ -211,7 +213,7 @@ final class GroupWritesTest {
         client.close();
     }
 
-    /** Three entries of each, in one pass of their loop. */
+    /** Appends three entries to each writer in one pass of their loop. */
     private static void together(ClientWorld cluster, List<LedgerWriter> writers) {
         List<CompletableFuture<Long>> all = new ArrayList<>();
         ((SimLoop) writers.get(0).loop())
@@ -281,7 +283,8 @@ final class GroupWritesTest {
                 others.add(next);
             }
         }
-        together(cluster, others); // so that a pass has a chunk of some size
+        // This makes the batcher allocate large chunks.
+        together(cluster, others);
 
         long before = Buffers.POOL.pinnedDirectMemory();
         List<CompletableFuture<Long>> all = new ArrayList<>();
@@ -295,7 +298,8 @@ final class GroupWritesTest {
         }
 
         long kept = Buffers.POOL.pinnedDirectMemory() - before;
-        assertThat(kept).isLessThan(16 << 20); // 500 chunks would be 32 MB
+        // Retaining 500 chunks would take 32 MB.
+        assertThat(kept).isLessThan(16 << 20);
         cluster.world.await(deferred.force());
         client.close();
     }
@@ -353,7 +357,8 @@ final class GroupWritesTest {
                 chunk = chunk.unwrap();
             }
             chunks.add(chunk);
-            assertThat(group.refCnt()).isEqualTo(1); // held here
+            // Only this test still holds a reference.
+            assertThat(group.refCnt()).isEqualTo(1);
         }
         cluster.bookies.thrown.forEach(ByteBuf::release);
         assertThat(chunks).allSatisfy(chunk -> assertThat(chunk.refCnt()).isZero());

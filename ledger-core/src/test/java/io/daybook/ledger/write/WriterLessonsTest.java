@@ -43,10 +43,13 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Incidents of writers: each is played with the product, and with the mistake that must make it fail. */
+/**
+ * Regression tests for known classes of writer bugs. Each scenario must pass with the real code, and fail with the
+ * corresponding bug planted.
+ */
 final class WriterLessonsTest {
 
-    /** A writer, what its bookies hold, and the record that readers would follow. */
+    /** A writer, the entries that its bookies store, and the metadata that readers would use. */
     private static final class Told {
         final AppendHarness w;
         private final Map<Long, TreeSet<String>> copies = new LinkedHashMap<>();
@@ -58,7 +61,7 @@ final class WriterLessonsTest {
             record = w.created;
         }
 
-        /** The bookie stores the entry and says so, if it was asked to. */
+        /** Lets the bookie store and acknowledge the entry, if it was sent to that bookie. */
         void stores(String bookie, long entry) {
             if (w.sentTo(bookie).contains("e" + entry)) {
                 copies.computeIfAbsent(entry, none -> new TreeSet<>()).add(bookie);
@@ -67,7 +70,7 @@ final class WriterLessonsTest {
             }
         }
 
-        /** Whatever the writer wants to be committed is. */
+        /** Lets the writer's pending metadata writes succeed. */
         void commits() {
             while (committed < w.writes.size()) {
                 committed = w.writes.size();
@@ -77,7 +80,7 @@ final class WriterLessonsTest {
             }
         }
 
-        /** I7: what was acknowledged has its copies where the record leads to. */
+        /** Checks that every acknowledged entry has its copies on the bookies that the metadata lists (I7). */
         private void look() {
             for (String waiter : w.acknowledged) {
                 long entry = Long.parseLong(waiter.substring(1));
@@ -93,7 +96,10 @@ final class WriterLessonsTest {
         }
     }
 
-    /** RG-06: A bookie that failed after the ack quorum was replaced in memory only, and metadata kept its name. The mutant: a new list of bookies is used before it is committed (R46a). */
+    /**
+     * RG-06: A bookie that failed after the ack quorum was replaced only in memory, and the metadata still listed it.
+     * Planted bug: a new ensemble is used before it is committed (R46a).
+     */
     @Test
     void rg06AFailureAfterTheAckQuorumReachesTheRecordBeforeAnythingIsSentElsewhere() {
         Lesson.<String>of(bug -> PlantedProgram.play(bug, FailureAfterTheAckQuorum.class))
@@ -108,12 +114,14 @@ final class WriterLessonsTest {
             story.w.append();
             story.stores("b2", 0);
             story.stores("b3", 0);
-            story.w.lose("b1", 0); // A, after the ack quorum
+            // The first bookie fails after the ack quorum was reached.
+            story.w.lose("b1", 0);
             story.w.append();
             story.stores("b4", 1);
             story.stores("b2", 1);
             story.commits();
-            story.w.lose("b3", 1); // then B
+            // Then a second bookie fails.
+            story.w.lose("b3", 1);
             story.commits();
             story.stores("b4", 1);
             story.stores("b5", 1);
@@ -124,7 +132,10 @@ final class WriterLessonsTest {
         }
     }
 
-    /** RG-07: Two bookies failed in the same moment, and later appends were acknowledged with too few copies. The mutant: a replaced bookie's acknowledgements are kept (R46 step 6). */
+    /**
+     * RG-07: Two bookies failed simultaneously, and later appends were acknowledged with too few copies. Planted bug:
+     * the acknowledgements of a replaced bookie are kept (R46).
+     */
     @Test
     void rg07AfterTwoFailuresInOneMomentNothingIsAcknowledgedWithTooFewCopies() {
         Lesson.<String>of(bug -> PlantedProgram.play(bug, TwoFailuresInOneMoment.class))
@@ -152,7 +163,10 @@ final class WriterLessonsTest {
         }
     }
 
-    /** RG-08: A failed compare-and-set left the writer in the middle of an ensemble change for ever. The mutant: a change whose write lost a race once is not made again (R10). */
+    /**
+     * RG-08: A failed compare-and-set left the writer stuck in an ensemble change. Planted bug: a change that lost a
+     * race is not retried (R10).
+     */
     @Test
     void rg08AChangeThatLostARaceIsMadeAgainAndTheWriterGoesOn() {
         Lesson.<String>of(bug -> PlantedProgram.play(bug, LostRace.class))
@@ -169,14 +183,16 @@ final class WriterLessonsTest {
             story.stores("b3", 0);
             story.w.append();
             story.w.lose("b1", 1);
-            story.w.protocol.onConflict(story.w.created, 3); // only the version differs
+            // Only the version differs.
+            story.w.protocol.onConflict(story.w.created, 3);
             story.commits();
             story.stores("b2", 1);
             story.stores("b4", 1);
             assertThat(story.w.acknowledged).as("acknowledged after the change").containsExactly("e0", "e1");
 
             story.w.append();
-            story.w.lose("b2", 2); // nothing of the first change is left over
+            // A second change shows that the first left no state behind.
+            story.w.lose("b2", 2);
             story.commits();
             story.stores("b4", 2);
             story.stores("b5", 2);
@@ -186,7 +202,10 @@ final class WriterLessonsTest {
 
     // ---- through the whole client
 
-    /** RG-11: Completions ran on several threads at once, and an append never completed. The switch: bookies answer on another loop than the writer's. */
+    /**
+     * RG-11: Completions ran on several threads concurrently, and an append never completed. Injected fault: responses
+     * arrive on a loop other than the writer's.
+     */
     @Test
     void rg11CompletionsComeOnTheLoopOfTheWriterOnly() {
         Lesson.<Boolean>of(confined -> {
@@ -204,7 +223,8 @@ final class WriterLessonsTest {
                                 .whenComplete((entry, failure) -> onItsLoop.add(
                                         failure == null && writer.loop().inLoop())));
                         if (i == 4) {
-                            cluster.kill("b1"); // completions of a change, too
+                            // Also cover the completions during an ensemble change.
+                            cluster.kill("b1");
                         }
                     }
                     cluster.world.runUntil(() -> onItsLoop.size() == 8, Duration.ofMinutes(1));
@@ -220,7 +240,10 @@ final class WriterLessonsTest {
                 .fails("answers come on another loop", false, "completed on the writer's loop");
     }
 
-    /** RG-13: A ledger with deferred sync was closed without a force, and came out empty. The switch: bookies say yes to a force and sync nothing. */
+    /**
+     * RG-13: A ledger with deferred sync was closed without a force, and ended up empty. Injected fault: bookies report
+     * a successful force without syncing.
+     */
     @Test
     void rg13AnOrdinaryCloseForcesWhatDeferredSyncHasAccepted() {
         Lesson.<Boolean>of(honest -> {
@@ -257,12 +280,15 @@ final class WriterLessonsTest {
                 .fails("bookies do not sync when they are asked to", false, "copies after the crash");
     }
 
-    /** How an application tries again after an append has failed. */
+    /** An application's strategy for retrying a failed append. */
     private interface Retry {
         void with(ClientWorld cluster, LedgerWriter writer, String text);
     }
 
-    /** RG-15: After an append had failed, another entry was given its id. The mistake: the same id is sent again with what comes next. */
+    /**
+     * RG-15: After an append had failed, another entry received its id. The faulty strategy reuses the id for the next
+     * payload.
+     */
     @Test
     void rg15AFailedAppendIsNeverFollowedByAnotherEntryUnderItsId() {
         Lesson.<Retry>of(retry -> {

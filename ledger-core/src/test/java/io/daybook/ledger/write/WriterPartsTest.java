@@ -29,7 +29,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** The small parts around the writer's state machine. */
+/** Tests the small classes that support the writer's state machine. */
 final class WriterPartsTest {
 
     @Test
@@ -37,10 +37,12 @@ final class WriterPartsTest {
         WriterProgress progress = new WriterProgress(3, 100);
         progress.inFlight(1, 60);
         assertThat(progress.reserve(40)).isTrue();
-        assertThat(progress.reserve(1)).isFalse(); // bytes
+        // The byte limit is reached.
+        assertThat(progress.reserve(1)).isFalse();
         assertThat(progress.admits(0)).isTrue();
         assertThat(progress.reserve(0)).isTrue();
-        assertThat(progress.reserve(0)).isFalse(); // entries
+        // The entry limit is reached.
+        assertThat(progress.reserve(0)).isFalse();
         assertThat(progress.full()).isTrue();
 
         progress.release(40);
@@ -67,7 +69,7 @@ final class WriterPartsTest {
         assertThat(progress).hasToString("0 of 2 entries, 0 of 100 bytes");
     }
 
-    /** What is taken while other threads hand over must not look as if it took two places. */
+    /** An entry that the loop dequeues while other threads are appending must not be counted twice. */
     @Test
     void aWindowWithRoomRefusesNobodyWhileTheLoopTakes() throws Exception {
         int entries = 200_000;
@@ -165,7 +167,8 @@ final class WriterPartsTest {
 
         loop.enter(() -> {
             announcer.update(1, true);
-            announcer.update(1, false); // the next entry was appended, as whoever waited for this one does
+            // The callback of the confirmed entry appends the next one.
+            announcer.update(1, false);
         });
         world.runFor(Duration.ofSeconds(1));
         assertThat(announced).isEmpty();
@@ -188,7 +191,8 @@ final class WriterPartsTest {
         loop.enter(() -> writers.forEach(writer -> writer.update(7, true)));
         assertThat(announced).hasSize(LacAnnouncer.RateLimiter.IMMEDIATE_PER_PERIOD);
         loop.enter(() -> {
-            writers.subList(0, 90).forEach(writer -> writer.update(7, false)); // an entry that carries 7 is under way
+            // These writers have sent an entry that carries LAC 7.
+            writers.subList(0, 90).forEach(writer -> writer.update(7, false));
             writers.get(99).update(8, true);
         });
         world.runFor(Duration.ofMillis(2));
@@ -196,7 +200,8 @@ final class WriterPartsTest {
         assertThat(announced)
                 .hasSize(LacAnnouncer.RateLimiter.IMMEDIATE_PER_PERIOD + 10)
                 .contains("w90:7", "w98:7", "w99:8");
-        loop.enter(() -> writers.get(50).update(8, true)); // the crowd is gone
+        // The burst is over.
+        loop.enter(() -> writers.get(50).update(8, true));
         assertThat(announced).endsWith("w50:8");
     }
 

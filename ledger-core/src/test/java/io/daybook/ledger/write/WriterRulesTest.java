@@ -14,8 +14,8 @@ import io.daybook.sim.PlantedProgram;
 import org.junit.jupiter.api.Test;
 
 /**
- * What each of the writer's rules is for: one schedule, run with the rule and without it. Without it an entry is acknowledged, or the ledger
- * closed, that must not be.
+ * Shows that each of the writer's rules is necessary. Every scenario runs with the rule and with a planted bug that
+ * removes it. With the bug, the writer wrongly acknowledges an entry or closes the ledger.
  */
 final class WriterRulesTest {
 
@@ -23,7 +23,7 @@ final class WriterRulesTest {
         Lesson.<String>of(name -> PlantedProgram.play(name, schedule)).holds("").fails(bug, bug, harm);
     }
 
-    /** A writer on b1, b2 and b3. */
+    /** A scenario with a writer on b1, b2 and b3. */
     private abstract static class Schedule implements Runnable {
         final AppendHarness w = new AppendHarness(Replication.DEFAULT, "b1", "b2", "b3").spare("b4", "b5", "b6");
 
@@ -33,7 +33,8 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutWithdrawalOneListedCopyIsEnoughForAnAcknowledgement() { // X4
+    void withoutWithdrawalOneListedCopyIsEnoughForAnAcknowledgement() {
+        // Counterexample X4.
         needed("KEEPS_ACKS", ReplacedAfterItsAck.class, "acknowledged");
     }
 
@@ -43,14 +44,16 @@ final class WriterRulesTest {
             w.append();
             w.ok("b1", 0);
             w.lose("b1", 0);
-            w.commit(); // b4 for b1
+            // b4 replaces b1.
+            w.commit();
             w.ok("b2", 0);
             nothingIsAcknowledged();
         }
     }
 
     @Test
-    void withoutTenureTheLateAckOfAReplacedBookieCounts() { // X5
+    void withoutTenureTheLateAckOfAReplacedBookieCounts() {
+        // Counterexample X5.
         needed("COUNTS_LATE_ACKS", LateAck.class, "acknowledged");
     }
 
@@ -68,7 +71,8 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutOrderTheConfirmedIdJumpsAGap() { // X1
+    void withoutOrderTheConfirmedIdJumpsAGap() {
+        // Counterexample X1.
         needed("JUMPS_GAPS", Gap.class, "acknowledged");
     }
 
@@ -85,7 +89,8 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutTheFreezeEntriesAreConfirmedOnAListThatIsBeingLeft() { // X2
+    void withoutTheFreezeEntriesAreConfirmedOnAListThatIsBeingLeft() {
+        // Counterexample X2.
         needed("CONFIRMS_DURING_CHANGE", AcksDuringChange.class, "acknowledged");
     }
 
@@ -93,7 +98,8 @@ final class WriterRulesTest {
         @Override
         public void run() {
             w.append();
-            w.lose("b1", 0); // the change starts at entry 0
+            // The new fragment starts at entry 0.
+            w.lose("b1", 0);
             w.ok("b2", 0);
             w.ok("b3", 0);
             nothingIsAcknowledged();
@@ -101,7 +107,8 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutWaitingForTheCommitEntriesAreAcknowledgedWhereMetadataDoesNotSendReaders() { // X3
+    void withoutWaitingForTheCommitEntriesAreAcknowledgedWhereMetadataDoesNotSendReaders() {
+        // Counterexample X3.
         needed("LIST_BEFORE_COMMIT", AcksBeforeCommit.class, "acknowledged");
     }
 

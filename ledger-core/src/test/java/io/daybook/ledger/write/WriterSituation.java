@@ -17,13 +17,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A writer in the situations of state-machines.md among the test resources. Each begins with bookies b1, b2, b3, of which b3 has replaced b0, and with entry 0
- * confirmed without b3's copy.
+ * Brings a writer into the situations of the test resource state-machines.md. Each starts with the bookies b1, b2 and
+ * b3, where b3 has replaced b0, and with entry 0 confirmed without b3's acknowledgement.
  */
 public final class WriterSituation implements StateMachine.Driven {
     private final AppendHarness h;
     private final AppendProtocol<String> writer;
-    private String bookie = "b3"; // whose add of entry is open
+    // The bookie that has not yet responded to the add of the entry below.
+    private String bookie = "b3";
     private long entry = 0;
 
     private WriterSituation(int changesMax) {
@@ -103,7 +104,8 @@ public final class WriterSituation implements StateMachine.Driven {
             writer.append(body, 10, "e" + writer.nextEntry());
         } finally {
             if (!taken) {
-                body.release(); // what is refused was not taken over
+                // A refused append does not take ownership of the body.
+                body.release();
             }
         }
     }
@@ -207,7 +209,7 @@ public final class WriterSituation implements StateMachine.Driven {
         return h.effects;
     }
 
-    /** The mode, and what else decides. */
+    /** Returns the writer's mode, with the flags that also affect its behavior. */
     @Override
     public String state() {
         boolean open = writer.mode() == AppendProtocol.Mode.RUN || writer.mode() == AppendProtocol.Mode.CHANGING;
