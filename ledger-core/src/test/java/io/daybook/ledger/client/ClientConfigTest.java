@@ -81,7 +81,7 @@ final class ClientConfigTest {
         "placement.strictness,maybe",
         "placement.domains-min,0"
     })
-    void eachBoundIsAProblem(String key, String value) {
+    void valuesOutOfRangeAreReported(String key, String value) {
         ConfigTree tree =
                 ConfigTree.builder("f").value("client." + key, value, 1).build();
 
@@ -108,7 +108,7 @@ final class ClientConfigTest {
     }
 
     @Test
-    void whatIsWrongWithTheSettingsOfAProgramIsSaidInOneSentenceEach() {
+    void eachInvalidSettingIsReportedInOneSentence() {
         assertThatThrownBy(() -> ClientConfig.of(Map.of("placement.policy", "rack-aware")))
                 .isInstanceOf(ConfigProblems.class)
                 .hasMessage("client settings: unknown key 'placement.policy'; did you mean 'client.placement.policy'?");
@@ -120,7 +120,7 @@ final class ClientConfigTest {
     }
 
     @Test
-    void aRecordMadeByHandIsCheckedToo() {
+    void theConstructorAlsoValidatesValues() {
         ClientConfig d = ClientConfig.DEFAULT;
 
         assertThatThrownBy(() -> new ClientConfig(

@@ -24,7 +24,7 @@ final class ClientMetricsTest {
     private final LedgerClient client = cluster.client("c");
 
     @AfterEach
-    void endWhatIsOpen() {
+    void closeClient() {
         client.close();
         cluster.world.runFor(Duration.ofMinutes(1));
     }
@@ -53,7 +53,7 @@ final class ClientMetricsTest {
     }
 
     @Test
-    void countsFailuresByKindAndChangesOfBookies() {
+    void countsFailuresByKindAndEnsembleChanges() {
         LedgerWriter writer = await(client.create(LedgerOptions.DEFAULT));
         cluster.fill(writer, 1);
         cluster.kill(writer.metadata().lastFragment().bookies().get(0).value());

@@ -83,7 +83,7 @@ final class ClusterTroubleTest {
     }
 
     @Test
-    void whoGivesUpWaitingForACloseCanAskAgain() {
+    void aCallerCanCloseAgainAfterCancellingAClose() {
         ClientWorld cluster = new ClientWorld(33, 3);
         LedgerClient client = cluster.client("c");
         LedgerWriter writer = cluster.world.await(client.create(LedgerOptions.DEFAULT));

@@ -77,9 +77,9 @@ public final class FakeBookies {
         // The number of requests, including those without a response.
         public int calls;
         // The size of the largest strided read response, in bytes.
-        public int largestAnswer;
+        public int largestResponse;
         // The number of bytes to cut from the end of each strided read response.
-        public int answersLack;
+        public int truncateResponsesBy;
         // The records of the last strided read response.
         public ByteBuf lastRecords = Unpooled.EMPTY_BUFFER;
         public int polls;
@@ -87,7 +87,7 @@ public final class FakeBookies {
         int forces;
         public int groups;
         // How many times the bookie loses its fence right after it reports an entry absent.
-        int crashesAfterNo;
+        int crashesAfterAbsent;
         // The number of the current connection.
         int connection = 1;
         // Each element undoes one add that was acknowledged from memory.
@@ -231,8 +231,8 @@ public final class FakeBookies {
                 return Response.StridedRead.failed(
                         strided.tag(), Status.NO_SUCH_ENTRY, strided.ledgerId(), strided.firstEntry());
             }
-            fake.largestAnswer = Math.max(fake.largestAnswer, records.readableBytes());
-            records.writerIndex(records.writerIndex() - fake.answersLack);
+            fake.largestResponse = Math.max(fake.largestResponse, records.readableBytes());
+            records.writerIndex(records.writerIndex() - fake.truncateResponsesBy);
             fake.lastRecords = records;
             return new Response.StridedRead(
                     strided.tag(), Status.OK, strided.ledgerId(), strided.firstEntry(), count, records);
@@ -422,8 +422,8 @@ public final class FakeBookies {
                 if (request instanceof Request.Add add && response.status() == Status.OK) {
                     fake.unforced.add(() -> fake.forget(add.ledgerId(), add.entryId()));
                 }
-                if (request instanceof Request.Read && response.status() != Status.OK && fake.crashesAfterNo > 0) {
-                    fake.crashesAfterNo--;
+                if (request instanceof Request.Read && response.status() != Status.OK && fake.crashesAfterAbsent > 0) {
+                    fake.crashesAfterAbsent--;
                     fake.crash();
                     // The fence was not on disk yet.
                     fake.ledger(response.ledgerId()).fenced = false;

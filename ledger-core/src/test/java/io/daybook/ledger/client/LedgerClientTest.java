@@ -38,7 +38,7 @@ final class LedgerClientTest {
     private final LedgerClient client = cluster.client("c");
 
     @AfterEach
-    void endWhatIsOpen() {
+    void closeClient() {
         client.close();
         cluster.world.runFor(Duration.ofMinutes(1));
     }
@@ -104,7 +104,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void goesOnWithAnotherBookieWhenOneDies() {
+    void replacesABookieThatDies() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 10);
         BookieId victim = writer.metadata().lastFragment().bookies().get(0);
@@ -122,7 +122,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void carriesOnWithTwoOfThreeWhenNobodyCanStepInAndRemembersWhatIsMissing() {
+    void continuesDegradedWithoutASpareAndRecordsMissingCopies() {
         ClientWorld small = new ClientWorld(8, 3);
         LedgerClient its = small.client("c");
         LedgerWriter writer = small.world.await(its.create(LedgerOptions.DEFAULT));
@@ -169,7 +169,7 @@ final class LedgerClientTest {
     }
 
     /** Returns a client whose writers have a window of four entries. */
-    private LedgerClient narrow() {
+    private LedgerClient smallWindowClient() {
         ClientConfig config = new ClientConfig(
                 Duration.ofSeconds(5),
                 Duration.ofSeconds(5),
@@ -186,8 +186,8 @@ final class LedgerClientTest {
     }
 
     @Test
-    void aCallerWhoAppendsAnotherForEachThatIsAcknowledgedIsNeverRefused() {
-        LedgerWriter writer = await(narrow().create(LedgerOptions.DEFAULT));
+    void appendingOncePerAcknowledgementIsNeverRefused() {
+        LedgerWriter writer = await(smallWindowClient().create(LedgerOptions.DEFAULT));
         List<Long> acknowledged = new ArrayList<>();
         List<Throwable> refused = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
@@ -216,7 +216,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void refusesWhatABookieAnnouncesNotToTakeAlsoWhenThatChangesWhileItWrites() {
+    void refusesEntriesAboveABookiesAdvertisedLimitEvenIfItChanges() {
         LedgerWriter writer = await(client.create(LedgerOptions.DEFAULT));
         int before = client.payloadBytesMax();
         await(writer.append(payload("x".repeat(100_000))));
@@ -239,7 +239,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void anEntryOnWhichStockBookiesHangUpEndsItsLedgerAndIsRefusedFromThenOn() {
+    void anEntryThatDisconnectsStockBookiesEndsTheWriterAndLowersTheLimit() {
         for (int i = 1; i <= 4; i++) {
             cluster.bookies.fake("b" + i).hangsUpAbove = 1 << 20;
         }
@@ -289,8 +289,8 @@ final class LedgerClientTest {
     }
 
     @Test
-    void refusesWhatIsTooLargeOrTooMuchAndSendsNoneOfIt() {
-        LedgerClient its = narrow();
+    void refusesOversizedEntriesAndWindowOverflowWithoutSending() {
+        LedgerClient its = smallWindowClient();
         LedgerWriter writer = await(its.create(LedgerOptions.DEFAULT));
         int[] told = new int[1];
         writer.onWritable(() -> told[0]++);
@@ -319,7 +319,7 @@ final class LedgerClientTest {
 
     @Test
     void aWriterThatStopsOnRefusalLeavesNoHole() {
-        LedgerWriter writer = await(narrow().create(LedgerOptions.DEFAULT.withStopOnRefusal(true)));
+        LedgerWriter writer = await(smallWindowClient().create(LedgerOptions.DEFAULT.withStopOnRefusal(true)));
         List<CompletableFuture<Long>> appends = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             appends.add(writer.append(payload("x")));
@@ -334,7 +334,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void takesALedgerOverFromALiveWriter() {
+    void recoversTheLedgerOfALiveWriter() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 20);
         LedgerClient other = cluster.client("other");
@@ -354,7 +354,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void theRecordTellsHowItsLedgerWasClosedBesideWhatTheApplicationPutThere() {
+    void theCloseReasonIsStoredBesideCustomMetadata() {
         LedgerOptions options = LedgerOptions.DEFAULT.withCustom(java.util.Map.of("k", new byte[] {1}));
         LedgerWriter clean = writer(options);
         LedgerWriter left = writer(options);
@@ -373,7 +373,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void touchesNoLedgerOfAnotherClusterThatCameToStandInTheSamePlace() {
+    void touchesNoLedgerOfAnotherClusterAtTheSameUri() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 3);
         Runnable restore = cluster.world.metadata().lose();
@@ -407,7 +407,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void recoversWithOneBookieDownAndNobodyToStepIn() {
+    void recoversWithOneBookieDownAndNoSpare() {
         ClientWorld small = new ClientWorld(9, 3);
         LedgerClient its = small.client("c");
         LedgerWriter writer = small.world.await(its.create(LedgerOptions.DEFAULT));
@@ -424,7 +424,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void asksABookieWithoutDurableFencesToSyncBeforeItsNoIsBelieved() {
+    void forcesABookieWithoutDurableFencesBeforeTrustingAnAbsence() {
         for (String name : List.of("s1", "s2", "s3")) {
             cluster.register(name, "");
         }
@@ -444,7 +444,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void aNoCountsForNothingIfTheBookieIsGoneBeforeItConfirmsItsFence() {
+    void anAbsenceIsIgnoredIfTheBookieCrashesBeforeSyncingItsFence() {
         for (String name : List.of("s1", "s2", "s3")) {
             cluster.register(name, "");
         }
@@ -456,13 +456,13 @@ final class LedgerClientTest {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 3);
         List<String> stock = List.of("s1", "s2", "s3");
-        stock.forEach(name -> cluster.bookies.fake(name).crashesAfterNo = Integer.MAX_VALUE);
+        stock.forEach(name -> cluster.bookies.fake(name).crashesAfterAbsent = Integer.MAX_VALUE);
 
         LedgerClient other = cluster.client("other");
 
         assertThatThrownBy(() -> await(other.openAndRecover(writer.ledger(), OpenOptions.DEFAULT)))
                 .isInstanceOf(LedgerException.RecoveryUndecided.class);
-        stock.forEach(name -> cluster.bookies.fake(name).crashesAfterNo = 0);
+        stock.forEach(name -> cluster.bookies.fake(name).crashesAfterAbsent = 0);
         LedgerReader reader = await(other.openAndRecover(writer.ledger(), OpenOptions.DEFAULT));
 
         assertThat(reader.lastAddConfirmed()).isEqualTo(2);
@@ -512,7 +512,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void aLedgerThatCannotBeSealedIsDeletedOnlyWhenThatIsAskedFor() {
+    void anUnrecoverableLedgerIsDeletedOnlyOnRequest() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 3);
         for (BookieId bookie : writer.metadata().lastFragment().bookies()) {
@@ -528,7 +528,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void listsLedgersAndTellsTheirMetadata() {
+    void listsLedgersAndReturnsTheirMetadata() {
         LedgerId one = writer(LedgerOptions.DEFAULT.withCustom(java.util.Map.of("k", new byte[] {1})))
                 .ledger();
         LedgerId two = writer(LedgerOptions.DEFAULT).ledger();
@@ -540,7 +540,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void wantsThePasswordOfTheLedger() {
+    void requiresTheLedgersPassword() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT.withPassword(Password.of("right")));
 
         for (var attempt : List.of(
@@ -562,7 +562,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void closingTheClientEndsWhatIsOpen() {
+    void closingTheClientEndsItsWritersAndReaders() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         LedgerReader reader = await(client.open(writer.ledger(), OpenOptions.DEFAULT));
         var poll = reader.poll(0, Duration.ofMinutes(1));

@@ -79,7 +79,7 @@ final class WireClientTest {
 
     @ParameterizedTest
     @EnumSource
-    void writesTailsLosesABookieIsTakenOverAndReadsBack(ClientConfig.Wire wire) {
+    void writesTailsLosesABookieIsRecoveredAndReadsBack(ClientConfig.Wire wire) {
         List.of("b1", "b2", "b3", "b4").forEach(this::serve);
         LedgerClient client = client("c", wire);
         LedgerClient other = client("other", wire);
@@ -127,7 +127,7 @@ final class WireClientTest {
 
     @ParameterizedTest
     @EnumSource
-    void writersThatTogetherFillAConnectionGoOnWithTheSameBookies(ClientConfig.Wire wire) {
+    void writersThatTogetherFillAConnectionKeepTheirBookies(ClientConfig.Wire wire) {
         List.of("b1", "b2", "b3").forEach(this::serve);
         LedgerClient client = client("c", wire);
         List<LedgerWriter> writers = new ArrayList<>();

@@ -163,7 +163,7 @@ final class PlacementLessonsTest {
     // were refused or moved needlessly.
 
     @Test
-    void rg23ABookieThatReturnsElsewhereIsTakenByItsPresentRack() {
+    void rg23ABookieThatReturnsInAnotherRackUsesItsNewRack() {
         MetadataUri uri = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
         ClusterLayout cluster =
                 world.await(ClusterLayout.init(node.metaStore(), uri, node.entropy(), node.loop("meta")));
@@ -216,7 +216,7 @@ final class PlacementLessonsTest {
     }
 
     @Test
-    void rg23BookiesThatSayNothingAreNotTakenToStandTogether() {
+    void rg23UnlabeledBookiesDoNotShareADomain() {
         Candidates candidates = new Candidates(ids("b1", "b2", "b3"), List.of());
         TreeMap<BookieId, Labels> lumped = new TreeMap<>();
         candidates.writable().forEach(bookie -> lumped.put(bookie, Labels.parse("rack=default-rack")));

@@ -111,7 +111,7 @@ final class PlacementTest {
     }
 
     @Test
-    void aQuarantinedBookieComesBackWhenItsTimeIsOver() {
+    void aQuarantineExpires() {
         Quarantine quarantine = new Quarantine(node.clock(), Duration.ofSeconds(30));
         BookieId bookie = new BookieId("b1");
         quarantine.add(bookie, "timed out");
@@ -148,7 +148,7 @@ final class PlacementTest {
     }
 
     @Test
-    void quarantineIsBoundedInMembersAndInWords() {
+    void theQuarantineLimitsItsSizeAndTheLengthOfReasons() {
         Quarantine quarantine = new Quarantine(node.clock(), Duration.ofSeconds(30));
 
         for (int i = 0; i < 2 * Quarantine.MEMBERS_MAX; i++) {
@@ -161,7 +161,7 @@ final class PlacementTest {
     }
 
     @Test
-    void noQuarantineIsNone() {
+    void aZeroDurationDisablesTheQuarantine() {
         Quarantine quarantine = new Quarantine(node.clock(), Duration.ZERO);
 
         quarantine.add(new BookieId("b1"), "timed out");

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 final class AvailabilityOfEntriesTest {
 
     @Test
-    void readsAndWritesWhatStockDoes() {
+    void matchesBookKeepersEncoding() {
         for (Vector v : Vector.file("availability-of-entries").objects("vectors")) {
             var encoder = new AvailabilityOfEntries.Encoder(false);
             v.numbers("entries").forEach(encoder::add);
@@ -69,7 +69,7 @@ final class AvailabilityOfEntriesTest {
     }
 
     @Property(tries = 300)
-    void countsWhatIsThereOfAStripe(
+    void countsThePresentEntriesOfAStripe(
             @ForAll Set<@IntRange(max = 60) Integer> numbers,
             @ForAll boolean grouping,
             @ForAll @IntRange(max = 70) int first,
@@ -107,7 +107,7 @@ final class AvailabilityOfEntriesTest {
     }
 
     @Test
-    void refusesWhatIsNoList() {
+    void rejectsAMalformedList() {
         byte[] good = Vector.file("availability-of-entries")
                 .objects("decodeOnly")
                 .get(0)

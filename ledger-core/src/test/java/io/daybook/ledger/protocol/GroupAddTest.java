@@ -60,7 +60,7 @@ final class GroupAddTest {
     }
 
     @Test
-    void anAnswerHasTheBytesOfTheWorkedExample() {
+    void aResponseHasTheBytesOfTheWorkedExample() {
         AddOutcomes outcomes = AddOutcomes.of(
                 new Status[] {Status.OK, Status.OK, Status.FENCED, Status.FENCED, Status.FENCED, null, null});
         var response = new Response.GroupAdd(TAG, Status.OK, outcomes);
@@ -73,7 +73,7 @@ final class GroupAddTest {
     }
 
     @Property(tries = 200)
-    void aGroupComesThroughAsItWas(@ForAll @Size(min = 1, max = 40) List<byte[]> bodies) {
+    void aGroupSurvivesARoundTrip(@ForAll @Size(min = 1, max = 40) List<byte[]> bodies) {
         byte[][] all = bodies.toArray(byte[][]::new);
         ByteBuf frame = WireV3.encode(group(all), Messages.ALLOCATOR);
 
@@ -90,7 +90,7 @@ final class GroupAddTest {
     }
 
     @Property(tries = 200)
-    void outcomesComeThroughAsTheyWere(@ForAll @Size(min = 1, max = 100) List<@WithNull Status> each) {
+    void outcomesSurviveARoundTrip(@ForAll @Size(min = 1, max = 100) List<@WithNull Status> each) {
         AddOutcomes outcomes = AddOutcomes.of(each.toArray(Status[]::new));
         var response = new Response.GroupAdd(TAG, Status.OK, outcomes);
 
@@ -119,7 +119,7 @@ final class GroupAddTest {
     }
 
     @Test
-    void anAnswerThatIsTornAnywhereIsNoAnswerToAGroup() {
+    void aTruncatedResponseIsNeverDecodedAsAGroupResponse() {
         ByteBuf encoded = WireV3.encode(
                 new Response.GroupAdd(TAG, Status.OK, AddOutcomes.of(new Status[] {Status.OK, null, Status.BUSY})),
                 Messages.ALLOCATOR);
@@ -163,7 +163,7 @@ final class GroupAddTest {
     }
 
     @Test
-    void anAnswerThatTellsOfMoreEntriesThanAGroupHasIsRefused() {
+    void aResponseThatReportsTooManyEntriesIsRejected() {
         Response tooMany =
                 new Response.GroupAdd(TAG, Status.OK, AddOutcomes.all(Status.OK, EntryGroup.ENTRIES_MAX + 1));
         ByteBuf frame = WireV3.encode(tooMany, Messages.ALLOCATOR);
@@ -173,7 +173,7 @@ final class GroupAddTest {
     }
 
     @Test
-    void aStatusNobodyKnowsIsNeitherSuccessNorAbsence() {
+    void anUnknownStatusIsNeitherSuccessNorAbsence() {
         ByteBuf frame = Messages.frame(
                 HexFormat.of().parseHex("0a07080310e90718071000" + "ca3e08" + "0800" + "1204" + "0100" + "017f"));
 

@@ -27,7 +27,7 @@ final class StridedWireTest {
     }
 
     @Test
-    void anAnswerIsTheseBytes() {
+    void aResponseIsTheseBytes() {
         var whole = new Response.StridedRead(TAG, Status.OK, 5, 10, 2, bytes(RECORDS));
         var inTwoParts = new Response.StridedRead(TAG, Status.OK, 5, 10, 2, bytes(RECORDS));
 
@@ -39,7 +39,7 @@ final class StridedWireTest {
     }
 
     @Test
-    void anAnswerIsReadWithoutACopy() {
+    void aResponseIsDecodedWithoutACopy() {
         ByteBuf frame = bytes(RESPONSE);
 
         var answer = (Response.StridedRead) WireV3.decodeResponse(frame);
@@ -102,7 +102,7 @@ final class StridedWireTest {
     }
 
     @Test
-    void aQuestionForNothingOrBackwardsIsRefusedAndOneForTooMuchIsCut() {
+    void emptyOrBackwardRequestsAreRefusedAndHugeOnesAreClamped() {
         assertThat(decoded(-1, 1, 1, 1)).isInstanceOf(Request.Refused.class);
         assertThat(decoded(0, 0, 1, 1)).isInstanceOf(Request.Refused.class);
         assertThat(decoded(0, -3, 1, 1)).isInstanceOf(Request.Refused.class);

@@ -141,7 +141,7 @@ final class WireV2Test {
     }
 
     @Test
-    void anAddInTwoPartsHasTheBytesOfOneInOne() {
+    void anAddEncodedAsHeadAndBodyEqualsOneEncodedWhole() {
         byte[] key = Vector.payload(20);
         byte[] body = Vector.payload(50);
         Request.Add add = new Request.Add(Tag.V2_HIGH, 1, 2, key, Unpooled.copiedBuffer(body), true, false);
@@ -191,7 +191,7 @@ final class WireV2Test {
     }
 
     @Property(tries = 50)
-    void batchAnswersComeBackWholeWithSmallAndLargeEntries(
+    void batchResponsesSurviveARoundTripWithSmallAndLargeEntries(
             @ForAll @Size(max = 12) List<@IntRange(min = 24, max = 6_000) Integer> sizes) {
         List<ByteBuf> entries = new ArrayList<>();
         sizes.forEach(size -> entries.add(Messages.frame(Vector.payload(size))));

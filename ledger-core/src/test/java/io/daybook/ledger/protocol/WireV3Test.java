@@ -92,7 +92,7 @@ final class WireV3Test {
     }
 
     @Test
-    void aMessageInTwoPartsMeansTheSameAsOneInOne() {
+    void aMessageEncodedAsHeadAndBodyDecodesLikeOneEncodedWhole() {
         byte[] key = Vector.payload(20);
         byte[] body = Vector.payload(300);
         Tag tag = new Tag(Tag.V3, 77, 100);

@@ -26,7 +26,7 @@ final class QuorumReaderTest {
     private final LedgerClient client = cluster.client("c");
 
     @AfterEach
-    void endWhatIsOpen() {
+    void closeClient() {
         client.close();
         cluster.world.runFor(Duration.ofMinutes(1));
     }
@@ -63,7 +63,7 @@ final class QuorumReaderTest {
     }
 
     @Test
-    void aPollThatFindsNothingEndsWithItsTimeAndAsksRarely() {
+    void anIdlePollTimesOutAndSendsFewRequests() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 1);
         LedgerReader reader = await(client.open(writer.ledger(), OpenOptions.DEFAULT));
@@ -81,7 +81,7 @@ final class QuorumReaderTest {
     }
 
     @Test
-    void aPollOfALedgerThatItsBookiesDoNotKnowYetHardlyReadsItsRecord() {
+    void pollingALedgerUnknownToItsBookiesRarelyReadsMetadata() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         LedgerReader reader = await(client.open(writer.ledger(), OpenOptions.DEFAULT));
         cluster.world.runUntilIdle();
@@ -95,7 +95,7 @@ final class QuorumReaderTest {
     }
 
     @Test
-    void everyPollOfADeletedLedgerSaysSoAtOnce() {
+    void everyPollOfADeletedLedgerFailsImmediately() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 1);
         LedgerReader reader = await(cluster.client("r").open(writer.ledger(), OpenOptions.DEFAULT));
@@ -113,7 +113,7 @@ final class QuorumReaderTest {
     }
 
     @Test
-    void peeksAtTheEndThroughOneBookieWhereAQuorumDoesNotAnswer() {
+    void peeksAtTheLacThroughOneBookieIfNoQuorumResponds() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 10);
         cluster.world.runUntilIdle();
@@ -152,7 +152,7 @@ final class QuorumReaderTest {
     }
 
     @Test
-    void reportsNoLossWhileItCannotLookUpWhoHasTheEntryNow() {
+    void reportsNoLossWhileTheMetadataCannotBeRefreshed() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 10);
         await(writer.close());
@@ -171,7 +171,7 @@ final class QuorumReaderTest {
     }
 
     @Test
-    void readsAroundDamageAndAbsenceAndReportsLossOnlyWhenNobodyHasIt() {
+    void reportsLossOnlyIfNoBookieHasAValidCopy() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 10);
         await(writer.close());

@@ -37,7 +37,7 @@ final class RangeReaderTest {
     private final ClientWorld cluster = new ClientWorld(5, 0);
 
     @AfterEach
-    void noAnswerIsKept() {
+    void noResponseBufferLeaks() {
         // The shared empty buffer always has a reference count of 1.
         cluster.bookies
                 .fakes
@@ -48,7 +48,7 @@ final class RangeReaderTest {
 
     @ParameterizedTest
     @CsvSource({"1,1,1", "3,3,2", "3,2,2", "4,2,2", "5,3,2", "4,3,3", "5,4,2"})
-    void readsEveryShapeWithFewQuestions(int ensemble, int writeQuorum, int ackQuorum) {
+    void readsEveryReplicationWithFewRequests(int ensemble, int writeQuorum, int ackQuorum) {
         LedgerReader reader = reader(ensemble, new Replication(ensemble, writeQuorum, ackQuorum), 3000);
 
         assertThat(texts(await(reader.read(7, 2999)))).isEqualTo(expected(7, 2999));
@@ -131,7 +131,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void whatIsDamagedEverywhereIsCorruptNeverMissing() {
+    void anEntryThatIsDamagedEverywhereIsNotReportedAsAbsent() {
         LedgerReader reader = reader(3, new Replication(3, 2, 2), 200);
         for (String bookie : List.of("b1", "b2", "b3")) {
             var entries = cluster.bookies.fake(bookie).ledger(reader.ledger().value()).entries;
@@ -147,10 +147,10 @@ final class RangeReaderTest {
     }
 
     @Test
-    void anAnswerThatIsCutShortIsDamageOfItsLastEntryAlone() {
+    void aTruncatedResponseInvalidatesOnlyItsLastEntry() {
         LedgerReader reader = reader(3, new Replication(3, 3, 2), 200);
-        cluster.bookies.fake("b1").answersLack = 3;
-        cluster.bookies.fake("b2").answersLack = 25;
+        cluster.bookies.fake("b1").truncateResponsesBy = 3;
+        cluster.bookies.fake("b2").truncateResponsesBy = 25;
 
         assertThat(texts(await(reader.read(0, 199)))).isEqualTo(expected(0, 199));
     }
@@ -166,7 +166,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void entriesLargerThanAnAnswerComeOneByOne() {
+    void entriesAboveTheResponseLimitAreReadOneByOne() {
         cluster.register("b1", STRIDED);
         LedgerClient client = cluster.client("c");
         LedgerWriter writer = await(client.create(LedgerOptions.DEFAULT.withReplication(new Replication(1, 1, 1))));
@@ -183,7 +183,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void entriesThatAreNotThereYetShareTheLookUpsOfTheirLedger() {
+    void readsOfMissingEntriesShareMetadataRefreshes() {
         for (int i = 1; i <= 3; i++) {
             cluster.register("b" + i, "");
         }
@@ -199,7 +199,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void aRangeThatNobodyWaitsForAnyMoreKeepsNoEntry() {
+    void aCancelledReadReleasesItsEntries() {
         LedgerReader reader = reader(3, new Replication(3, 2, 2), 200);
         cluster.bookies.fake("b2").latencyNanos *= 10;
         cluster.bookies.fake("b3").latencyNanos *= 20;
@@ -234,7 +234,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void aBookieThatNeverAnswersCostsOneRangeTheHedgeDelayAndIsAskedLastFromThenOn() {
+    void anUnresponsiveBookieDelaysOneReadAndIsThenTriedLast() {
         LedgerReader reader = reader(3, new Replication(3, 3, 2), 3000);
         FakeBookies.Fake hung = preferred(reader);
         hung.silent = true;
@@ -263,7 +263,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void aTimeOutTeachesAlsoWhenAnotherBookieWasFaster() {
+    void aTimeoutMarksABookieAsSlowEvenIfAnotherResponded() {
         LedgerReader reader = reader(3, new Replication(3, 3, 2), 3000);
         FakeBookies.Fake hung = preferred(reader);
         scan(reader, 100);
@@ -278,7 +278,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void noAnswerIsAskedForThatIsLargerThanTheFramesOfTheClient() {
+    void noResponseExceedsTheClientsFrameSizeLimit() {
         for (int i = 1; i <= 3; i++) {
             cluster.register("b" + i, STRIDED);
         }
@@ -294,7 +294,7 @@ final class RangeReaderTest {
         assertThat(texts(await(reader.read(0, 2999)))).hasSize(3000);
 
         assertThat(cluster.bookies.fakes.values())
-                .allSatisfy(fake -> assertThat(fake.largestAnswer).isLessThanOrEqualTo(config.payloadBytesMax()));
+                .allSatisfy(fake -> assertThat(fake.largestResponse).isLessThanOrEqualTo(config.payloadBytesMax()));
         assertThat(total(fake -> fake.stridedReads)).isBetween(6, 20);
     }
 

@@ -88,7 +88,7 @@ final class SlowBookieTest {
     }
 
     @Test
-    void aBookieStaysThatIsBusyWithAnotherLedgerOnly() {
+    void aBookieThatLagsOnlyOnAnotherLedgerIsNotReplaced() {
         ClientWorld cluster = new ClientWorld(5, 5);
         LedgerClient client = client(cluster);
         LedgerWriter slow = cluster.world.await(client.create(LedgerOptions.DEFAULT));
@@ -118,7 +118,7 @@ final class SlowBookieTest {
     }
 
     @Test
-    void whereNobodyCanStepInEveryMissingCopyIsAHint() {
+    void withoutASpareEveryMissingCopyBecomesAHint() {
         ClientWorld cluster = new ClientWorld(4, 3);
         LedgerClient client = client(cluster);
         LedgerWriter writer = cluster.world.await(client.create(LedgerOptions.DEFAULT));

@@ -36,7 +36,7 @@ final class TailWatchTest {
      * Polls for each entry in turn. If {@code inCallback} is true, the next poll starts inside the callback of the
      * previous one, and otherwise in a separate task.
      */
-    private void follow(LedgerReader reader, boolean atOnce) {
+    private void follow(LedgerReader reader, boolean inCallback) {
         reader.poll(delivered.size(), Duration.ofMinutes(1)).thenAccept(poll -> {
             LedgerEntry along = poll.entry();
             if (along != null) {
@@ -45,7 +45,7 @@ final class TailWatchTest {
             while (delivered.size() <= poll.lastAddConfirmed()) {
                 delivered.add(cluster.world.now());
             }
-            if (atOnce) {
+            if (inCallback) {
                 follow(reader, true);
             } else {
                 reader.loop().execute(() -> follow(reader, false));
@@ -64,15 +64,15 @@ final class TailWatchTest {
      * Injects {@code fault} while the reader is tailing, and returns the delivery latencies after the fault has lasted
      * for a while.
      */
-    private List<Duration> delays(boolean atOnce, Duration pause, Runnable trouble) {
+    private List<Duration> delays(boolean inCallback, Duration pause, Runnable fault) {
         LedgerClient writing = cluster.client("w");
         LedgerClient reading = cluster.client("r");
         LedgerWriter writer =
                 cluster.world.await(writing.create(LedgerOptions.DEFAULT.withReplication(new Replication(3, 3, 2))));
-        follow(cluster.world.await(reading.open(writer.ledger(), OpenOptions.DEFAULT)), atOnce);
+        follow(cluster.world.await(reading.open(writer.ledger(), OpenOptions.DEFAULT)), inCallback);
         append(writer, 50);
 
-        trouble.run();
+        fault.run();
         append(writer, 100);
         cluster.world.runFor(pause);
         int settled = acknowledged.size();
@@ -118,16 +118,16 @@ final class TailWatchTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void hardlyNoticesThatOneBookieOfThreeIsDead(boolean atOnce) {
-        List<Duration> delays = delays(atOnce, PAUSE, () -> cluster.kill("b2"));
+    void hardlyNoticesThatOneBookieOfThreeIsDead(boolean inCallback) {
+        List<Duration> delays = delays(inCallback, PAUSE, () -> cluster.kill("b2"));
 
         assertThat(delays.get(delays.size() - 1)).isLessThan(Duration.ofMillis(3));
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void waitsForABookieThatFellSilentOnceInAWhileOnly(boolean atOnce) {
-        List<Duration> delays = delays(atOnce, PAUSE, () -> cluster.bookies.fake("b2").silent = true);
+    void onlyOccasionallyWaitsForAnUnresponsiveBookie(boolean inCallback) {
+        List<Duration> delays = delays(inCallback, PAUSE, () -> cluster.bookies.fake("b2").silent = true);
 
         assertThat(delays.get(delays.size() * 95 / 100)).isLessThan(Duration.ofMillis(3));
         // The latency is about the delay before the second poll.
@@ -136,8 +136,8 @@ final class TailWatchTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void asksTheOthersAgainWhereASilentBookieLeavesAPollOfAnIdleLedgerOpen(boolean atOnce) {
-        List<Duration> delays = delays(atOnce, LONG_PAUSE, () -> cluster.bookies.fake("b2").silent = true);
+    void pollsOtherBookiesWhenOneNeverFinishesAPollOfAnIdleLedger(boolean inCallback) {
+        List<Duration> delays = delays(inCallback, LONG_PAUSE, () -> cluster.bookies.fake("b2").silent = true);
 
         assertThat(delays.get(delays.size() - 1)).isLessThan(Duration.ofMillis(70));
     }

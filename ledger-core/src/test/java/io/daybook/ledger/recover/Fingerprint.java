@@ -117,7 +117,7 @@ final class Fingerprint {
         } else if (!STATELESS.get(object.getClass()) && !without.contains(object.getClass())) {
             Integer known = VALUE.get(object.getClass()) ? null : met.putIfAbsent(object, met.size());
             if (known == null) {
-                look(object);
+                visit(object);
             } else {
                 fold(known);
             }
@@ -141,7 +141,7 @@ final class Fingerprint {
         return mixed ^ mixed >>> 29;
     }
 
-    private void look(Object object) {
+    private void visit(Object object) {
         if (object instanceof ByteBuf body) {
             fold(body.readableBytes());
             for (int i = body.readerIndex(); i < body.writerIndex(); i++) {
@@ -178,13 +178,13 @@ final class Fingerprint {
             boolean slotBits = !withoutSlotBits.contains(object.getClass());
             for (Part part : PARTS.get(object.getClass())) {
                 if (slotBits || !part.slotBits) {
-                    look(part, object);
+                    visit(part, object);
                 }
             }
         }
     }
 
-    private void look(Part part, Object object) {
+    private void visit(Part part, Object object) {
         Object found;
         try {
             found = part.field.get(object);

@@ -33,7 +33,7 @@ final class LedgerRecoveryTest {
     // ---- claiming
 
     @Test
-    void aClosedLedgerIsDoneAtOnce() {
+    void aClosedLedgerNeedsNoRecovery() {
         r.start(open.withClosed(4, 50));
 
         assertThat(r.sealed).isEqualTo(open.withClosed(4, 50));
@@ -78,7 +78,7 @@ final class LedgerRecoveryTest {
     // ---- fencing (R47)
 
     @Test
-    void readsOnOnceEverySlotIsFenced() {
+    void readsForwardOnceEverySlotIsFenced() {
         r.start(open);
         r.fenced(0, 5, 4);
         r.fenced(1, 6, 3);
@@ -136,7 +136,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void aWrongPasswordOrVersionEndsTheRecoveryAtOnce() {
+    void aWrongPasswordOrVersionFailsTheRecoveryImmediately() {
         r.start(open);
         r.fenceFailed(0, Status.UNAUTHORIZED);
         assertThat(r.failure).isInstanceOf(LedgerException.Unauthorized.class);
@@ -154,7 +154,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void oneSilentBookieOfOneAckQuorumIsTooMany() {
+    void withAnAckQuorumOfOneEveryBookieMustBeFenced() {
         LedgerMetadata fragile = RecoveryHarness.open(new Replication(3, 3, 1), "b1", "b2", "b3");
         r.start(fragile);
         r.fencedEmpty(0);
@@ -317,7 +317,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void aLateAnswerOfAReplacedBookieCountsForNothing() {
+    void aLateResponseOfAReplacedBookieIsIgnored() {
         r.spares.addAll(ids("b4"));
         r.start(open).fencedAllEmpty();
         r.found(0, 0, -1);
@@ -330,7 +330,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void withNobodyToStepInTwoOfThreeAreEnoughButNotOne() {
+    void withoutASpareTwoOfThreeBookiesSufficeButOneDoesNot() {
         r.start(open).fencedAllEmpty();
         r.found(0, 0, -1);
         r.found(0, 1, -1);
@@ -373,7 +373,7 @@ final class LedgerRecoveryTest {
     // ---- closing (R48)
 
     @Test
-    void somebodyElsesSealIsAdopted() {
+    void anotherClientsCloseIsAdopted() {
         r.start(open).fencedAllEmpty();
         r.absentEverywhere(0);
 
@@ -423,7 +423,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void aRecordThatIsOpenAgainIsNeverOverwritten() {
+    void metadataThatIsOpenAgainIsNeverOverwritten() {
         r.start(open).fencedAllEmpty();
         r.absentEverywhere(0);
 
@@ -434,7 +434,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void theTraceTellsEachVerdict() {
+    void theTraceListsEachVerdict() {
         r.start(open).fencedAllEmpty();
         r.found(0, 0, -1);
         r.absentEverywhere(1);

@@ -5,5 +5,5 @@ interface ModelActor {
     boolean ended();
 
     /** Returns whether the response to {@code call} can no longer affect this actor, judging by its later requests. */
-    boolean pastCaring(ModelCall call);
+    boolean ignoresResponse(ModelCall call);
 }

@@ -28,11 +28,11 @@ final class ModelCall {
     private final ModelBookie at;
     // Additional data that distinguishes this request from others.
     private final long detail;
-    private final Function<ModelBookie, Answer> execute;
+    private final Function<ModelBookie, Reply> execute;
     private final Runnable timedOut;
     // Set once the request has been executed.
-    private @Nullable Answer answer;
-    private boolean told;
+    private @Nullable Reply reply;
+    private boolean delivered;
 
     ModelCall(
             ModelWorld world,
@@ -43,7 +43,7 @@ final class ModelCall {
             int slot,
             BookieId bookie,
             long detail,
-            Function<ModelBookie, Answer> execute,
+            Function<ModelBookie, Reply> execute,
             Runnable timedOut) {
         this.world = world;
         this.number = world.calls().nextNumber();
@@ -60,21 +60,21 @@ final class ModelCall {
     }
 
     /** Returns whether this request can no longer affect the model. */
-    boolean over() {
-        return heard() && (executed() || at.down || inVain());
+    boolean finished() {
+        return callerDone() && (executed() || at.down || hasNoEffect());
     }
 
     /** Returns whether the caller no longer waits for the response. */
-    private boolean heard() {
-        return told || caller.ended() || world.leavesOutIdle() && caller.pastCaring(this);
+    private boolean callerDone() {
+        return delivered || caller.ended() || world.leavesOutIdle() && caller.ignoresResponse(this);
     }
 
     private boolean executed() {
-        return answer != null;
+        return reply != null;
     }
 
     /** Returns whether executing this request, now or later, would change nothing. */
-    private boolean inVain() {
+    private boolean hasNoEffect() {
         return switch (kind) {
             case LENGTH -> true;
             case FENCE, READ -> at.fenced;
@@ -84,14 +84,14 @@ final class ModelCall {
     }
 
     void offer(ModelEvents events) {
-        boolean heard = heard();
+        boolean callerDone = callerDone();
         if (!executed() && first(false)) {
             events.add(ModelEvents.CALL, number, EXECUTED);
         }
-        if (executed() && !heard && first(true)) {
+        if (executed() && !callerDone && first(true)) {
             events.add(ModelEvents.CALL, number, ANSWERED);
         }
-        if (!heard
+        if (!callerDone
                 && world.budget().failures > 0
                 && (kind == Kind.ADD || !world.shape().onlyAddsFail())) {
             events.add(ModelEvents.CALL, number, TIMED_OUT);
@@ -100,11 +100,11 @@ final class ModelCall {
 
     void act(int what) {
         switch (what) {
-            case EXECUTED -> answer = at.down ? new Answer(DOWN, timedOut) : execute.apply(at);
-            case ANSWERED -> tell(answer);
+            case EXECUTED -> reply = at.down ? new Reply(DOWN, timedOut) : execute.apply(at);
+            case ANSWERED -> deliver(reply);
             default -> {
                 world.budget().failures--;
-                tell(timedOut);
+                deliver(timedOut);
             }
         }
     }
@@ -113,24 +113,24 @@ final class ModelCall {
      * Returns whether all earlier requests (or responses) of the same kind on this connection have been delivered. A
      * connection preserves their order.
      */
-    private boolean first(boolean answers) {
-        for (ModelCall other : world.calls().underWay()) {
+    private boolean first(boolean replies) {
+        for (ModelCall other : world.calls().inFlight()) {
             if (other == this) {
                 return true;
             }
             if (other.caller == caller
                     && other.at == at
                     && other.kind == kind
-                    && !other.told
-                    && other.executed() == answers) {
+                    && !other.delivered
+                    && other.executed() == replies) {
                 return false;
             }
         }
         return true;
     }
 
-    private void tell(@Nullable Runnable how) {
-        told = true;
+    private void deliver(@Nullable Runnable how) {
+        delivered = true;
         how.run();
     }
 
@@ -141,12 +141,12 @@ final class ModelCall {
                 .add(attempt)
                 .add(entry)
                 .add(detail)
-                .add(told)
-                .add(answer == null ? 0 : answer.meaning())
+                .add(delivered)
+                .add(reply == null ? 0 : reply.meaning())
                 .value();
     }
 
-    String told(int what) {
+    String delivered(int what) {
         return this + " " + ACTS[what];
     }
 
@@ -165,7 +165,7 @@ final class ModelCall {
     }
 
     /** A response: a number that identifies its content, and the action that delivers it to the caller. */
-    record Answer(long meaning, Runnable tell) implements Runnable {
+    record Reply(long meaning, Runnable deliver) implements Runnable {
         static final long OK = 2;
         static final long NOTHING = 3;
         static final long REFUSED = 4;
@@ -179,7 +179,7 @@ final class ModelCall {
 
         @Override
         public void run() {
-            tell.run();
+            deliver.run();
         }
     }
 }

@@ -8,7 +8,7 @@ final class ModelCalls {
     // All requests ever sent, indexed by number.
     private final List<ModelCall> all = new ArrayList<>();
     // The requests that can still have an effect, in the order in which they were sent.
-    private final List<ModelCall> underWay = new ArrayList<>();
+    private final List<ModelCall> inFlight = new ArrayList<>();
 
     int nextNumber() {
         return all.size();
@@ -16,14 +16,14 @@ final class ModelCalls {
 
     void send(ModelCall call) {
         all.add(call);
-        underWay.add(call);
+        inFlight.add(call);
     }
 
     ModelCall call(int number) {
         return all.get(number);
     }
 
-    List<ModelCall> underWay() {
-        return underWay;
+    List<ModelCall> inFlight() {
+        return inFlight;
     }
 }

@@ -42,7 +42,7 @@ final class ModelPrint {
     /** Returns a hash that identifies exactly this state. */
     static long ofState(ModelWorld world) {
         ModelPrint print = new ModelPrint(world, false);
-        print.look();
+        print.hashParts();
         int[] asNamed = new int[print.machines.length];
         Arrays.setAll(asNamed, i -> i);
         return print.inOrder(asNamed);
@@ -51,8 +51,8 @@ final class ModelPrint {
     /** Returns a hash that is shared by exactly the states that are permutations of this one. */
     static long ofClass(ModelWorld world) {
         ModelPrint print = new ModelPrint(world, world.shape().bookiesAlike());
-        print.look();
-        return orders(print.machines.length).stream()
+        print.hashParts();
+        return permutations(print.machines.length).stream()
                 .mapToLong(print::inOrder)
                 .min()
                 .orElseThrow();
@@ -62,7 +62,7 @@ final class ModelPrint {
      * Hashes each recoverer and bookie separately. Requests in flight are hashed as a set, so their order does not
      * matter.
      */
-    private void look() {
+    private void hashParts() {
         Fingerprint shared = new Fingerprint()
                 .add(world.record().now())
                 .add(world.record().version())
@@ -89,8 +89,8 @@ final class ModelPrint {
                 general[owner] += step.fingerprint();
             }
         }
-        for (ModelCall call : world.calls().underWay()) {
-            if (call.over()) {
+        for (ModelCall call : world.calls().inFlight()) {
+            if (call.finished()) {
                 continue;
             }
             int caller = world.recoverers().indexOf(call.caller);
@@ -126,7 +126,7 @@ final class ModelPrint {
     }
 
     /** Returns all permutations of {@code size} elements. */
-    private static List<int[]> orders(int size) {
+    private static List<int[]> permutations(int size) {
         return switch (size) {
             case 1 -> List.of(new int[] {0});
             case 2 -> List.of(new int[] {0, 1}, new int[] {1, 0});

@@ -75,7 +75,7 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
     }
 
     @Override
-    public boolean pastCaring(ModelCall call) {
+    public boolean ignoresResponse(ModelCall call) {
         return call.attempt < lastAttempt
                 || sealing
                 || switch (call.kind) {
@@ -203,11 +203,11 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
                             bookie.fenced = true;
                             var last = bookie.entries.lastEntry();
                             return last == null
-                                    ? new ModelCall.Answer(
-                                            ModelCall.Answer.NOTHING,
+                                    ? new ModelCall.Reply(
+                                            ModelCall.Reply.NOTHING,
                                             () -> recovery.onFenceReply(attempt, slot, Status.NO_SUCH_ENTRY, null))
-                                    : new ModelCall.Answer(
-                                            ModelCall.Answer.of(last.getValue()),
+                                    : new ModelCall.Reply(
+                                            ModelCall.Reply.of(last.getValue()),
                                             () -> recovery.onFenceReply(
                                                     attempt, slot, Status.OK, Unpooled.copiedBuffer(last.getValue())));
                         },
@@ -232,12 +232,12 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
                             bookie.fenced = true;
                             byte[] copy = bookie.entries.get(entry);
                             return copy == null
-                                    ? new ModelCall.Answer(
-                                            ModelCall.Answer.NOTHING,
+                                    ? new ModelCall.Reply(
+                                            ModelCall.Reply.NOTHING,
                                             () -> recovery.onReadReply(
                                                     attempt, slot, entry, Status.NO_SUCH_ENTRY, null))
-                                    : new ModelCall.Answer(
-                                            ModelCall.Answer.of(copy),
+                                    : new ModelCall.Reply(
+                                            ModelCall.Reply.of(copy),
                                             () -> recovery.onReadReply(
                                                     attempt, slot, entry, Status.OK, Unpooled.copiedBuffer(copy)));
                         },
@@ -265,8 +265,8 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
                         bookie -> {
                             byte[] copy = bookie.entries.get(entry);
                             long length = copy == null ? -1 : EntryHeader.length(Unpooled.wrappedBuffer(copy));
-                            return new ModelCall.Answer(
-                                    ModelCall.Answer.OK_LENGTH + length, () -> recovery.onLengthReply(attempt, length));
+                            return new ModelCall.Reply(
+                                    ModelCall.Reply.OK_LENGTH + length, () -> recovery.onLengthReply(attempt, length));
                         },
                         () -> recovery.onLengthReply(attempt, -1)));
     }
@@ -287,7 +287,7 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
                         (long) tenure << 32 | Arrays.hashCode(copy) & 0xFFFFFFFFL,
                         bookie -> {
                             bookie.entries.putIfAbsent(entry, copy);
-                            return new ModelCall.Answer(ModelCall.Answer.OK, () -> {
+                            return new ModelCall.Reply(ModelCall.Reply.OK, () -> {
                                 stored[(int) entry]++;
                                 recovery.onWriteBackReply(attempt, id, slot, tenure, entry, Status.OK, null);
                             });

@@ -35,48 +35,48 @@ final class ModelReductionTest {
     private static final ModelShape CHANGING = new ModelShape(TWO, 3, 1, false, false, 1, 1, 1, true, 0);
 
     @Test
-    void theLedgerCanLookTheSameWhateverIsLeftOut() {
-        Set<String> outcomes = outcomes(death(TWO, 1, 0), NONE);
+    void reductionsPreserveThePossibleOutcomes() {
+        Set<String> outcomes = outcomes(crashedWriter(TWO, 1, 0), NONE);
 
         assertThat(outcomes).hasSizeGreaterThan(10);
         for (ModelReduction one : ModelReduction.values()) {
-            assertThat(outcomes(death(TWO, 1, 0), EnumSet.of(one)))
+            assertThat(outcomes(crashedWriter(TWO, 1, 0), EnumSet.of(one)))
                     .as("without %s", one)
                     .isEqualTo(outcomes);
         }
-        assertThat(outcomes(death(TWO, 1, 0), ALL)).isEqualTo(outcomes);
-        assertThat(outcomes(death(ONE, 2, 0), ALL)).isEqualTo(outcomes(death(ONE, 2, 0), NONE));
+        assertThat(outcomes(crashedWriter(TWO, 1, 0), ALL)).isEqualTo(outcomes);
+        assertThat(outcomes(crashedWriter(ONE, 2, 0), ALL)).isEqualTo(outcomes(crashedWriter(ONE, 2, 0), NONE));
     }
 
     @Test
     @Tag("long")
-    void theLedgerCanLookTheSameWhateverIsLeftOutOfLargerOnes() {
-        for (ModelShape shape : List.of(death(THREE, 1, 0), death(TWO, 1, 1), CLOSING, CHANGING)) {
+    void reductionsPreserveThePossibleOutcomesOfLargerModels() {
+        for (ModelShape shape : List.of(crashedWriter(THREE, 1, 0), crashedWriter(TWO, 1, 1), CLOSING, CHANGING)) {
             assertThat(outcomes(shape, ALL)).as("%s", shape).isEqualTo(outcomes(shape, NONE));
         }
     }
 
     @Test
     void statesAreOfOneClassExactlyIfRenamingTurnsOneIntoTheOther() {
-        assertClassesAreRenamings(death(TWO, 1, 0));
+        assertClassesAreRenamings(crashedWriter(TWO, 1, 0));
     }
 
     @Test
     @Tag("long")
     void statesOfLargerModelsAreOfOneClassExactlyIfRenamingTurnsOneIntoTheOther() {
-        assertClassesAreRenamings(death(TWO, 2, 0));
-        assertClassesAreRenamings(death(TWO, 1, 1));
-        assertClassesAreRenamings(death(THREE, 1, 0));
+        assertClassesAreRenamings(crashedWriter(TWO, 2, 0));
+        assertClassesAreRenamings(crashedWriter(TWO, 1, 1));
+        assertClassesAreRenamings(crashedWriter(THREE, 1, 0));
     }
 
     @Test
     @Tag("long")
     void statesOfThreeBookiesAndTwoRecoverersAreOfOneClassExactlyIfRenamingTurnsOneIntoTheOther() {
-        assertClassesAreRenamings(death(THREE, 2, 0));
+        assertClassesAreRenamings(crashedWriter(THREE, 2, 0));
     }
 
     /** Returns a model with one entry in flight from a writer that has crashed. */
-    private static ModelShape death(Replication replication, int recoverers, int crashes) {
+    private static ModelShape crashedWriter(Replication replication, int recoverers, int crashes) {
         return new ModelShape(replication, replication.ensemble(), 1, true, false, recoverers, 1, 0, true, crashes);
     }
 
@@ -178,7 +178,7 @@ final class ModelReductionTest {
         private ModelCall twin(ModelWorld original, ModelWorld twin, ModelCall call) {
             int caller = named(original, call.caller);
             int bookie = bookies[original.indexOf(call.bookie)];
-            return twin.calls().underWay().stream()
+            return twin.calls().inFlight().stream()
                     .filter(other -> other.kind == call.kind
                             && other.attempt == call.attempt
                             && other.entry == call.entry

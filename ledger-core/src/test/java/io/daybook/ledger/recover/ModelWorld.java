@@ -76,7 +76,7 @@ final class ModelWorld {
         for (int i = 0; i < recoverers.size(); i++) {
             recoverers.get(i).offer(i, events);
         }
-        for (ModelCall call : calls.underWay()) {
+        for (ModelCall call : calls.inFlight()) {
             call.offer(events);
         }
         for (ModelStep step : record.steps()) {
@@ -111,7 +111,7 @@ final class ModelWorld {
                 }
                 default -> throw new IllegalArgumentException("no event " + event);
             }
-            calls.underWay().removeIf(ModelCall::over);
+            calls.inFlight().removeIf(ModelCall::finished);
             record.steps().removeIf(ModelStep::over);
             return ModelInvariants.violated(this);
         } catch (BrokenInvariantException | ModelViolation broken) {
@@ -120,13 +120,13 @@ final class ModelWorld {
     }
 
     /** Returns a readable description of an event. */
-    String told(int event) {
+    String describe(int event) {
         int number = ModelEvents.number(event);
         int what = ModelEvents.what(event);
         return switch (ModelEvents.kind(event)) {
             case ModelEvents.WRITER -> ModelWriter.told(what);
             case ModelEvents.RECOVERER -> recoverers.get(number).told(what);
-            case ModelEvents.CALL -> calls.call(number).told(what);
+            case ModelEvents.CALL -> calls.call(number).delivered(what);
             case ModelEvents.STEP -> record.step(number).toString();
             default -> "bookie " + names.get(number) + " crashes";
         };

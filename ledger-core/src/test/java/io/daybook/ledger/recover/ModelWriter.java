@@ -77,7 +77,7 @@ final class ModelWriter implements ModelActor, AppendEffects<Long> {
     }
 
     @Override
-    public boolean pastCaring(ModelCall call) {
+    public boolean ignoresResponse(ModelCall call) {
         return false;
     }
 
@@ -162,8 +162,8 @@ final class ModelWriter implements ModelActor, AppendEffects<Long> {
                                 stored(entry);
                             }
                             Status status = refused ? Status.FENCED : Status.OK;
-                            return new ModelCall.Answer(
-                                    refused ? ModelCall.Answer.REFUSED : ModelCall.Answer.OK,
+                            return new ModelCall.Reply(
+                                    refused ? ModelCall.Reply.REFUSED : ModelCall.Reply.OK,
                                     () -> answer(id, slot, tenure, entry, status, null));
                         },
                         () -> answer(id, slot, tenure, entry, Status.OK, "timed out")));

@@ -110,7 +110,7 @@ final class RecoveryLessonsTest {
 
     /** RG-04. Planted bug: the recovery waits until every bookie is fenced, instead of a covering set (R12). */
     @Test
-    void rg04ABookieThatIsGoneForGoodBlocksNoRecovery() {
+    void rg04APermanentlyLostBookieDoesNotBlockRecovery() {
         Lesson.<String>of(bug -> PlantedProgram.play(bug, GoneForGood.class))
                 .holds("")
                 .fails("all bookies must be fenced", "WAITS_FOR_ALL_FENCES", "recovery without one bookie");
@@ -193,7 +193,7 @@ final class RecoveryLessonsTest {
         }
 
         void play() {
-            cluster.world.observe(world -> look());
+            cluster.world.observe(world -> checkFinalState());
             CompletableFuture<?> one = start(first, writing);
             cluster.world.runFor(Duration.ofNanos(lagNanos));
             CompletableFuture<?> two = start(second, other);
@@ -226,7 +226,7 @@ final class RecoveryLessonsTest {
         }
 
         /** Checks that the metadata does not change once the ledger is closed or deleted. */
-        private void look() {
+        private void checkFinalState() {
             Node now = cluster.world.metadata().node(path);
             if (now == null) {
                 gone = true;

@@ -23,7 +23,7 @@ final class RecoveryRunTest {
     private final LedgerWriter writer = cluster.world.await(cluster.client("w").create(LedgerOptions.DEFAULT));
 
     @Test
-    void bookiesThatAreDownDoNotCountAsThoseThatHaveNothing() {
+    void aBookieThatIsDownDoesNotCountAsLackingTheEntry() {
         for (int i = 0; i < 3; i++) {
             cluster.world.await(writer.append(payload("entry")));
         }

@@ -36,7 +36,7 @@ final class RecoveryScanTest {
     }
 
     @Test
-    void onePositiveBeatsAnyNumberOfNegativesWhileAnyoneMayStillAnswer() {
+    void oneCopyOutweighsAnyNumberOfEarlierAbsences() {
         r.start(open).fencedAllEmpty();
         r.absent(0, 0);
         r.absent(1, 0);
@@ -49,7 +49,7 @@ final class RecoveryScanTest {
     }
 
     @Test
-    void enoughNegativesAreBelievedWhenTheGraceIsOver() {
+    void enoughAbsencesDecideWhenTheGracePeriodExpires() {
         r.start(open).fencedAllEmpty();
         r.absent(0, 0);
         r.absent(1, 0);
@@ -77,7 +77,7 @@ final class RecoveryScanTest {
     }
 
     @Test
-    void verdictsFallInOrderWhateverOrderTheAnswersComeIn() {
+    void entriesAreDecidedInOrderRegardlessOfResponseOrder() {
         r.start(open).fencedAllEmpty();
         r.found(0, 1, -1);
         r.found(1, 1, -1);
@@ -126,7 +126,7 @@ final class RecoveryScanTest {
     // ---- bulk reads
 
     /** Claims the ledger, and lets each bookie respond to the fence with entry {@code last}, which carries no LAC. */
-    private void fencedAllShow(long last) {
+    private void fenceAllWithLastEntry(long last) {
         r.bulk = true;
         r.start(open);
         for (int slot = 0; slot < 3; slot++) {
@@ -135,8 +135,8 @@ final class RecoveryScanTest {
     }
 
     @Test
-    void entriesThatBookiesHaveShownComeInBulk() {
-        fencedAllShow(9);
+    void entriesKnownFromTheFenceAreReadInBulk() {
+        fenceAllWithLastEntry(9);
         assertThat(r.bulks).extracting(RecoveryHarness.Bulk::toString).containsExactly("b1 e0-9");
         // Single reads are used only after the last entry that the fence step returned.
         assertThat(r.reads).hasSize(3 * 4);
@@ -156,7 +156,7 @@ final class RecoveryScanTest {
 
     @Test
     void anEndIsNeverConcludedFromABulkRead() {
-        fencedAllShow(9);
+        fenceAllWithLastEntry(9);
         // Either the response is full or b1 lacks the next entry.
         r.delivered(3);
         assertThat(r.bulks).extracting(RecoveryHarness.Bulk::toString).endsWith("b1 e3-9");
@@ -178,7 +178,7 @@ final class RecoveryScanTest {
     }
 
     @Test
-    void piecesAreTakenInTurnFromBookiesThatHaveThem() {
+    void bulkReadsRotateOverTheBookiesThatHaveTheEntries() {
         r.bulk = true;
         r.copyBytes = 60 << 10;
         r.start(open);
@@ -214,7 +214,7 @@ final class RecoveryScanTest {
 
     @Test
     void copiesThatComeInBulkAfterTheEndAreReleased() {
-        fencedAllShow(9);
+        fenceAllWithLastEntry(9);
         RecoveryHarness.Bulk pending = r.bulks.get(0);
         r.found(0, 0, -1);
 

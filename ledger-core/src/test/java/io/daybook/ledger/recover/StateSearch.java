@@ -105,7 +105,7 @@ final class StateSearch {
         ModelWorld world = new ModelWorld(shape, reductions);
         for (Branch branch : path) {
             world.take(branch.taken());
-            story.append("\n    ").append(world.told(branch.taken()));
+            story.append("\n    ").append(world.describe(branch.taken()));
         }
         return story.toString();
     }

@@ -23,7 +23,7 @@ final class StateSearchTest {
     private static final ModelShape TWO_ENTRIES = new ModelShape(TWO, 3, 2, false, false, 1, 1, 1, true, 0);
 
     /** One entry in flight to three bookies from a crashed writer, and one recoverer. */
-    private static final ModelShape DEATH = death(THREE, 1, 0);
+    private static final ModelShape CRASHED_WRITER = crashedWriter(THREE, 1, 0);
 
     @Test
     void noOrderOfOneEntryOneChangeAndOneRecovererBreaksAnything() {
@@ -38,24 +38,24 @@ final class StateSearchTest {
 
     @Test
     void noOrderOfADeadWritersAddsAndOneRecovererBreaksAnything() {
-        assertThat(search(DEATH)).isNull();
+        assertThat(search(CRASHED_WRITER)).isNull();
     }
 
     @Test
     void noOrderOfADeadWritersAddsAndTwoRecoverersBreaksAnything() {
-        assertThat(search(death(TWO, 2, 0))).isNull();
+        assertThat(search(crashedWriter(TWO, 2, 0))).isNull();
     }
 
     @Test
     @Tag("long")
     void noOrderOfADeadWritersAddsToThreeBookiesAndTwoRecoverersBreaksAnything() {
-        assertThat(search(death(THREE, 2, 0))).isNull();
+        assertThat(search(crashedWriter(THREE, 2, 0))).isNull();
     }
 
     @Test
     @Tag("long")
     void noOrderOfADeadWritersAddsTwoRecoverersAndOneMoreCrashBreaksAnything() {
-        assertThat(search(death(THREE, 2, 1))).isNull();
+        assertThat(search(crashedWriter(THREE, 2, 1))).isNull();
     }
 
     @Test
@@ -78,14 +78,14 @@ final class StateSearchTest {
     static final class DeadWriter implements Runnable {
         @Override
         public void run() {
-            searched(DEATH);
+            searched(CRASHED_WRITER);
         }
     }
 
     static final class DeadWriterAndTwoRecoverers implements Runnable {
         @Override
         public void run() {
-            searched(death(THREE, 2, 0));
+            searched(crashedWriter(THREE, 2, 0));
         }
     }
 
@@ -128,7 +128,7 @@ final class StateSearchTest {
         return violated;
     }
 
-    private static ModelShape death(Replication replication, int recoverers, int crashes) {
+    private static ModelShape crashedWriter(Replication replication, int recoverers, int crashes) {
         return new ModelShape(replication, replication.ensemble(), 1, true, false, recoverers, 1, 0, true, crashes);
     }
 }

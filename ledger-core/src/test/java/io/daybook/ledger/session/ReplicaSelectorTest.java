@@ -36,7 +36,7 @@ final class ReplicaSelectorTest {
     }
 
     @Test
-    void whoFailedLatelyIsAskedLast() {
+    void aBookieThatFailedRecentlyIsTriedLast() {
         BookieId best = next(search(0, false));
         slow.add(best, "failed");
 
@@ -48,7 +48,7 @@ final class ReplicaSelectorTest {
     }
 
     @Test
-    void anEntryIsNowhereOnlyIfEveryBookieIsCertain() {
+    void anEntryIsMissingOnlyIfEveryResponseIsDefinite() {
         ReplicaSelector.Search search = search(0, false);
         search.absent(next(search));
         search.damaged(next(search));
@@ -63,7 +63,7 @@ final class ReplicaSelectorTest {
     }
 
     @Test
-    void waitsAsLongAsItMayUntilItKnowsWhatIsUsual() {
+    void usesTheMaximumDelayUntilItHasEnoughSamples() {
         assertThat(hedgedAfter(false)).isEqualTo(200);
 
         answers(100, 4 * MILLI);
@@ -73,7 +73,7 @@ final class ReplicaSelectorTest {
     }
 
     @Test
-    void oneSlowAnswerInAHundredIsUsualMoreAreNot() {
+    void theHedgeDelayFollowsThe99thPercentile() {
         answers(990, 4 * MILLI);
         answers(5, 50 * MILLI);
         assertThat(hedgedAfter(false)).isLessThanOrEqualTo(12);
@@ -83,7 +83,7 @@ final class ReplicaSelectorTest {
     }
 
     @Test
-    void forgetsHowItWas() {
+    void oldLatenciesDecay() {
         answers(4000, 50 * MILLI);
 
         answers(60_000, MILLI);
@@ -101,7 +101,7 @@ final class ReplicaSelectorTest {
     }
 
     @Test
-    void hedgesOneReadInTwentyAfterAFewAtOnce() {
+    void hedgesOneReadInTwentyAfterAnInitialBurst() {
         answers(100, MILLI);
         int hedged = 0;
         for (int i = 0; i < 10_000; i++) {
@@ -114,7 +114,7 @@ final class ReplicaSelectorTest {
     }
 
     @Test
-    void afterTheLongestDelayAnotherIsAskedInAnyCaseAndTheSlowOneLastFromThenOn() {
+    void afterTheMaximumDelayItAlwaysHedgesAndMarksTheBookieAsSlow() {
         for (int i = 0; i < 100; i++) {
             ReplicaSelector.Search search = search(0, false);
             BookieId first = next(search);

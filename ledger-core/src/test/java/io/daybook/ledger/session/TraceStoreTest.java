@@ -24,7 +24,7 @@ final class TraceStoreTest {
     private final LedgerWriter writer = await(client.create(LedgerOptions.DEFAULT));
 
     @AfterEach
-    void endWhatIsOpen() {
+    void closeClient() {
         client.close();
         other.close();
         cluster.world.runFor(Duration.ofMinutes(1));
@@ -41,7 +41,7 @@ final class TraceStoreTest {
     }
 
     @Test
-    void aPlainCloseLeavesNone() {
+    void aNormalCloseStoresNoTrace() {
         await(writer.append(payload("a")));
         await(writer.close());
 
@@ -49,7 +49,7 @@ final class TraceStoreTest {
     }
 
     @Test
-    void aWriterThatChangedItsBookiesTells() {
+    void aWriterThatChangedItsEnsembleStoresATrace() {
         await(writer.append(payload("a")));
         cluster.kill(writer.metadata().lastFragment().bookies().get(0).value());
         await(writer.append(payload("b")));
@@ -63,7 +63,7 @@ final class TraceStoreTest {
     }
 
     @Test
-    void whatRecoveriesAndTheFencedWriterDecidedStandsTogether() {
+    void theTracesOfRecoveriesAndTheFencedWriterAreCombined() {
         await(writer.append(payload("a")));
         await(client.openAndRecover(writer.ledger(), OpenOptions.DEFAULT)).close();
         var refused = writer.append(payload("b"));
@@ -89,7 +89,7 @@ final class TraceStoreTest {
     }
 
     @Test
-    void theOldestLinesGiveWay() {
+    void theOldestLinesAreDropped() {
         byte[] kept = new byte[0];
         for (int i = 0; i < 10; i++) {
             kept = TraceStore.merged(kept, Collections.nCopies(10, "  decision of round " + i));

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class AddTimesTest extends PoolFixture {
 
     @Test
-    void addsWaitForRoomOnTheConnectionAndThenHaveAllTheirTime() {
+    void aQueuedAddGetsItsFullTimeoutWhenItIsSent() {
         pool = pool(PoolConfig.of(WireChoice.V2_HOT, DataSize.bytes(100)));
         bookie.script((conn, request) -> conn.loop()
                 .schedule(300_000_000, () -> ScriptedBookie.send(conn, Response.refusing(request, Status.OK))));
@@ -27,7 +27,7 @@ final class AddTimesTest extends PoolFixture {
     }
 
     @Test
-    void addsThatWaitForRoomFailWithTheConnectionThatBringsNoAnswers() {
+    void queuedAddsFailWithAnUnresponsiveConnection() {
         pool = pool(PoolConfig.of(WireChoice.V2_HOT, DataSize.bytes(100)));
         bookie.script(null);
         add(3, 0, Duration.ofSeconds(1), 100, 100, 100);
@@ -94,7 +94,7 @@ final class AddTimesTest extends PoolFixture {
     }
 
     @Test
-    void anAddThatTimedOutIsOpenUntilItsLateAnswerComes() {
+    void aTimedOutAddCountsAsInFlightUntilItsLateResponse() {
         bookie.script(null);
         add(3, 0, Duration.ofMillis(100));
         until(1);

@@ -20,7 +20,7 @@ final class ConnectionPoolFaultsTest {
     private static final BookieId BOOKIE = new BookieId("b1");
 
     @Test
-    void aConnectionThatFailsAtOnceEndsNoAddInsideItsCall() {
+    void anImmediateConnectFailureIsNotReportedInsideTheCall() {
         SimWorld world = new SimWorld(1);
         SimNode client = world.node("client");
         SimLoop loop = client.loop("loop-0");
@@ -33,10 +33,10 @@ final class ConnectionPoolFaultsTest {
                     return unknown;
                 },
                 PoolConfig.of(WireChoice.V3));
-        var ends = new AddEnds();
+        var ends = new AddResults();
 
         loop.enter(() -> {
-            pool.add(BOOKIE, AddEnds.group(1, 0, 16), Duration.ofSeconds(1), ends.of(0));
+            pool.add(BOOKIE, AddResults.group(1, 0, 16), Duration.ofSeconds(1), ends.of(0));
             assertThat(ends.ends).isEmpty();
         });
         world.runUntilIdle();
@@ -47,7 +47,7 @@ final class ConnectionPoolFaultsTest {
     }
 
     @Test
-    void everyAddEndsExactlyOnceHoweverTheWorldBehaves() {
+    void everyAddCompletesExactlyOnceUnderAnyFault() {
         for (long seed = 0; seed < 12; seed++) {
             SimWorld rough = SimWorld.exploring(seed, false);
             var server = new ScriptedBookie(rough.node("b1"));
@@ -63,12 +63,12 @@ final class ConnectionPoolFaultsTest {
                         return promise;
                     },
                     PoolConfig.of(wire));
-            var ends = new AddEnds();
+            var ends = new AddResults();
             List<ByteBuf> sent = new ArrayList<>();
             for (int i = 0; i < 200; i++) {
                 // Send each entry twice.
                 long entry = i / 2;
-                Request.GroupAdd add = AddEnds.group(1, entry, 16 + 50 * (i % 7));
+                Request.GroupAdd add = AddResults.group(1, entry, 16 + 50 * (i % 7));
                 sent.add(add.entries());
                 mine.schedule(i * 3_000_000L, () -> lonely.add(BOOKIE, add, Duration.ofMillis(400), ends.of(entry)));
             }

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class ConnectionPoolTest extends PoolFixture {
     @Test
-    void aBookieThatTakesNoGroupsGetsEachEntryByItself() {
+    void aBookieWithoutGroupAddsGetsEachEntrySeparately() {
         add(3, 0, TIMEOUT, 100, 30, 5_000);
         for (long entry = 3; entry < 10; entry++) {
             add(3, entry, TIMEOUT);
@@ -33,7 +33,7 @@ final class ConnectionPoolTest extends PoolFixture {
         until(10);
 
         for (int i = 0; i < 10; i++) {
-            assertThat(told.ends.get(i)).isEqualTo(new AddEnds.End(i, Status.OK, null));
+            assertThat(told.ends.get(i)).isEqualTo(new AddResults.Result(i, Status.OK, null));
         }
         assertThat(bookie.requests)
                 .hasSize(10)
@@ -81,7 +81,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void r107AForceGoesOnlyOverTheConnectionThatBroughtTheAnswers() {
+    void r107AForceUsesOnlyTheConnectionThatCarriedTheResponses() {
         List<Integer> numbers = new ArrayList<>();
         addDeferred(0, numbers);
         addDeferred(1, numbers);
@@ -124,7 +124,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void aBookieThatDoesNotListenWasCertainlyNotAsked() {
+    void aRequestToABookieThatDoesNotListenIsNotSent() {
         pool = new ConnectionPool(
                 node.transport(),
                 loop,
@@ -144,7 +144,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void aBookieThatIsNotRegisteredWasCertainlyNotAsked() {
+    void aRequestToAnUnregisteredBookieIsNotSent() {
         Promise<Response.Read> promise =
                 onLoopGet(() -> pool.call(new BookieId("b9"), read(1), Response.Read.class, TIMEOUT));
 
@@ -154,7 +154,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void afterAFailedAttemptTheBookieIsLeftAloneForAWhileAndThenTriedAgain() {
+    void aFailedConnectIsRetriedAfterABackoff() {
         world.network().isolate("b1");
         assertThat(failure(call(read(1), Response.Read.class, TIMEOUT)).sent()).isFalse();
         world.network().healAll();
@@ -169,7 +169,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void whatIsInFlightOnALostConnectionMayHaveBeenDoneAndTheNextCallOpensANewOne() {
+    void requestsOnALostConnectionHaveAnUnknownOutcomeAndTheNextReconnects() {
         bookie.script(null);
         add(3, 0, TIMEOUT);
         Promise<Response.Read> read = call(read(1), Response.Read.class, TIMEOUT);
@@ -236,7 +236,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void aLateAnswerOverV2MeetsNobodyElse() {
+    void aLateV2ResponseIsNotMatchedToAnotherRequest() {
         bookie.script(null);
         Promise<Response.Read> plain = call(read(5), Response.Read.class, Duration.ofMillis(100));
         failure(plain);
@@ -271,7 +271,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void aLateAnswerOverV3IsDropped() {
+    void aLateV3ResponseIsDropped() {
         bookie.script(null);
         failure(call(new Request.Force(Tag.V2, 3), Response.Force.class, Duration.ofMillis(100)));
 
@@ -296,7 +296,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void anAnswerToNothingEverSentClosesTheConnection() {
+    void anUnsolicitedResponseClosesTheConnection() {
         for (Response wrong : List.of(
                 new Response.Add(Tag.V2, Status.OK, 99, 0),
                 new Response.Read(
@@ -326,7 +326,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void anAnswerOfAHeaderAloneBecomesTheTypeThatWasAskedFor() {
+    void aHeaderOnlyResponseIsConvertedToTheRequestedType() {
         bookie.script((conn, request) ->
                 ScriptedBookie.send(conn, new Response.Plain(request.tag(), request.operation(), Status.UNAUTHORIZED)));
 
@@ -337,7 +337,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void ofWhatWaitsForAConnectionOnlyAddsAreNotBounded() {
+    void waitingRequestsAreLimitedExceptForAdds() {
         pool = pool(PoolConfig.of(WireChoice.V2_HOT, DataSize.bytes(150)));
         world.network().isolate("b1");
         add(3, 0, TIMEOUT);
@@ -365,7 +365,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void closingFailsWhatIsInFlightAndRefusesWhatComesLater() {
+    void closingFailsRequestsInFlightAndRefusesNewOnes() {
         bookie.script(null);
         Promise<Response.Read> before = call(read(1), Response.Read.class, TIMEOUT);
         world.runUntil(() -> bookie.requests.size() == 1, Duration.ofSeconds(1));
@@ -413,7 +413,7 @@ final class ConnectionPoolTest extends PoolFixture {
 
     @ParameterizedTest
     @ValueSource(longs = {Long.MAX_VALUE, 1 << 20})
-    void onlyTheLargestEntryCanBeWhyABookieHungUpAndNoneIfItsLimitIsKnown(long frameBytesMax) {
+    void onlyTheLargestEntryIsSuspectedAfterADisconnectAndOnlyWithoutAKnownLimit(long frameBytesMax) {
         pool = poolWithFramesOf(frameBytesMax);
         bookie.script(null);
         add(1, 0, TIMEOUT);
@@ -426,13 +426,13 @@ final class ConnectionPoolTest extends PoolFixture {
         until(3);
         assertThat(told.ends)
                 .filteredOn(end -> end.failure().possiblyOversized())
-                .extracting(AddEnds.End::entryId)
+                .extracting(AddResults.Result::entryId)
                 .isEqualTo(frameBytesMax == Long.MAX_VALUE ? List.of(1L) : List.of());
         assertThat(told.ends.get(0).entryId()).isEqualTo(1);
     }
 
     @Test
-    void anEntryThatTheBookieWouldNotTakeIsNotSentAndTheConnectionStays() {
+    void anOversizedEntryIsNotSentAndTheConnectionStaysOpen() {
         pool = poolWithFramesOf(1_000);
         add(1, 0, TIMEOUT);
         world.runFor(Duration.ofSeconds(1));
@@ -441,7 +441,7 @@ final class ConnectionPoolTest extends PoolFixture {
         add(1, 2, TIMEOUT);
         world.runFor(Duration.ofSeconds(1));
 
-        assertThat(told.ends).extracting(AddEnds.End::entryId).containsExactlyInAnyOrder(0L, 1L, 2L);
+        assertThat(told.ends).extracting(AddResults.Result::entryId).containsExactlyInAnyOrder(0L, 1L, 2L);
         assertThat(told.ends)
                 .filteredOn(end -> end.failure() != null)
                 .singleElement()

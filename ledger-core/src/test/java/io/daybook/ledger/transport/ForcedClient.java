@@ -48,8 +48,8 @@ public final class ForcedClient implements AutoCloseable {
     public static SSLSocket over(Socket open, HostPort to, @Nullable TlsCredentials shown, String... versions)
             throws IOException, GeneralSecurityException {
         SSLContext context = SSLContext.getInstance("TLS");
-        KeyManager[] keys = shown == null ? null : new KeyManager[] {new One(shown.key(), shown.chain())};
-        context.init(keys, new TrustManager[] {new Anybody()}, null);
+        KeyManager[] keys = shown == null ? null : new KeyManager[] {new FixedKeyManager(shown.key(), shown.chain())};
+        context.init(keys, new TrustManager[] {new TrustAll()}, null);
         SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(open, to.host(), to.port(), true);
         socket.setEnabledProtocols(versions);
         socket.setSoTimeout(10_000);
@@ -102,11 +102,11 @@ public final class ForcedClient implements AutoCloseable {
         socket.close();
     }
 
-    private static final class One extends X509ExtendedKeyManager {
+    private static final class FixedKeyManager extends X509ExtendedKeyManager {
         private final PrivateKey key;
         private final X509Certificate[] chain;
 
-        One(PrivateKey key, List<X509Certificate> chain) {
+        FixedKeyManager(PrivateKey key, List<X509Certificate> chain) {
             this.key = key;
             this.chain = chain.toArray(X509Certificate[]::new);
         }
@@ -147,7 +147,7 @@ public final class ForcedClient implements AutoCloseable {
         }
     }
 
-    private static final class Anybody extends X509ExtendedTrustManager {
+    private static final class TrustAll extends X509ExtendedTrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) {}
 

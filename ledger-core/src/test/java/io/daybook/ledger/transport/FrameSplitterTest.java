@@ -23,7 +23,7 @@ final class FrameSplitterTest {
             FRAME_SIZE_MAX, PooledByteBufAllocator.DEFAULT, new UnfinishedFrames(Long.MAX_VALUE), bytes -> {});
 
     @Property(tries = 80)
-    void cutsTheSameFramesHoweverTheBytesCome(
+    void returnsTheSameFramesHoweverTheInputIsSplit(
             @ForAll @Size(min = 1, max = 10) List<@IntRange(min = 1, max = 3_000) Integer> sizes, @ForAll long seed) {
         var whole = Unpooled.buffer();
         for (int size : sizes) {
@@ -62,7 +62,7 @@ final class FrameSplitterTest {
     }
 
     @Test
-    void holdsWhatCameAndNotWhatWasAnnounced() {
+    void allocatesForReceivedBytesNotForTheDeclaredLength() {
         ByteBuf start = Unpooled.buffer().writeInt(FRAME_SIZE_MAX - 4).writeByte(1);
 
         assertThat(splitter.next(start)).isNull();
@@ -73,7 +73,7 @@ final class FrameSplitterTest {
     }
 
     @Test
-    void makesRoomForAllOfAFrameOnceAnEighthOfItHasCome() {
+    void allocatesTheWholeFrameOnceAnEighthHasArrived() {
         ByteBuf whole = Unpooled.buffer().writeInt(1 << 20).writeZero(1 << 20);
         int size = whole.readableBytes();
         ByteBuf frame = null;
@@ -94,7 +94,7 @@ final class FrameSplitterTest {
     }
 
     @Test
-    void growsWithWhatCameWhereMemoryIsScarce() {
+    void growsGraduallyWhenMemoryIsScarce() {
         FrameSplitter scarce = new FrameSplitter(
                 FRAME_SIZE_MAX, PooledByteBufAllocator.DEFAULT, new UnfinishedFrames(1 << 20), bytes -> {});
         int length = FRAME_SIZE_MAX - 4;

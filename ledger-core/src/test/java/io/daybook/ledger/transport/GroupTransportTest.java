@@ -120,7 +120,7 @@ final class GroupTransportTest {
     }
 
     @Test
-    void aRefusalOfTheWholeIsARefusalOfEach() {
+    void aRefusalOfTheGroupAppliesToEachEntry() {
         bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.refusing(request, Status.READ_ONLY)));
 
         send(4);
@@ -149,7 +149,7 @@ final class GroupTransportTest {
     }
 
     @Test
-    void aGroupThatTimedOutStaysOpenUntilItsLateAnswerWhichNobodyIsTold() {
+    void aTimedOutGroupCountsAsInFlightUntilItsLateResponseIsDropped() {
         List<Runnable> late = new ArrayList<>();
         bookie.script((conn, request) -> {
             if (request.operation() == Operation.GROUP_ADD) {
@@ -188,7 +188,7 @@ final class GroupTransportTest {
     }
 
     @Test
-    void anAnswerInPartsTellsOfEachEntryOnce() {
+    void partialResponsesReportEachEntryOnce() {
         bookie.script((conn, request) -> {
             answer(conn, request, outcomes(null, Status.OK, null, null, Status.OK));
             answer(conn, request, outcomes(Status.BUSY, null, Status.OK, Status.OK, null));
@@ -207,7 +207,7 @@ final class GroupTransportTest {
     }
 
     @Test
-    void whatNoPartToldOfIsUnknownWhenTheConnectionIsCut() {
+    void unreportedEntriesAreUnknownWhenTheConnectionIsLost() {
         bookie.script((conn, request) -> answer(conn, request, outcomes(null, Status.OK, null, null, Status.OK)));
         send(5);
         until(2);
@@ -223,7 +223,7 @@ final class GroupTransportTest {
     }
 
     @Test
-    void aRefusalOfTheWholeAfterAPartIsOneOfTheRest() {
+    void aRefusalAfterAPartialResponseAppliesToTheRemainingEntries() {
         bookie.script((conn, request) -> {
             answer(conn, request, outcomes(Status.OK, null, null));
             ScriptedBookie.send(
@@ -237,7 +237,7 @@ final class GroupTransportTest {
     }
 
     @Test
-    void aPartThatTellsOfAnEntryTwiceOrOfNoneClosesTheConnection() {
+    void aPartialResponseThatRepeatsAnEntryOrIsEmptyClosesTheConnection() {
         bookie.script((conn, request) -> {
             answer(conn, request, outcomes(Status.OK, null, null));
             answer(conn, request, outcomes(Status.OK, Status.OK, null));

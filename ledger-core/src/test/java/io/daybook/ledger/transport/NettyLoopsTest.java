@@ -59,7 +59,7 @@ final class NettyLoopsTest extends LoopContract {
     }
 
     @Test
-    void aFailureThatNothingHandledEndsTheLoopAndIsToldOnce() {
+    void anUnhandledExceptionStopsTheLoopAndIsReportedOnce() {
         var bug = new IllegalStateException("a bug");
 
         loop().execute(() -> {
@@ -74,7 +74,7 @@ final class NettyLoopsTest extends LoopContract {
     }
 
     @Test
-    void whoWaitsWhenABugEndsTheLoopIsTold() {
+    void openPromisesFailWhenABugStopsTheLoop() {
         var bug = new IllegalStateException("a bug");
         Promise<String> fromElsewhere = loop().promise();
         CompletableFuture<Promise<String>> fromTheLoop = new CompletableFuture<>();
@@ -93,7 +93,7 @@ final class NettyLoopsTest extends LoopContract {
     }
 
     @Test
-    void whoWaitsWhenTheLoopIsClosedIsTold() {
+    void openPromisesFailWhenTheLoopIsClosed() {
         Promise<String> waiting = loop().promise();
         Promise<String> done = loop().promise();
         done.complete("in time");
@@ -132,11 +132,11 @@ final class NettyLoopsTest extends LoopContract {
     void timersAndConnectionsHaveTheirTurnWhileTasksKeepComing() {
         NettyTransport transport = NettyTransport.open(loops, DataSize.kibibytes(1));
         HostPort anywhere = new HostPort("127.0.0.1", 0);
-        CompletableFuture<Integer> heard = new CompletableFuture<>();
+        CompletableFuture<Integer> firstFramePass = new CompletableFuture<>();
         AtomicInteger passes = new AtomicInteger();
-        Transport.Listener listener = await(transport.listen(anywhere, accepted -> new Ear(heard, passes), loop()));
+        Transport.Listener listener = await(transport.listen(anywhere, accepted -> new FirstFrameRecorder(firstFramePass, passes), loop()));
         Conn conn = await(transport.connect(
-                listener.address(), loop(), new Ear(new CompletableFuture<>(), passes), Duration.ofSeconds(10)));
+                listener.address(), loop(), new FirstFrameRecorder(new CompletableFuture<>(), passes), Duration.ofSeconds(10)));
         CompletableFuture<Integer> fired = new CompletableFuture<>();
 
         loop().execute(() -> {
@@ -145,7 +145,7 @@ final class NettyLoopsTest extends LoopContract {
             new Runnable() {
                 @Override
                 public void run() {
-                    if (passes.incrementAndGet() < 100_000_000 && !(heard.isDone() && fired.isDone())) {
+                    if (passes.incrementAndGet() < 100_000_000 && !(firstFramePass.isDone() && fired.isDone())) {
                         loop().execute(this);
                     }
                 }
@@ -155,17 +155,17 @@ final class NettyLoopsTest extends LoopContract {
         assertThat(await(fired)).isLessThan(10);
         // The operating system needs some time to deliver the byte. A second of starvation would be about a million
         // passes.
-        assertThat(await(heard))
+        assertThat(await(firstFramePass))
                 .isLessThan(20_000);
         transport.close();
     }
 
     /** Records the pass in which the first frame arrived. */
-    private record Ear(CompletableFuture<Integer> heard, AtomicInteger passes) implements ConnHandler {
+    private record FirstFrameRecorder(CompletableFuture<Integer> firstFramePass, AtomicInteger passes) implements ConnHandler {
         @Override
         public void onFrame(Conn conn, ByteBuf frame) {
             frame.release();
-            heard.complete(passes.get());
+            firstFramePass.complete(passes.get());
         }
 
         @Override

@@ -83,8 +83,8 @@ final class NettyTransportTest extends TransportContract {
 
     @Test
     void findsHostsByName() {
-        Transport.Listener listener = await(server.listen(anyAddress(), conn -> new Quiet(), serverLoop()));
-        var quiet = new Quiet();
+        Transport.Listener listener = await(server.listen(anyAddress(), conn -> new FrameCounter(), serverLoop()));
+        var quiet = new FrameCounter();
 
         Conn conn = await(client.connect(
                 new HostPort("localhost", listener.address().port()), clientLoop(), quiet, Duration.ofSeconds(10)));
@@ -95,23 +95,23 @@ final class NettyTransportTest extends TransportContract {
 
     /** Uses a name with an empty label, which fails without a DNS query. */
     @Test
-    void saysThatThereIsNoHostOfThatName() {
+    void reportsAnUnknownHost() {
         assertThatThrownBy(() -> await(
-                        client.connect(new HostPort("no..host", 1), clientLoop(), new Quiet(), Duration.ofSeconds(10))))
+                        client.connect(new HostPort("no..host", 1), clientLoop(), new FrameCounter(), Duration.ofSeconds(10))))
                 .isInstanceOf(TransportException.class)
                 .hasMessageContaining("no..host:1");
     }
 
     /** Relies on the operating system not completing connections while a listener's backlog is full. */
     @Test
-    void givesUpConnectingInTime() throws IOException {
+    void connectingTimesOut() throws IOException {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         try (ServerSocket full = new ServerSocket(0, 1, loopback);
                 Socket first = new Socket(loopback, full.getLocalPort());
                 Socket second = new Socket(loopback, full.getLocalPort())) {
             HostPort address = new HostPort(loopback.getHostAddress(), full.getLocalPort());
 
-            assertThatThrownBy(() -> await(client.connect(address, clientLoop(), new Quiet(), Duration.ofMillis(50))))
+            assertThatThrownBy(() -> await(client.connect(address, clientLoop(), new FrameCounter(), Duration.ofMillis(50))))
                     .as("%s and %s wait to be accepted", first, second)
                     .isInstanceOf(TransportException.class)
                     .hasMessageContaining(address.toString());
@@ -120,7 +120,7 @@ final class NettyTransportTest extends TransportContract {
 
     @Test
     void readsFramesThatComeInPieces() throws Exception {
-        var receiver = new Quiet();
+        var receiver = new FrameCounter();
         Transport.Listener listener = await(server.listen(anyAddress(), conn -> receiver, serverLoop()));
         try (Socket socket =
                 new Socket(InetAddress.getLoopbackAddress(), listener.address().port())) {
@@ -143,9 +143,9 @@ final class NettyTransportTest extends TransportContract {
     }
 
     @Test
-    void anAnnouncedFrameCostsNothingAndALengthThatIsNotAllowedCloses() throws Exception {
+    void aDeclaredLengthAllocatesNothingAndAnInvalidOneClosesTheConnection() throws Exception {
         for (int length : new int[] {Integer.MAX_VALUE, FRAME_SIZE_MAX - 3, 0, -1, Integer.MIN_VALUE}) {
-            var receiver = new Quiet();
+            var receiver = new FrameCounter();
             Transport.Listener listener = await(server.listen(anyAddress(), conn -> receiver, serverLoop()));
             try (Socket socket = new Socket(
                     InetAddress.getLoopbackAddress(), listener.address().port())) {
@@ -165,7 +165,7 @@ final class NettyTransportTest extends TransportContract {
         try (NettyTransport few = NettyTransport.open(
                 loops, DataSize.bytes(FRAME_SIZE_MAX), DataSize.mebibytes(1), 8)) {
                     // The listener allows two more in a burst.
-            Transport.Listener listener = await(few.listen(anyAddress(), conn -> new Quiet(), serverLoop()));
+            Transport.Listener listener = await(few.listen(anyAddress(), conn -> new FrameCounter(), serverLoop()));
             List<Socket> sockets = new ArrayList<>();
             for (int i = 0; i < 11; i++) {
                 sockets.add(new Socket(
@@ -185,9 +185,9 @@ final class NettyTransportTest extends TransportContract {
     @Test
     void framesOfAllSizesArriveWholeAndInOrder() {
         int[] sizes = {1, 100, 8 << 10, (8 << 10) + 1, 40_000, 500, 3, 1_000_000, 9_000, 9_000, 12};
-        var receiver = new Quiet();
+        var receiver = new FrameCounter();
         Transport.Listener listener = await(server.listen(anyAddress(), conn -> receiver, serverLoop()));
-        var quiet = new Quiet();
+        var quiet = new FrameCounter();
         Conn conn = await(client.connect(listener.address(), clientLoop(), quiet, Duration.ofSeconds(10)));
 
         clientLoop().execute(() -> {
@@ -220,7 +220,7 @@ final class NettyTransportTest extends TransportContract {
      * Counts the frames that it receives, and checks that they are those of
      * {@link #framesOfAllSizesArriveWholeAndInOrder}.
      */
-    private static final class Quiet implements ConnHandler {
+    private static final class FrameCounter implements ConnHandler {
         final CompletableFuture<@Nullable Throwable> closed = new CompletableFuture<>();
         final List<Integer> sizes = new ArrayList<>();
         final CompletableFuture<Void> enough = new CompletableFuture<>();

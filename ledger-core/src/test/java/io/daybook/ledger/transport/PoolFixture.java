@@ -29,7 +29,7 @@ abstract class PoolFixture {
     final SimNode node = world.node("client");
     final SimLoop loop = node.loop("loop-0");
     final ScriptedBookie bookie = new ScriptedBookie(world.node("b1"));
-    final AddEnds told = new AddEnds();
+    final AddResults told = new AddResults();
     final List<ByteBuf> bodies = new ArrayList<>();
     ConnectionPool pool = pool(PoolConfig.DEFAULT);
 
@@ -70,7 +70,7 @@ abstract class PoolFixture {
     }
 
     void add(long ledgerId, long first, Duration timeout, int... sizes) {
-        Request.GroupAdd group = AddEnds.group(ledgerId, first, sizes);
+        Request.GroupAdd group = AddResults.group(ledgerId, first, sizes);
         bodies.add(group.entries());
         onLoop(() -> {
             told.inCall = true;

@@ -239,7 +239,7 @@ final class TlsNegativesTest {
     }
 
     @Test
-    void aClientThatWantsTlsSendsNothingToWhoHasNone() {
+    void aClientThatRequiresTlsSendsNoDataToAPlaintextBookie() {
         NettyTransport plain = NettyTransport.open(loops, FRAME_MAX);
         transports.add(plain);
         HostPort echo = Awaiting.real(plain.listen(ANY, new Echoing(), loop())).address();
@@ -253,7 +253,7 @@ final class TlsNegativesTest {
     // ---- accepted peers
 
     @Test
-    void servesWhoIsRightWithOrWithoutAnIntermediate() throws Exception {
+    void acceptsValidCertificatesWithOrWithoutAnIntermediate() throws Exception {
         Path whole = authority.issueByIntermediate("bookie/b1", true);
 
         assertThat(ask(client, bookie, true)).isEqualTo("hello");

@@ -33,7 +33,7 @@ class UnauthenticatedLimitTest {
     }
 
     @Test
-    void leavesPlacesToOtherMachines() {
+    void oneAddressCannotExhaustTheTotalLimit() {
         assertThat(entered("10.0.0.1", 100, true)).isEqualTo(64);
         assertThat(entered("2001:db8::1", 40, true)).isEqualTo(40);
         assertThat(entered("2001:db8::2", 40, true)).as("the same machine").isEqualTo(24);
@@ -41,7 +41,7 @@ class UnauthenticatedLimitTest {
     }
 
     @Test
-    void takesSoManyInAll() {
+    void enforcesTheTotalLimit() {
         int all = 0;
         for (int i = 0; i < 50; i++) {
             all += entered("10.0.0." + i, 30, true);
@@ -51,7 +51,7 @@ class UnauthenticatedLimitTest {
     }
 
     @Test
-    void boundsHowOftenAMachineBegins() {
+    void limitsTheConnectionRatePerAddress() {
         assertThat(entered("10.0.0.1", 1_000, false)).isEqualTo(200);
         assertThat(entered("10.0.0.2", 1, false)).isEqualTo(1);
         now += 1_000_000_000;

@@ -104,8 +104,8 @@ public class AppendHarness implements AppendEffects<String> {
     }
 
     /** Delivers the response to an add, or a failure without a response. */
-    void reply(Send send, Status status, @Nullable String unanswered) {
-        protocol.onAddReplies(send.bookie, send.slot, send.tenure, new long[] {send.entry}, 0, 1, status, unanswered);
+    void reply(Send send, Status status, @Nullable String requestError) {
+        protocol.onAddReplies(send.bookie, send.slot, send.tenure, new long[] {send.entry}, 0, 1, status, requestError);
     }
 
     /** Lets the latest metadata write succeed. */

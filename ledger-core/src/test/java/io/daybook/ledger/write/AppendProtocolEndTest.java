@@ -31,7 +31,7 @@ final class AppendProtocolEndTest {
     // ---- conflicts (R46b, R9, R10)
 
     @Test
-    void aRepairOfASealedFragmentIsNoReasonToGiveUp() {
+    void aChangeIsRetriedAfterARepairOfASealedFragment() {
         w.append();
         w.ok("b1", 0);
         w.ok("b2", 0);
@@ -82,7 +82,7 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void aChangeThatMeetsASealTellsEachAppendWhatBecameOfIt() {
+    void aChangeThatFindsTheLedgerClosedReportsTheOutcomeOfEachAppend() {
         w.append();
         w.append();
         w.lose("b1", 0);
@@ -136,7 +136,7 @@ final class AppendProtocolEndTest {
     @EnumSource(
             value = Status.class,
             names = {"FENCED", "UNAUTHORIZED", "BAD_REQUEST", "BAD_VERSION"})
-    void aFatalAnswerEndsTheWriterAtOnce(Status status) {
+    void aFatalResponseEndsTheWriterImmediately(Status status) {
         w.append();
         w.append();
 
@@ -166,7 +166,7 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void aBusyBookieIsAskedAgainAfterPausesThatGrowAndThenReplaced() {
+    void aBusyBookieIsRetriedWithBackoffAndThenReplaced() {
         w.append();
         for (int round = 0; round < 7; round++) {
             w.answer("b1", 0, Status.BUSY);
@@ -183,7 +183,7 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void onePauseServesEverythingABusyBookieRefused() {
+    void oneBackoffCoversAllEntriesThatABusyBookieRefused() {
         w.append();
         w.append();
         w.answer("b1", 0, Status.BUSY);
@@ -196,7 +196,7 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void anIdleWriterReplacesAMemberThatIsGoneABusyOneWaitsForItsAnswers() {
+    void onlyAnIdleWriterReplacesAnUnregisteredMember() {
         w.append();
         w.protocol.onMemberGone(id("b1"));
         assertThat(w.writes).isEmpty();
@@ -281,7 +281,7 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void aCloseWaitsForTheChangeThatIsUnderWay() {
+    void aCloseWaitsForTheChangeInFlight() {
         w.append();
         w.protocol.close();
         w.lose("b1", 0);
@@ -312,7 +312,7 @@ final class AppendProtocolEndTest {
     // ---- repair hints (R45) and the decision trace (R98)
 
     @Test
-    void aCopyThatArrivesLateIsNoHintAMissingOneIs() {
+    void onlyACopyThatNeverArrivesBecomesAHint() {
         for (int i = 0; i < 10; i++) {
             long entry = w.append();
             w.ok("b1", entry);
@@ -330,7 +330,7 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void theTraceTellsTheStoryOfTheLedger() {
+    void theTraceListsTheWritersDecisions() {
         w.append();
         w.lose("b1", 0);
         w.commit();

@@ -88,7 +88,7 @@ final class AppendProtocolTest {
     // ---- ensemble change (R46)
 
     @Test
-    void x2TheLastConfirmedIdStandsStillWhileAChangeIsBeingCommitted() {
+    void x2TheLacDoesNotAdvanceWhileAChangeIsBeingCommitted() {
         for (int i = 0; i < 7; i++) {
             w.append();
         }
@@ -151,7 +151,7 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void x5AReplacedBookiesLateYesOrNoIsDropped() {
+    void x5AReplacedBookiesLateResponseIsDropped() {
         w.append();
         w.append();
         AppendHarness.Send early = w.newest("b1", 1);
@@ -170,7 +170,7 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void whatABookieSaidInAnEarlierTenureDoesNotCountWhenItComesBack() {
+    void responsesFromAnEarlierTenureDoNotCountWhenABookieReturns() {
         w.append();
         AppendHarness.Send first = w.newest("b1", 0);
         w.lose("b1", 0);
@@ -238,7 +238,7 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void someReplacedIsEnoughWhenEveryWriteSetKeepsItsQuorum() {
+    void aPartialReplacementSufficesIfEveryWriteSetKeepsItsQuorum() {
         AppendHarness wide = new AppendHarness(new Replication(4, 3, 1), "b1", "b2", "b3", "b4").spare("b5");
         wide.append();
         wide.lose("b1", 0);
@@ -256,7 +256,7 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void theSlotsThatAreReplacedAreThoseWhoseLackWouldBreakAnAckQuorum() {
+    void aPartialReplacementChoosesTheSlotsThatAnAckQuorumNeeds() {
         AppendHarness wide = new AppendHarness(new Replication(6, 3, 2), "b1", "b2", "b3", "b4", "b5", "b6");
         wide.append();
         wide.append();
@@ -296,7 +296,7 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void aFailedBookieThatIsBackGetsItsSlotAndWhatIsPendingAnew() {
+    void aFailedBookieThatReturnsGetsItsSlotAndThePendingEntries() {
         AppendHarness alone = new AppendHarness(Replication.DEFAULT, "b1", "b2", "b3");
         alone.append();
         AppendHarness.Send early = alone.newest("b1", 0);
@@ -336,7 +336,7 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void afterSoManyChangesTheWriterSealsInsteadOfChangingAgain() {
+    void afterTheMaximumOfChangesTheWriterClosesTheLedger() {
         AppendHarness few = new AppendHarness(Replication.DEFAULT, 1, "b1", "b2", "b3").spare("b4", "b5");
         few.append();
         few.append();
@@ -369,7 +369,7 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void whenAllAreSlowAlikeNobodyIsTooFarBehind() {
+    void equallySlowBookiesAreNotReplaced() {
         for (String bookie : List.of("b1", "b2", "b3")) {
             w.outstanding.put(id(bookie), 1000L);
         }
@@ -419,7 +419,7 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void whatAReplacedBookieStillStoresOfConfirmedEntriesIsACopyTheRestAreHints() {
+    void lateAcksOfAReplacedBookieCountAsCopiesAndItsFailuresBecomeHints() {
         for (int i = 0; i < 5; i++) {
             w.append();
         }

@@ -30,7 +30,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r106AnAnswerFromMemoryCompletesTheAppendAndConfirmsNothing() {
+    void r106AnAckFromMemoryCompletesTheAppendAndConfirmsNothing() {
         assertThat(w.acknowledged).containsExactly("e0", "e1");
         assertThat(w.acks.lastAddAccepted()).isEqualTo(1);
         assertThat(w.protocol.lastAddConfirmed()).isEqualTo(-1);
@@ -39,7 +39,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r106AcceptedEntriesAreToldInOrder() {
+    void r106AcceptedEntriesAreReportedInOrder() {
         w.append();
         w.append();
         w.accept("b1", 11, 3);
@@ -52,7 +52,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r107AnAnswerOverAnotherConnectionVoidsThoseBefore() {
+    void r107AnAckOverAnotherConnectionInvalidatesEarlierAcks() {
         w.append();
 
         w.accept("b1", 21, 2);
@@ -147,7 +147,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void aForceOfWhatIsConfirmedCompletesAtOnceAndAsksNobody() {
+    void aForceOfConfirmedEntriesCompletesWithoutARequest() {
         w.force("f");
         w.synced("b1");
         w.synced("b2");
@@ -201,7 +201,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r42AForceOfAReplacedBookieAnsweredLateCountsForNobody() {
+    void r42ALateForceResponseOfAReplacedBookieIsIgnored() {
         w.force("f");
         DeferredHarness.Force late = w.forces.get(0);
         w.lose("b1", 1);
@@ -218,7 +218,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void theLastConfirmedIdStandsStillWhileAChangeIsCommitted() {
+    void theLacDoesNotAdvanceWhileAChangeIsCommitted() {
         w.force("f");
         w.lose("b3", 1);
         w.synced("b1");

@@ -40,7 +40,7 @@ final class DeferredWriterTest {
     private LedgerClient client = cluster.client("c");
 
     @AfterEach
-    void endWhatIsOpen() {
+    void closeClient() {
         client.close();
         cluster.world.runFor(Duration.ofMinutes(1));
     }
@@ -84,7 +84,7 @@ final class DeferredWriterTest {
     // ---- deferred sync
 
     @Test
-    void r106WhatIsOnlyAcceptedIsNotSeenByReaders() {
+    void r106ReadersDoNotSeeUnforcedEntries() {
         LedgerWriter writer = writer(DEFERRED);
         fill(writer, 10);
 
@@ -183,7 +183,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void r109AWindowOfOneEntryIsWritableAgainThoughNobodyForces() {
+    void r109AWindowOfOneEntryBecomesWritableWithoutAnExplicitForce() {
         useWindowOf(1);
         LedgerWriter writer = writer(DEFERRED.withReplication(new Replication(2, 2, 2)));
         AtomicInteger told = new AtomicInteger();
@@ -228,7 +228,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void r111WhatNobodyForcedMayBeGoneWhenTheLedgerIsTakenOver() {
+    void r111RecoveryMayDropUnforcedEntries() {
         LedgerWriter writer = writer(DEFERRED);
         fill(writer, 4);
         await(writer.force());
@@ -248,7 +248,7 @@ final class DeferredWriterTest {
     // ---- explicit ids
 
     @Test
-    void r40IdsMayComeInAnyOrderAndAreAcknowledgedInTheirs() {
+    void r40IdsMayArriveInAnyOrderAndAreAcknowledgedInIdOrder() {
         LedgerWriter writer = writer(EXPLICIT);
         List<Long> told = new ArrayList<>();
         for (long id : new long[] {3, 1, 2, 0, 5, 4}) {
@@ -265,7 +265,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void r40AnIdThatWasGivenBeforeIsRefusedAndTheHandleLivesOn() {
+    void r40ADuplicateIdIsRefusedAndTheWriterStaysUsable() {
         LedgerWriter writer = writer(EXPLICIT);
         await(writer.append(0, payload("a")));
         CompletableFuture<Long> held = writer.append(2, payload("c"));
@@ -284,7 +284,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void whatWaitsForAMissingIdWhenTheWriterClosesWasNotApplied() {
+    void entriesAfterAGapAreNotAppliedWhenTheWriterCloses() {
         LedgerWriter writer = writer(EXPLICIT);
         await(writer.append(0, payload("a")));
         ByteBuf waiting = payload("c");
@@ -339,7 +339,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void whoeverChoosesIdsSaysSoWhenTheLedgerIsMade() {
+    void theFormOfAppendMustMatchTheExplicitIdsOption() {
         LedgerWriter explicit = writer(EXPLICIT);
         LedgerWriter plain = writer(LedgerOptions.DEFAULT);
         ByteBuf payload = payload("x");
@@ -365,7 +365,7 @@ final class DeferredWriterTest {
     // ---- outcomes
 
     @Test
-    void r58AnUnknownAppendIsResolvedByTakingTheLedgerOver() {
+    void r58AnUnknownAppendIsResolvedByRecovery() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         fill(writer, 3);
         CompletableFuture<Long> unknown = writer.append(payload("entry 3"));

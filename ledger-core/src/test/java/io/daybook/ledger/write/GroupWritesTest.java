@@ -89,7 +89,7 @@ final class GroupWritesTest {
     }
 
     @Test
-    void moreThanAGroupHoldsIsSeveral() {
+    void aLargeBurstIsSplitIntoSeveralGroups() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
         LedgerWriter writer = writer(cluster, client, "3/3/2");
@@ -123,7 +123,7 @@ final class GroupWritesTest {
     }
 
     @Test
-    void largeEntriesGoByThemselvesAmongSmallOnes() {
+    void largeEntriesAreSentAloneBetweenSmallOnes() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
         LedgerWriter writer = writer(cluster, client, "3/3/2");
@@ -139,7 +139,7 @@ final class GroupWritesTest {
     }
 
     @Test
-    void whatABookieCannotTakeInAGroupIsSentAgainOrToAnother() {
+    void entriesThatABookieRefusesInAGroupAreResentOrSentElsewhere() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
         LedgerWriter writer = writer(cluster, client, "3/3/3");
@@ -173,7 +173,7 @@ final class GroupWritesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"3/3/2", "4/3/2"})
-    void whatManyWritersHandInTogetherIsOneGroupForEachBookie(String replication) {
+    void appendsOfManyWritersShareOneGroupPerBookie(String replication) {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
         List<LedgerWriter> writers = neighbours(12, () -> writer(cluster, client, replication));
@@ -234,7 +234,7 @@ final class GroupWritesTest {
     }
 
     @Test
-    void aListenerThatFailsTakesNoAnswersOfOtherWritersAlong() {
+    void aFailingListenerDoesNotAffectOtherWriters() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS);
         ClientConfig d = ClientConfig.DEFAULT;
         LedgerClient client = cluster.client(
@@ -272,7 +272,7 @@ final class GroupWritesTest {
     }
 
     @Test
-    void entriesThatStayUntilTheyAreForcedKeepNoOthersInMemory() {
+    void unforcedEntriesDoNotRetainSharedChunks() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
         LedgerWriter deferred = cluster.world.await(client.create(LedgerOptions.DEFAULT.withDeferredSync(true)));
@@ -306,7 +306,7 @@ final class GroupWritesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"3/3/2", "4/3/2"})
-    void r96WritersWhoseGroupCannotBeSentEndAndNobodyElse(String replication) {
+    void r96OnlyTheWritersWhoseGroupCannotBeSentEnd(String replication) {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
         List<LedgerWriter> writers = neighbours(3, () -> writer(cluster, client, replication));
@@ -334,7 +334,7 @@ final class GroupWritesTest {
     }
 
     @Test
-    void r96AnEntryThatFindsNoRoomSinceGroupsCannotBeSentFailsWithTheOthers() {
+    void r96AnEntryThatTriggersAFailingFlushFailsWithTheOthers() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
         LedgerWriter broken = writer(cluster, client, "3/3/2");
@@ -365,7 +365,7 @@ final class GroupWritesTest {
     }
 
     @Test
-    void aGroupWithoutAnAnswerCountsForNoneOfItsEntries() {
+    void aGroupWithoutAResponseAcknowledgesNoEntry() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
         LedgerWriter writer = writer(cluster, client, "3/3/3");

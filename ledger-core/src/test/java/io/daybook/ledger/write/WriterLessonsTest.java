@@ -50,13 +50,13 @@ import org.junit.jupiter.api.Test;
 final class WriterLessonsTest {
 
     /** A writer, the entries that its bookies store, and the metadata that readers would use. */
-    private static final class Told {
+    private static final class Scenario {
         final AppendHarness w;
         private final Map<Long, TreeSet<String>> copies = new LinkedHashMap<>();
         private LedgerMetadata record;
         private int committed;
 
-        Told() {
+        Scenario() {
             w = new AppendHarness(Replication.DEFAULT, "b1", "b2", "b3").spare("b4", "b5", "b6");
             record = w.created;
         }
@@ -66,7 +66,7 @@ final class WriterLessonsTest {
             if (w.sentTo(bookie).contains("e" + entry)) {
                 copies.computeIfAbsent(entry, none -> new TreeSet<>()).add(bookie);
                 w.ok(bookie, entry);
-                look();
+                checkCopies();
             }
         }
 
@@ -76,12 +76,12 @@ final class WriterLessonsTest {
                 committed = w.writes.size();
                 record = w.lastWrite();
                 w.commit();
-                look();
+                checkCopies();
             }
         }
 
         /** Checks that every acknowledged entry has its copies on the bookies that the metadata lists (I7). */
-        private void look() {
+        private void checkCopies() {
             for (String waiter : w.acknowledged) {
                 long entry = Long.parseLong(waiter.substring(1));
                 Fragment fragment = record.fragments().stream()
@@ -101,7 +101,7 @@ final class WriterLessonsTest {
      * Planted bug: a new ensemble is used before it is committed (R46a).
      */
     @Test
-    void rg06AFailureAfterTheAckQuorumReachesTheRecordBeforeAnythingIsSentElsewhere() {
+    void rg06AReplacementIsCommittedBeforeItReceivesEntries() {
         Lesson.<String>of(bug -> PlantedProgram.play(bug, FailureAfterTheAckQuorum.class))
                 .holds("")
                 .fails("R46a is taken away", "LIST_BEFORE_COMMIT", "acknowledged copies of entry 1");
@@ -110,24 +110,24 @@ final class WriterLessonsTest {
     static final class FailureAfterTheAckQuorum implements Runnable {
         @Override
         public void run() {
-            Told story = new Told();
-            story.w.append();
-            story.stores("b2", 0);
-            story.stores("b3", 0);
+            Scenario scenario = new Scenario();
+            scenario.w.append();
+            scenario.stores("b2", 0);
+            scenario.stores("b3", 0);
             // The first bookie fails after the ack quorum was reached.
-            story.w.lose("b1", 0);
-            story.w.append();
-            story.stores("b4", 1);
-            story.stores("b2", 1);
-            story.commits();
+            scenario.w.lose("b1", 0);
+            scenario.w.append();
+            scenario.stores("b4", 1);
+            scenario.stores("b2", 1);
+            scenario.commits();
             // Then a second bookie fails.
-            story.w.lose("b3", 1);
-            story.commits();
-            story.stores("b4", 1);
-            story.stores("b5", 1);
+            scenario.w.lose("b3", 1);
+            scenario.commits();
+            scenario.stores("b4", 1);
+            scenario.stores("b5", 1);
 
-            assertThat(story.w.acknowledged).containsExactly("e0", "e1");
-            assertThat(story.record.fragments())
+            assertThat(scenario.w.acknowledged).containsExactly("e0", "e1");
+            assertThat(scenario.record.fragments())
                     .containsExactly(new Fragment(0, ids("b1", "b2", "b3")), new Fragment(1, ids("b4", "b2", "b5")));
         }
     }
@@ -146,20 +146,20 @@ final class WriterLessonsTest {
     static final class TwoFailuresInOneMoment implements Runnable {
         @Override
         public void run() {
-            Told story = new Told();
-            story.w.append();
-            story.w.append();
-            story.stores("b1", 1);
-            story.stores("b2", 1);
-            story.w.lose("b1", 0);
-            story.w.lose("b2", 0);
-            story.commits();
-            story.stores("b4", 0);
-            story.stores("b5", 0);
-            story.stores("b4", 1);
-            story.stores("b5", 1);
+            Scenario scenario = new Scenario();
+            scenario.w.append();
+            scenario.w.append();
+            scenario.stores("b1", 1);
+            scenario.stores("b2", 1);
+            scenario.w.lose("b1", 0);
+            scenario.w.lose("b2", 0);
+            scenario.commits();
+            scenario.stores("b4", 0);
+            scenario.stores("b5", 0);
+            scenario.stores("b4", 1);
+            scenario.stores("b5", 1);
 
-            assertThat(story.w.acknowledged).containsExactly("e0", "e1");
+            assertThat(scenario.w.acknowledged).containsExactly("e0", "e1");
         }
     }
 
@@ -168,7 +168,7 @@ final class WriterLessonsTest {
      * race is not retried (R10).
      */
     @Test
-    void rg08AChangeThatLostARaceIsMadeAgainAndTheWriterGoesOn() {
+    void rg08AChangeThatLostARaceIsRetried() {
         Lesson.<String>of(bug -> PlantedProgram.play(bug, LostRace.class))
                 .holds("")
                 .fails("R10 is taken away", "GIVES_UP_AFTER_A_LOST_RACE", "acknowledged after the change");
@@ -177,26 +177,26 @@ final class WriterLessonsTest {
     static final class LostRace implements Runnable {
         @Override
         public void run() {
-            Told story = new Told();
-            story.w.append();
-            story.stores("b2", 0);
-            story.stores("b3", 0);
-            story.w.append();
-            story.w.lose("b1", 1);
+            Scenario scenario = new Scenario();
+            scenario.w.append();
+            scenario.stores("b2", 0);
+            scenario.stores("b3", 0);
+            scenario.w.append();
+            scenario.w.lose("b1", 1);
             // Only the version differs.
-            story.w.protocol.onConflict(story.w.created, 3);
-            story.commits();
-            story.stores("b2", 1);
-            story.stores("b4", 1);
-            assertThat(story.w.acknowledged).as("acknowledged after the change").containsExactly("e0", "e1");
+            scenario.w.protocol.onConflict(scenario.w.created, 3);
+            scenario.commits();
+            scenario.stores("b2", 1);
+            scenario.stores("b4", 1);
+            assertThat(scenario.w.acknowledged).as("acknowledged after the change").containsExactly("e0", "e1");
 
-            story.w.append();
+            scenario.w.append();
             // A second change shows that the first left no state behind.
-            story.w.lose("b2", 2);
-            story.commits();
-            story.stores("b4", 2);
-            story.stores("b5", 2);
-            assertThat(story.w.acknowledged).endsWith("e2");
+            scenario.w.lose("b2", 2);
+            scenario.commits();
+            scenario.stores("b4", 2);
+            scenario.stores("b5", 2);
+            assertThat(scenario.w.acknowledged).endsWith("e2");
         }
     }
 

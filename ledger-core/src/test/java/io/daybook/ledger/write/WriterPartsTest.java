@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 final class WriterPartsTest {
 
     @Test
-    void theWindowCountsWhatIsInFlightAndWhatIsHandedOver() {
+    void theWindowCountsQueuedAndInFlightEntries() {
         WriterProgress progress = new WriterProgress(3, 100);
         progress.inFlight(1, 60);
         assertThat(progress.reserve(40)).isTrue();
@@ -53,7 +53,7 @@ final class WriterPartsTest {
     }
 
     @Test
-    void anEntryThatTheLoopTakesIsCountedOnceThroughout() {
+    void aDequeuedEntryIsAlwaysCountedOnce() {
         WriterProgress progress = new WriterProgress(2, 100);
         assertThat(progress.reserve(40)).isTrue();
 
@@ -71,7 +71,7 @@ final class WriterPartsTest {
 
     /** An entry that the loop dequeues while other threads are appending must not be counted twice. */
     @Test
-    void aWindowWithRoomRefusesNobodyWhileTheLoopTakes() throws Exception {
+    void aWindowWithSpaceRefusesNoAppendWhileTheLoopDequeues() throws Exception {
         int entries = 200_000;
         WriterProgress progress = new WriterProgress(entries, entries);
         try (ThreadLoop caller = ThreadLoop.start("caller", SystemClock.INSTANCE)) {
@@ -108,7 +108,7 @@ final class WriterPartsTest {
     }
 
     @Test
-    void whoWasRefusedIsToldOfRoomWhenThereIsEnoughForHisEntry() {
+    void theWritableListenerRunsWhenTheRefusedEntryFits() {
         ClientWorld cluster = new ClientWorld(5, 3);
         ConfigTree tree =
                 ConfigTree.builder("f").value("client.window-size", "16KiB", 1).build();
@@ -134,7 +134,7 @@ final class WriterPartsTest {
     }
 
     @Test
-    void theConfirmedIdIsAnnouncedAtOnceWhenIdleButNotTooOften() {
+    void anIdleWriterSendsItsLacImmediatelyButRateLimited() {
         SimWorld world = new SimWorld(5);
         SimLoop loop = world.node("n").loop("db");
         List<Long> announced = new ArrayList<>();
@@ -159,7 +159,7 @@ final class WriterPartsTest {
     }
 
     @Test
-    void nothingIsAnnouncedThatAnEntryOfTheSamePassSays() {
+    void noExplicitLacIsSentIfAnEntryOfTheSamePassCarriesIt() {
         SimWorld world = new SimWorld(5);
         SimLoop loop = world.node("n").loop("db");
         List<Long> announced = new ArrayList<>();
@@ -177,7 +177,7 @@ final class WriterPartsTest {
     }
 
     @Test
-    void whenManyWritersFallIdleTogetherAFewAnnounceAtOnceAndOfTheOthersOnlyThoseThatStayIdle() {
+    void mostWritersThatBecomeIdleTogetherSendTheirLacOnlyIfTheyStayIdle() {
         SimWorld world = new SimWorld(6);
         SimLoop loop = world.node("n").loop("db");
         LacAnnouncer.RateLimiter pace = new LacAnnouncer.RateLimiter(loop);
@@ -206,7 +206,7 @@ final class WriterPartsTest {
     }
 
     @Test
-    void hintsOfOneSlotGrowTogetherAndNeverPassTheirBound() {
+    void hintsOfOneSlotAreMergedAndBoundedInNumber() {
         List<BookieId> bookies = List.of(new BookieId("b0"), new BookieId("b1"), new BookieId("b2"));
         LedgerMetadata record =
                 LedgerMetadata.open(Replication.DEFAULT, DigestType.CRC32C, Password.EMPTY, bookies, 0, 1, Map.of());

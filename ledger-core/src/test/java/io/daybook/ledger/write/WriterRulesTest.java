@@ -89,7 +89,7 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutTheFreezeEntriesAreConfirmedOnAListThatIsBeingLeft() {
+    void withoutFreezingTheLacEntriesAreConfirmedOnTheOldEnsemble() {
         // Counterexample X2.
         needed("CONFIRMS_DURING_CHANGE", AcksDuringChange.class, "acknowledged");
     }
@@ -126,7 +126,7 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutTheLimitOfTheCloseItSealsEntriesThatOneBookieHas() {
+    void withoutClosingAtTheLacTheLedgerIncludesEntriesWithOneCopy() {
         needed("CLOSES_AT_LAST_PUSHED", ClosedAtOnce.class, "last entry");
     }
 
@@ -151,7 +151,7 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutTheStateACloseGoesOverARecoveryOrASeal() {
+    void withoutTheStateCheckACloseOverwritesARecoveryOrAnotherClose() {
         needed("CLOSES_OVER_RECOVERY", CloseMeetsRecovery.class, "writes");
         needed("CLOSES_OVER_RECOVERY", CloseMeetsSeal.class, "writes");
     }
@@ -179,7 +179,7 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutTheStateAChangeGoesOverARecovery() {
+    void withoutTheStateCheckAChangeOverwritesARecovery() {
         needed("CHANGES_OVER_RECOVERY", ChangeMeetsRecovery.class, "writes");
     }
 

@@ -10,10 +10,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the results of adds, in order. */
-final class AddEnds {
-    record End(long entryId, Status status, @Nullable UnreachableException failure) {}
+final class AddResults {
+    record Result(long entryId, Status status, @Nullable UnreachableException failure) {}
 
-    final List<End> ends = new ArrayList<>();
+    final List<Result> ends = new ArrayList<>();
     boolean inCall;
     boolean toldInCall;
 
@@ -22,7 +22,7 @@ final class AddEnds {
         return (bookie, from, to, status, failure) -> {
             toldInCall |= inCall;
             for (int i = from; i < to; i++) {
-                ends.add(new End(first + i, status, failure));
+                ends.add(new Result(first + i, status, failure));
             }
         };
     }
