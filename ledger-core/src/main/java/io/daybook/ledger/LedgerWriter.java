@@ -212,8 +212,8 @@ public interface LedgerWriter {
     /**
      * Completes when the application should continue in a new ledger: a bookie of the ensemble has lost its data, and
      * no other bookie can replace it. That bookie refuses further entries of this ledger but accepts those of a new
-     * one. Until this ledger is closed and repaired, its new entries have fewer copies than the write quorum. Fails with
-     * {@link LedgerException.HandleClosed} if the writer ends first.
+     * one. Until this ledger is closed and repaired, its new entries have fewer copies than the write quorum. Fails
+     * with {@link LedgerException.HandleClosed} if the writer ends first.
      */
     default CompletableFuture<Void> rollAdvised() {
         return new CompletableFuture<>();

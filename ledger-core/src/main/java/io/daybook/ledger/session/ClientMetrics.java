@@ -6,7 +6,9 @@ import io.daybook.base.metrics.Metrics;
 import io.daybook.base.metrics.Timer;
 import io.daybook.ledger.LedgerException;
 
-/** The metrics of the writers and recoveries on one loop. Readers use {@link ReadMetrics}. Updated only on that loop. */
+/**
+ * The metrics of the writers and recoveries on one loop. Readers use {@link ReadMetrics}. Updated only on that loop.
+ */
 public final class ClientMetrics {
 
     /**

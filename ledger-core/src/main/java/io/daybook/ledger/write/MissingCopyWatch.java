@@ -7,9 +7,10 @@ import java.util.function.Consumer;
 /**
  * Hands the copies that a writer knows to be missing over to repair while its ledger is still open (R46h).
  *
- * <p>Repair only copies entries of sealed fragments. A failed bookie that is replaced seals the fragment anyway, but one
- * that gets its slot back does not, and its missing copies would wait until the ledger is closed. After a failure this
- * class therefore checks periodically whether to seal the fragment, and stores the hints, until nothing is left to do.
+ * <p>Repair only copies entries of sealed fragments. A failed bookie that is replaced seals the fragment anyway, but
+ * one that gets its slot back does not, and its missing copies would wait until the ledger is closed. After a failure
+ * this class therefore checks periodically whether to seal the fragment, and stores the hints, until nothing is left to
+ * do.
  *
  * <p>Thread safety: belongs to the writer's loop.
  */

@@ -91,8 +91,7 @@ public final class FakeBookies {
         // The number of the current connection.
         int connection = 1;
         // Each element undoes one add that was acknowledged from memory.
-        private final List<Runnable> unforced =
-                new ArrayList<>();
+        private final List<Runnable> unforced = new ArrayList<>();
         final List<Runnable> parked = new ArrayList<>();
 
         public Ledger ledger(long id) {

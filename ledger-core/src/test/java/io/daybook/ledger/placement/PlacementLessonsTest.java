@@ -52,7 +52,7 @@ final class PlacementLessonsTest {
                     }))
                     .isFalse();
             assertThat(twice((slots, candidates) -> {
-                // The faulty approach replaces each slot independently.
+                        // The faulty approach replaces each slot independently.
                         List<BookieId> chosen = new ArrayList<>();
                         for (int slot : slots) {
                             chosen.addAll(policy.replacements(

@@ -42,8 +42,7 @@ final class RangeReaderTest {
         cluster.bookies
                 .fakes
                 .values()
-                .forEach(fake -> assertThat(fake.lastRecords.refCnt())
-                        .isEqualTo(fake.stridedReads == 0 ? 1 : 0));
+                .forEach(fake -> assertThat(fake.lastRecords.refCnt()).isEqualTo(fake.stridedReads == 0 ? 1 : 0));
     }
 
     @ParameterizedTest
@@ -288,8 +287,7 @@ final class RangeReaderTest {
         ClientConfig config = ClientConfig.from(tree.section("client"));
         LedgerClient client = cluster.client("c", config);
         // The entries are larger than the reader's initial estimate.
-        LedgerReader reader =
-                written(client, new Replication(3, 3, 2), 3000, "entry ".repeat(333));
+        LedgerReader reader = written(client, new Replication(3, 3, 2), 3000, "entry ".repeat(333));
 
         assertThat(texts(await(reader.read(0, 2999)))).hasSize(3000);
 

@@ -202,7 +202,7 @@ final class Fingerprint {
         } else if (found.getClass().isArray()
                 && Array.getLength(found) == slots.length
                 && !(found instanceof BookieId[])) {
-                    // The members of an ensemble are never permuted.
+            // The members of an ensemble are never permuted.
             foldEach(found);
         } else {
             add(found);

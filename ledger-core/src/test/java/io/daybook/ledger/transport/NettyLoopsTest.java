@@ -134,9 +134,13 @@ final class NettyLoopsTest extends LoopContract {
         HostPort anywhere = new HostPort("127.0.0.1", 0);
         CompletableFuture<Integer> firstFramePass = new CompletableFuture<>();
         AtomicInteger passes = new AtomicInteger();
-        Transport.Listener listener = await(transport.listen(anywhere, accepted -> new FirstFrameRecorder(firstFramePass, passes), loop()));
+        Transport.Listener listener =
+                await(transport.listen(anywhere, accepted -> new FirstFrameRecorder(firstFramePass, passes), loop()));
         Conn conn = await(transport.connect(
-                listener.address(), loop(), new FirstFrameRecorder(new CompletableFuture<>(), passes), Duration.ofSeconds(10)));
+                listener.address(),
+                loop(),
+                new FirstFrameRecorder(new CompletableFuture<>(), passes),
+                Duration.ofSeconds(10)));
         CompletableFuture<Integer> fired = new CompletableFuture<>();
 
         loop().execute(() -> {
@@ -155,13 +159,13 @@ final class NettyLoopsTest extends LoopContract {
         assertThat(await(fired)).isLessThan(10);
         // The operating system needs some time to deliver the byte. A second of starvation would be about a million
         // passes.
-        assertThat(await(firstFramePass))
-                .isLessThan(20_000);
+        assertThat(await(firstFramePass)).isLessThan(20_000);
         transport.close();
     }
 
     /** Records the pass in which the first frame arrived. */
-    private record FirstFrameRecorder(CompletableFuture<Integer> firstFramePass, AtomicInteger passes) implements ConnHandler {
+    private record FirstFrameRecorder(CompletableFuture<Integer> firstFramePass, AtomicInteger passes)
+            implements ConnHandler {
         @Override
         public void onFrame(Conn conn, ByteBuf frame) {
             frame.release();

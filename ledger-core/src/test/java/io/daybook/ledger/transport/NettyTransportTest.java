@@ -96,8 +96,8 @@ final class NettyTransportTest extends TransportContract {
     /** Uses a name with an empty label, which fails without a DNS query. */
     @Test
     void reportsAnUnknownHost() {
-        assertThatThrownBy(() -> await(
-                        client.connect(new HostPort("no..host", 1), clientLoop(), new FrameCounter(), Duration.ofSeconds(10))))
+        assertThatThrownBy(() -> await(client.connect(
+                        new HostPort("no..host", 1), clientLoop(), new FrameCounter(), Duration.ofSeconds(10))))
                 .isInstanceOf(TransportException.class)
                 .hasMessageContaining("no..host:1");
     }
@@ -111,7 +111,8 @@ final class NettyTransportTest extends TransportContract {
                 Socket second = new Socket(loopback, full.getLocalPort())) {
             HostPort address = new HostPort(loopback.getHostAddress(), full.getLocalPort());
 
-            assertThatThrownBy(() -> await(client.connect(address, clientLoop(), new FrameCounter(), Duration.ofMillis(50))))
+            assertThatThrownBy(() ->
+                            await(client.connect(address, clientLoop(), new FrameCounter(), Duration.ofMillis(50))))
                     .as("%s and %s wait to be accepted", first, second)
                     .isInstanceOf(TransportException.class)
                     .hasMessageContaining(address.toString());
@@ -162,9 +163,9 @@ final class NettyTransportTest extends TransportContract {
 
     @Test
     void aBurstOfConnectionsIsCutOffAtTheListener() throws Exception {
-        try (NettyTransport few = NettyTransport.open(
-                loops, DataSize.bytes(FRAME_SIZE_MAX), DataSize.mebibytes(1), 8)) {
-                    // The listener allows two more in a burst.
+        try (NettyTransport few =
+                NettyTransport.open(loops, DataSize.bytes(FRAME_SIZE_MAX), DataSize.mebibytes(1), 8)) {
+            // The listener allows two more in a burst.
             Transport.Listener listener = await(few.listen(anyAddress(), conn -> new FrameCounter(), serverLoop()));
             List<Socket> sockets = new ArrayList<>();
             for (int i = 0; i < 11; i++) {

@@ -40,8 +40,7 @@ public class AppendHarness implements AppendEffects<String> {
     final Map<BookieId, Long> outstanding = new TreeMap<>();
     final List<Long> pauses = new ArrayList<>();
     // The effects in order, without queries, under their names in the test resource state-machines.md.
-    final List<String> effects =
-            new ArrayList<>();
+    final List<String> effects = new ArrayList<>();
     final DecisionTrace trace = new DecisionTrace(LEDGER);
     final LedgerMetadata created;
     final AppendProtocol<String> protocol;

@@ -312,10 +312,8 @@ final class DeferredAcksTest {
 
     @Test
     void confirmedEntriesOutliveTheWindowTheyWereIn() {
-        for (int round = 0;
-                round < 20;
-                round++) {
-                    // Wrap around the window's ring, both before and after it has grown.
+        for (int round = 0; round < 20; round++) {
+            // Wrap around the window's ring, both before and after it has grown.
             int burst = round % 3 == 0 ? 300 : 50;
             for (int i = 0; i < burst; i++) {
                 long entry = w.append();

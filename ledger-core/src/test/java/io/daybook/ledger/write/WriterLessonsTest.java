@@ -188,7 +188,9 @@ final class WriterLessonsTest {
             scenario.commits();
             scenario.stores("b2", 1);
             scenario.stores("b4", 1);
-            assertThat(scenario.w.acknowledged).as("acknowledged after the change").containsExactly("e0", "e1");
+            assertThat(scenario.w.acknowledged)
+                    .as("acknowledged after the change")
+                    .containsExactly("e0", "e1");
 
             scenario.w.append();
             // A second change shows that the first left no state behind.
