@@ -48,7 +48,7 @@ import org.openqa.selenium.logging.LogType;
 import org.openqa.selenium.support.ui.ExpectedConditions;
 import org.openqa.selenium.support.ui.WebDriverWait;
 
-/** The pages of the console in a browser, over a running cluster. */
+/** Tests the console's pages in a real browser, against a running cluster. */
 @Tag("external")
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class ConsoleTest {
@@ -60,8 +60,9 @@ class ConsoleTest {
 
     private static DaybookProcess dev;
     private static ChromeDriver browser;
-    private static WebDriverWait soon;
-    private static String console; // of a bookie
+    private static WebDriverWait browserWait;
+    // The URL of a bookie's console.
+    private static String console;
     private static AdminServer withStreams;
 
     @BeforeAll
@@ -80,10 +81,10 @@ class ConsoleTest {
         assertThat(admin.find()).isTrue();
         console = "http://" + admin.group(1) + "/console/";
         withStreams = AdminServer.builder()
-                .serviceUnder("/v1/", ask(proxy.group(1)))
-                .serviceUnder("/api/v2/", ask(admin.group(1)))
+                .serviceUnder("/v1/", forwardTo(proxy.group(1)))
+                .serviceUnder("/api/v2/", forwardTo(admin.group(1)))
                 .open();
-        soon = new WebDriverWait(browser, Duration.ofSeconds(20), Duration.ofMillis(20));
+        browserWait = new WebDriverWait(browser, Duration.ofSeconds(20), Duration.ofMillis(20));
     }
 
     @AfterAll
@@ -97,8 +98,8 @@ class ConsoleTest {
         }
     }
 
-    /** What the server at {@code address} answers to GET. */
-    private static HttpService ask(String address) {
+    /** Returns a service that forwards GET requests to the server at {@code address}. */
+    private static HttpService forwardTo(String address) {
         WebClient server = WebClient.of("http://" + address);
         return (context, request) -> server.execute(RequestHeaders.builder(HttpMethod.GET, request.path())
                 .add("accept", request.headers().get("accept", "*/*"))
@@ -132,16 +133,17 @@ class ConsoleTest {
     }
 
     @Test
-    void everythingCanBeReachedWithTheKeyboardAndSeenThere() {
+    void everyControlIsReachableByKeyboardWithAVisibleFocus() {
         browser.get(console);
-        soon.until(ExpectedConditions.presenceOfElementLocated(By.className("syncs")));
+        browserWait.until(ExpectedConditions.presenceOfElementLocated(By.className("syncs")));
         for (String page : PAGES) {
             open(page);
             long controls = (long)
                     browser.executeScript(
                             "return document.querySelectorAll('a[href], button:enabled, input, summary, [tabindex=\"0\"]').length");
             Set<Object> reached = new LinkedHashSet<>();
-            for (int i = 0; i <= controls; i++) { // once the browser's own controls have their turn
+            for (int i = 0; i <= controls; i++) {
+                // One of these key presses moves the focus to the browser's own controls.
                 browser.switchTo().activeElement().sendKeys(Keys.TAB);
                 reached.add(browser.executeScript("const on = document.activeElement, style = getComputedStyle(on);"
                         + "return on === document.body ? 'browser'"
@@ -153,20 +155,22 @@ class ConsoleTest {
     }
 
     @Test
-    void aNameIsTextWhateverItSays() throws IOException {
+    void htmlInNamesAndRecordsIsShownAsText() throws IOException {
         browser.get("http://" + withStreams.address() + "/console/#/streams");
 
-        soon.until(ExpectedConditions.elementToBeClickable(By.linkText(EVIL))).click();
+        browserWait
+                .until(ExpectedConditions.elementToBeClickable(By.linkText(EVIL)))
+                .click();
 
-        soon.until(ExpectedConditions.textToBe(By.tagName("h1"), "Stream " + EVIL));
-        soon.until(ExpectedConditions.textToBe(By.cssSelector(".tail .value"), "<b>bold</b>"));
+        browserWait.until(ExpectedConditions.textToBe(By.tagName("h1"), "Stream " + EVIL));
+        browserWait.until(ExpectedConditions.textToBe(By.cssSelector(".tail .value"), "<b>bold</b>"));
         assertThat(browser.findElements(By.cssSelector("img, .value b"))).isEmpty();
         assertThat(browser.getTitle()).endsWith("– Daybook");
         assertThat(errors()).isEmpty();
     }
 
     @Test
-    void saysSoWhenTheServerFallsSilent() {
+    void reconnectsWhenTheServerStopsSendingEvents() {
         HttpResponseWriter events = HttpResponse.streaming();
         events.write(ResponseHeaders.of(HttpStatus.OK, HttpHeaderNames.CONTENT_TYPE, MediaType.EVENT_STREAM));
         events.write(HttpData.ofUtf8("event: repair\ndata: {\"current\":false}\n\n"));
@@ -178,20 +182,22 @@ class ConsoleTest {
                 .open()) {
             browser.get("http://" + silent.address() + "/console/#/repair");
 
-            soon.until(ExpectedConditions.textToBe(By.className("connection"), "Connection lost. Reconnecting…"));
-            soon.until(page -> asked.get() > 1);
+            browserWait.until(
+                    ExpectedConditions.textToBe(By.className("connection"), "Connection lost. Reconnecting…"));
+            browserWait.until(page -> asked.get() > 1);
             browser.get("about:blank");
         }
     }
 
     @Test
-    void aStreamIsFollowedOnAfterItsProxyHasFailed() {
+    void theLiveTailResumesAfterAProxyFailure() {
         AtomicInteger asked = new AtomicInteger();
         String record = "data: {\"offset\":%d,\"timestamp\":0,\"value\":\"\",\"text\":\"record %d\"}\n\n";
         try (AdminServer failing = AdminServer.builder()
                 .serviceUnder("/api/v2/", (context, request) -> HttpResponse.streaming())
                 .serviceUnder("/v1/streams/", (context, request) -> {
-                    if (!context.path().endsWith("/records")) { // its first records are let go after a while
+                    if (!context.path().endsWith("/records")) {
+                        // The stream is truncated to offset 7 after the first request for records.
                         int head = asked.get() == 0 ? 0 : 7;
                         return HttpResponse.of(
                                 HttpStatus.OK,
@@ -211,7 +217,7 @@ class ConsoleTest {
                 .open()) {
             browser.get("http://" + failing.address() + "/console/#/streams/orders");
 
-            soon.until(ExpectedConditions.textToBe(By.cssSelector(".tail .value"), "record 7"));
+            browserWait.until(ExpectedConditions.textToBe(By.cssSelector(".tail .value"), "record 7"));
             assertThat(browser.findElements(By.cssSelector(".tail .value"))).hasSize(2);
             browser.get("about:blank");
         }
@@ -219,9 +225,9 @@ class ConsoleTest {
 
     private static void open(String page) {
         browser.findElement(By.linkText(page)).click();
-        soon.until(ExpectedConditions.attributeToBe(By.linkText(page), "aria-current", "page"));
-        soon.until(ExpectedConditions.numberOfElementsToBeMoreThan(By.cssSelector("main h1"), 0));
-        soon.until(ExpectedConditions.invisibilityOfElementWithText(By.cssSelector(".nothing"), "Loading…"));
+        browserWait.until(ExpectedConditions.attributeToBe(By.linkText(page), "aria-current", "page"));
+        browserWait.until(ExpectedConditions.numberOfElementsToBeMoreThan(By.cssSelector("main h1"), 0));
+        browserWait.until(ExpectedConditions.invisibilityOfElementWithText(By.cssSelector(".nothing"), "Loading…"));
     }
 
     // ---- helpers

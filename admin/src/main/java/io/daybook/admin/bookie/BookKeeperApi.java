@@ -113,19 +113,19 @@ final class BookKeeperApi implements HttpService, AutoCloseable {
         getHandlers.put("autorecovery/lost_bookie_recovery_delay", query -> lostBookieDelay());
         putHandlers.put("bookie/state/readonly", body -> {
             boolean on = parseFlag(body, "readOnly");
-            return json(changeOrders(before -> before.withReadOnly(on)).thenApply(done -> Map.of("readOnly", on)));
+            return json(updateCommands(before -> before.withReadOnly(on)).thenApply(done -> Map.of("readOnly", on)));
         });
         putHandlers.put(
                 "bookie/gc",
-                body -> json(changeOrders(OperatorCommands::withCollection)
+                body -> json(updateCommands(OperatorCommands::withCollection)
                         .thenApply(done -> "Triggered GC on BookieServer: " + bookie.id())));
         putHandlers.put(
                 "bookie/gc/suspend_compaction",
-                body -> json(changeOrders(before -> before.withGarbageCollection(false))
+                body -> json(updateCommands(before -> before.withGarbageCollection(false))
                         .thenApply(done -> "Suspend garbage collection on BookieServer: " + bookie.id())));
         putHandlers.put(
                 "bookie/gc/resume_compaction",
-                body -> json(changeOrders(before -> before.withGarbageCollection(true))
+                body -> json(updateCommands(before -> before.withGarbageCollection(true))
                         .thenApply(done -> "Resume garbage collection on BookieServer: " + bookie.id())));
     }
 
@@ -197,8 +197,8 @@ final class BookKeeperApi implements HttpService, AutoCloseable {
         return new ServerConfig(
                 Integer.toString(bookie.address().port()),
                 config.advertised(),
-                commas(config.layout().allJournals()),
-                commas(config.layout().allData()),
+                joinWithCommas(config.layout().allJournals()),
+                joinWithCommas(config.layout().allData()),
                 config.metadata().toString(),
                 "true",
                 config.admin().bind().host(),
@@ -208,7 +208,7 @@ final class BookKeeperApi implements HttpService, AutoCloseable {
                 Long.toString(config.repair().lostAfter().toSeconds()));
     }
 
-    private static String commas(List<?> all) {
+    private static String joinWithCommas(List<?> all) {
         return String.join(",", all.stream().map(Object::toString).toList());
     }
 
@@ -225,19 +225,19 @@ final class BookKeeperApi implements HttpService, AutoCloseable {
         return json(space(bookie.id()).handle((info, failure) -> new SanityResult(info != null, readOnly())));
     }
 
-    private CompletableFuture<OperatorCommands> changeOrders(UnaryOperator<OperatorCommands> change) {
-        return cluster.call(connected -> orders(connected).update(bookie.id(), change, connected.loop()));
+    private CompletableFuture<OperatorCommands> updateCommands(UnaryOperator<OperatorCommands> change) {
+        return cluster.call(connected -> commandStore(connected).update(bookie.id(), change, connected.loop()));
     }
 
-    private static OperatorCommandStore orders(ClusterAccess.Connected connected) {
+    private static OperatorCommandStore commandStore(ClusterAccess.Connected connected) {
         SameClusterStore store = connected.access().store();
         return new OperatorCommandStore(store, store.cluster());
     }
 
     private CompletionStage<HttpResponse> suspended() {
-        return json(cluster.call(connected -> orders(connected).read(bookie.id(), connected.loop()))
-                .thenApply(orders -> {
-                    String off = Boolean.toString(!orders.collectsGarbage());
+        return json(cluster.call(connected -> commandStore(connected).read(bookie.id(), connected.loop()))
+                .thenApply(commands -> {
+                    String off = Boolean.toString(!commands.collectsGarbage());
                     return new GcSuspension(off, off);
                 }));
     }

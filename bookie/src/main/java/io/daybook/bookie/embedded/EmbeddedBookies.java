@@ -186,7 +186,7 @@ public final class EmbeddedBookies implements AutoCloseable {
                 EmbeddedZooKeeper.start(folder.resolve("zookeeper"), zooKeeperPort(options, folder), filesPerServer);
         EmbeddedBookies cluster = new EmbeddedBookies(options, folder, zooKeeper, filesPerServer);
         try {
-            lastZooKeeperAddress(folder).note(zooKeeper.address());
+            lastZooKeeperAddress(folder).save(zooKeeper.address());
             cluster.initialise();
             List<CompletableFuture<BookieProcess>> starting = new ArrayList<>();
             for (int k = 0; k < options.bookies(); k++) {
@@ -206,7 +206,7 @@ public final class EmbeddedBookies implements AutoCloseable {
             try {
                 BookieProcess process = await(starting.get(k), "starting bookie " + k);
                 members.add(new Member(k, process));
-                lastAddress(k).note(process.address());
+                lastAddress(k).save(process.address());
             } catch (RuntimeException failure) {
                 refused = refused == null ? failure : refused;
             }
@@ -323,7 +323,7 @@ public final class EmbeddedBookies implements AutoCloseable {
         int port = options.bookiePort() == 0 ? 0 : options.bookiePort() + k;
         BookieProcess process = await(startBookie(k, port), "starting bookie " + k);
         members.add(new Member(k, process));
-        lastAddress(k).note(process.address());
+        lastAddress(k).save(process.address());
         return k;
     }
 

@@ -44,7 +44,7 @@ public final class LastAddress {
     }
 
     /** Records {@code address}. An unchanged file is not rewritten, so that a restart works on a full disk. */
-    public void note(HostPort address) {
+    public void save(HostPort address) {
         byte[] line = (address + "\n").getBytes(StandardCharsets.UTF_8);
         try {
             if (!Files.exists(file) || !Arrays.equals(Files.readAllBytes(file), line)) {

@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
  * @param rules the current access rules; null if clients need not authenticate and may do everything
  * @param namespaces looks up the namespace of a ledger, for rules that are limited to one
  * @param provider the authentication plug-in; null if clients can authenticate only with certificates
- * @param unproven limits the connections that have not authenticated yet
+ * @param unauthenticated limits the connections that have not authenticated yet
  * @param audit the log of denied requests
  */
 record AccessControl(
         @Nullable Supplier<AccessRules> rules,
         LedgerNamespaces namespaces,
         @Nullable AuthProvider provider,
-        UnauthenticatedLimit unproven,
+        UnauthenticatedLimit unauthenticated,
         AuditLog audit) {
 
     /**

@@ -62,10 +62,10 @@ public final class BookieProcess {
     private final List<ThreadLoop> files = new ArrayList<>();
     private final ThreadLoop flush;
     private final List<ThreadLoop> readers = new ArrayList<>();
-    private final FileDescriptorBudget openFiles;
+    private final FileDescriptorBudget fileBudget;
     private final Metrics metrics = new Metrics();
     private final NettyTransport transport;
-    private final UnaryOperator<BookieSeams> replacing;
+    private final UnaryOperator<BookieSeams> replaceSeams;
 
     // This field and the next two are confined to the control loop.
     private @Nullable MetaStore metaStore;
@@ -75,8 +75,8 @@ public final class BookieProcess {
     private volatile @Nullable BookieServer server;
     private volatile boolean stopping;
 
-    private BookieProcess(BookieConfig config, Host host, String name, UnaryOperator<BookieSeams> replacing) {
-        this.replacing = replacing;
+    private BookieProcess(BookieConfig config, Host host, String name, UnaryOperator<BookieSeams> replaceSeams) {
+        this.replaceSeams = replaceSeams;
         // If a loop dies, its ledgers have no owner. The bookie must then exit instead of staying registered (R96).
         FailureHandler failures = (loop, failure) -> {
             FailureHandler.logging().onFailure(loop, failure);
@@ -93,12 +93,12 @@ public final class BookieProcess {
         for (int i = 0; i < READERS; i++) {
             readers.add(ThreadLoop.start(name + "-read-" + i, CLOCK, failures));
         }
-        openFiles = FileDescriptorBudget.of(host, config.loops());
+        fileBudget = FileDescriptorBudget.of(host, config.loops());
         transport = NettyTransport.open(
                 serving,
                 config.frameSizeTaken(),
                 config.limits().totalBytes(),
-                openFiles.connections(),
+                fileBudget.connections(),
                 config.security().tls());
     }
 
@@ -116,10 +116,10 @@ public final class BookieProcess {
     /**
      * Starts a bookie like {@link #start(BookieConfig, Host, String)}, but lets the caller replace its dependencies.
      *
-     * @param replacing receives the real dependencies and returns those to use, for example with a disk that fails
+     * @param replaceSeams receives the real dependencies and returns those to use, for example with a disk that fails
      */
     public static CompletableFuture<BookieProcess> start(
-            BookieConfig config, Host host, String name, UnaryOperator<BookieSeams> replacing) {
+            BookieConfig config, Host host, String name, UnaryOperator<BookieSeams> replaceSeams) {
         CompletableFuture<BookieProcess> started = new CompletableFuture<>();
         long directMemoryMax = PlatformDependent.maxDirectMemory();
         if (config.memory().bytes() > directMemoryMax) {
@@ -129,8 +129,8 @@ public final class BookieProcess {
             return started;
         }
         try {
-            BookieConfig named = named(config);
-            BookieProcess process = new BookieProcess(named, host, name, replacing);
+            BookieConfig named = withCertifiedId(config);
+            BookieProcess process = new BookieProcess(named, host, name, replaceSeams);
             process.control.execute(() -> process.open(named, host, started));
         } catch (TlsException unusable) {
             started.completeExceptionally(new BookieException.Refused(String.valueOf(unusable.getMessage()), unusable));
@@ -144,7 +144,7 @@ public final class BookieProcess {
      * Sets the bookie's id from its certificate, if that names one. Clients reject a bookie whose id differs from its
      * certificate.
      */
-    private static BookieConfig named(BookieConfig config) {
+    private static BookieConfig withCertifiedId(BookieConfig config) {
         if (!config.security().tls().on()) {
             return config;
         }
@@ -177,7 +177,9 @@ public final class BookieProcess {
                     }
                     metaStore = opened;
                     Futures.whenDone(
-                            serve(config, replacing.apply(seams(config, host, opened))), control, (served, refused) -> {
+                            serve(config, replaceSeams.apply(seams(config, host, opened))),
+                            control,
+                            (served, refused) -> {
                                 if (served == null) {
                                     closeResources(() -> started.completeExceptionally(refused));
                                 } else {
@@ -192,11 +194,12 @@ public final class BookieProcess {
     }
 
     private Promise<BookieServer> serve(BookieConfig config, BookieSeams seams) {
-        PlaintextCheck rule = new PlaintextCheck(config, seams.disk(), control);
-        return rule.check()
+        PlaintextCheck plaintextCheck = new PlaintextCheck(config, seams.disk(), control);
+        return plaintextCheck
+                .check()
                 .thenCompose(allowed ->
                         BookieServer.start(config, seams, AccessControl.of(config.security(), readers.get(0))))
-                .thenCompose(served -> rule.writeMarker().thenApply(marked -> served));
+                .thenCompose(served -> plaintextCheck.writeMarker().thenApply(marked -> served));
     }
 
     /** Starts auto-recovery, which re-replicates lost copies. It shares the last serving loop with client requests. */
@@ -238,7 +241,7 @@ public final class BookieProcess {
                 entropy,
                 host,
                 layout -> DirectoryLock.acquire(layout)::close,
-                folder -> EntryIndex.rocks(folder, config.storage().indexCache(), openFiles.index()),
+                folder -> EntryIndex.rocks(folder, config.storage().indexCache(), fileBudget.index()),
                 Buffers.POOL,
                 metrics);
     }

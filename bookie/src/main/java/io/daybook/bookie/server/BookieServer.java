@@ -97,7 +97,7 @@ public final class BookieServer {
     private final Loop control;
     private final @Nullable AccessControl access;
     private final DurableFiles directories;
-    private final FileDescriptorBudget openFiles;
+    private final FileDescriptorBudget fileBudget;
     private final ConnectionGate connections = new ConnectionGate();
     private final WriteGate gate = new WriteGate();
     private final ReadOnlyReasons reasons = new ReadOnlyReasons(gate);
@@ -128,7 +128,7 @@ public final class BookieServer {
         this.access = access;
         this.seams = seams;
         this.control = seams.loops().control();
-        this.openFiles = FileDescriptorBudget.of(
+        this.fileBudget = FileDescriptorBudget.of(
                 seams.host(), seams.loops().serving().all().size());
         this.directories = new DurableFiles(seams.disk(), control);
     }
@@ -149,7 +149,7 @@ public final class BookieServer {
     static Promise<BookieServer> start(BookieConfig config, BookieSeams seams, @Nullable AccessControl access) {
         BookieServer server = new BookieServer(config, seams, access);
         Promise<BookieServer> started = server.control.promise();
-        server.control.run(() -> Futures.whenDone(server.steps(), server.control, (registered, failure) -> {
+        server.control.run(() -> Futures.whenDone(server.runStartup(), server.control, (registered, failure) -> {
             if (failure == null) {
                 LOG.info("bookie {} serves at {}", server.id(), server.address());
                 started.complete(server);
@@ -223,7 +223,7 @@ public final class BookieServer {
 
     // ---- startup, on the control loop
 
-    private Promise<Void> steps() {
+    private Promise<Void> runStartup() {
         return listen().thenCompose(
                         bound -> SameClusterStore.open(seams.metaStore(), config.metadata(), control, seams.metrics()))
                 .thenCompose(clusterStore -> {
@@ -304,7 +304,7 @@ public final class BookieServer {
         BookieLoops loops = seams.loops();
         StoreLoops storeLoops = new StoreLoops(loops.serving(), loops.flush(), loops.readers());
         return TieredEntryStore.open(
-                        storage.withOpenFiles(openFiles.entryLogs()),
+                        storage.withOpenFiles(fileBudget.entryLogs()),
                         seams.disk(),
                         storeLoops,
                         entryIndex,
@@ -338,7 +338,7 @@ public final class BookieServer {
         RequestDispatcher requests = new RequestDispatcher(
                 seams.loops().serving(),
                 new LedgerServices(opened, log, lookup, gate, restores.guard()),
-                config.limits().withConnections(openFiles.connections()),
+                config.limits().withConnections(fileBudget.connections()),
                 caller -> seams.disk().space(opened.directories().get(0), caller),
                 seams.allocator(),
                 seams.metrics(),
@@ -381,15 +381,15 @@ public final class BookieServer {
                             exit(EXIT_REPLACED, replacement);
                         }
                     });
-                    IdentityRenewal begun = new IdentityRenewal(identity, places(clusterStore));
-                    renewal = begun;
+                    IdentityRenewal identityRenewal = new IdentityRenewal(identity, places(clusterStore));
+                    renewal = identityRenewal;
                     if (shutdown != null) {
                         return control.completed(null);
                     }
                     tasks.start();
                     return registered.readOnly() == reasons.any()
-                            ? begun.start()
-                            : registered.readOnly(reasons.any()).thenCompose(moved -> begun.start());
+                            ? identityRenewal.start()
+                            : registered.readOnly(reasons.any()).thenCompose(moved -> identityRenewal.start());
                 });
     }
 
@@ -451,7 +451,7 @@ public final class BookieServer {
         if (backgroundTasks != null) {
             backgroundTasks.setLowDiskSpace(nearlyFull);
         }
-        Objects.requireNonNull(journals).roomIsShort(nearlyFull);
+        Objects.requireNonNull(journals).setLowOnSpace(nearlyFull);
         // A disk that has failed also reports no free space, so probe the disks.
         Objects.requireNonNull(store).tryDisks();
         Futures.whenDone(readOnly(Reason.DISK_FULL, nearlyFull), control, (moved, failure) -> {

@@ -199,7 +199,7 @@ final class Journals implements DurableLog {
     }
 
     /** Tells the journals whether a disk is nearly full. */
-    void roomIsShort(boolean on) {
+    void setLowOnSpace(boolean on) {
         journals.forEach(journal -> journal.setLowOnSpace(on));
     }
 

@@ -26,7 +26,7 @@ final class OperatorCommandWatcher {
     private final Promise<Void> firstRead;
 
     // Null until the first read.
-    private @Nullable OperatorCommands orders;
+    private @Nullable OperatorCommands commands;
     private MetaStore.@Nullable Watch watch;
 
     /**
@@ -75,8 +75,9 @@ final class OperatorCommandWatcher {
     private void apply(OperatorCommands latest) {
         // Do not repeat a one-time request for garbage collection after a restart. Either it was served before, or the
         // first regular round serves it.
-        OperatorCommands previous = orders == null ? new OperatorCommands(false, true, latest.collections()) : orders;
-        orders = latest;
+        OperatorCommands previous =
+                commands == null ? new OperatorCommands(false, true, latest.collections()) : commands;
+        commands = latest;
         if (!latest.equals(previous)) {
             LOG.info("bookie {} received new operator commands: {}", self, latest);
             onChange.accept(previous, latest);

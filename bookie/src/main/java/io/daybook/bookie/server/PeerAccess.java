@@ -69,7 +69,7 @@ final class PeerAccess {
         if (rules == null || identity != null) {
             return;
         }
-        if (!control.unproven().enter(conn.peer().host())) {
+        if (!control.unauthenticated().enter(conn.peer().host())) {
             session.close("too many unauthenticated connections, in total or from this address");
             return;
         }
@@ -317,7 +317,7 @@ final class PeerAccess {
         }
         if (counted) {
             counted = false;
-            control.unproven().leave(conn.peer().host());
+            control.unauthenticated().leave(conn.peer().host());
         }
     }
 

@@ -280,14 +280,14 @@ final class ReadHandler {
         context.ledgers().ledger(read.ledgerId()).read(-1, false, new ReadCallback<>() {
             @Override
             public void found(HostedLedger ledger, ByteBuf body) {
-                context.respond(new Response.ReadLac(read.tag(), Status.OK, read.ledgerId(), packet(ledger), body));
+                context.respond(new Response.ReadLac(read.tag(), Status.OK, read.ledgerId(), lacPacket(ledger), body));
             }
 
             @Override
             public void failed(HostedLedger ledger, Status status) {
-                ByteBuf packet = packet(ledger);
-                if (packet != null && status != Status.IO_ERROR) {
-                    context.respond(new Response.ReadLac(read.tag(), Status.OK, read.ledgerId(), packet, null));
+                ByteBuf lacPacket = lacPacket(ledger);
+                if (lacPacket != null && status != Status.IO_ERROR) {
+                    context.respond(new Response.ReadLac(read.tag(), Status.OK, read.ledgerId(), lacPacket, null));
                 } else {
                     context.respondWithStatus(status == Status.NO_SUCH_LEDGER ? Status.NO_SUCH_ENTRY : status);
                 }
@@ -295,9 +295,9 @@ final class ReadHandler {
         });
     }
 
-    private static @Nullable ByteBuf packet(HostedLedger ledger) {
-        byte[] packet = ledger.lacPacket();
-        return packet == null ? null : Unpooled.wrappedBuffer(packet);
+    private static @Nullable ByteBuf lacPacket(HostedLedger ledger) {
+        byte[] lacPacket = ledger.lacPacket();
+        return lacPacket == null ? null : Unpooled.wrappedBuffer(lacPacket);
     }
 
     // ---- lists of entry ids

@@ -20,7 +20,7 @@ final class RepairRequests implements SuspectReview.Cluster {
     private final BookieId self;
     private final long incarnation;
     private final RepairMarks marks;
-    private final RepairSettings repairSwitch;
+    private final RepairSettings repairSettings;
     private final BookieStateStore<SuspectReport> reports;
     private final Gauge suspectLedgers;
     private final Loop control;
@@ -32,7 +32,7 @@ final class RepairRequests implements SuspectReview.Cluster {
         this.self = self;
         this.incarnation = incarnation;
         this.marks = new RepairMarks(metadata, metadata.cluster());
-        this.repairSwitch = new RepairSettings(metadata, metadata.cluster());
+        this.repairSettings = new RepairSettings(metadata, metadata.cluster());
         this.reports = SuspectReport.in(metadata, metadata.cluster());
         this.suspectLedgers = metrics.gauge("daybook.repair.suspect.ledgers");
         this.control = control;
@@ -41,7 +41,7 @@ final class RepairRequests implements SuspectReview.Cluster {
     /** Marks nothing while repair is disabled. A later round of the review requests the repair again. */
     @Override
     public Promise<Void> requestRepair(LedgerId ledger) {
-        return repairSwitch.isEnabled(control).thenCompose(on -> on ? mark(ledger) : control.<Void>completed(null));
+        return repairSettings.isEnabled(control).thenCompose(on -> on ? mark(ledger) : control.<Void>completed(null));
     }
 
     @Override

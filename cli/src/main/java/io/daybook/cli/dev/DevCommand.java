@@ -152,7 +152,7 @@ public final class DevCommand implements Callable<Integer> {
                         NamespaceConfig.DEFAULT.withWriter(clientSettings.streams()),
                         proxyConfig)) {
             admins.serve(cluster);
-            last.note(proxy.address());
+            last.save(proxy.address());
             List<String> addresses =
                     cluster.addresses().stream().map(HostPort::toString).toList();
             String uri = cluster.uri().toString();
