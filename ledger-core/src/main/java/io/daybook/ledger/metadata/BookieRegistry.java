@@ -15,12 +15,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is a bookie of this cluster, who is up, and where. Bookies enter themselves; clients look and {@link #follow}.
+ * The registry of the cluster's bookies: which exist, which are up, and at which addresses. Bookies {@link #register}
+ * themselves, and clients {@link #follow} the registry.
  *
- * <p>A bookie that is up owns an ephemeral node: below {@code available} while it takes new ledgers, below {@code available/readonly} while it does not.
+ * <p>A bookie that is up owns an ephemeral node. The node is below {@code available} while the bookie is writable, and
+ * below {@code available/readonly} while it is read-only.
  *
- * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named, and fail with {@link MetaException} or {@link
- * MalformedMetadataException}.
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
+ * {@link MetaException} or {@link MalformedMetadataException}.
  */
 public final class BookieRegistry implements AutoCloseable {
     private final MetaStore store;
@@ -40,8 +42,9 @@ public final class BookieRegistry implements AutoCloseable {
     // ---- for clients
 
     /**
-     * Begins to keep the list of bookies up to date, on {@code loop}; to be called once. Completes with the first list, and fails if it could not be
-     * read; even then the registry goes on trying.
+     * Starts keeping {@link #members} up to date on {@code loop}. Call this at most once.
+     *
+     * @return a promise of the first list. It fails if the first read fails, but the registry keeps retrying.
      */
     public Promise<Membership> follow(Loop loop) {
         LiveMembership begun = new LiveMembership(store, root, loop);
@@ -49,24 +52,25 @@ public final class BookieRegistry implements AutoCloseable {
         return begun.start();
     }
 
-    /** The list as last read; {@link Membership#UNKNOWN} until {@link #follow} has completed. */
+    /** Returns the list from the last read, or {@link Membership#UNKNOWN} until {@link #follow} has completed. */
     public Membership members() {
         LiveMembership kept = live;
         return kept == null ? Membership.UNKNOWN : kept.members();
     }
 
-    /** Calls {@code changed} on {@code loop} after each change of {@link #members}; only once {@link #follow} was called. */
+    /** Calls {@code changed} on {@code loop} after each change of {@link #members}. Requires {@link #follow}. */
     public MetaStore.Watch watch(Runnable changed, Loop loop) {
         LiveMembership kept = live;
         if (kept == null) {
-            throw new IllegalStateException("nobody follows the list of bookies; call follow first");
+            throw new IllegalStateException("cannot watch the bookie registry before follow() has been called");
         }
         return kept.watch(changed, loop);
     }
 
     /**
-     * Where {@code bookie} listens: from the list if it is in there, else from its node. Fails with NO_NODE when it is not registered, even if its id
-     * looks like an address, and when it published no usable address.
+     * Returns the address of {@code bookie}, from the cached list if possible and otherwise from its node. Fails with
+     * NO_NODE if the bookie has published no usable address, or is not registered, even if its id looks like an
+     * address.
      */
     public Promise<HostPort> resolve(BookieId bookie, Loop loop) {
         RegisteredBookie known = members().find(bookie);
@@ -88,7 +92,7 @@ public final class BookieRegistry implements AutoCloseable {
                 }));
     }
 
-    /** The registration of one bookie as it is now, or null if it is not registered. */
+    /** Reads the registration of one bookie, bypassing the cached list. Completes with null if it is not registered. */
     public Promise<@Nullable RegisteredBookie> find(BookieId bookie, Loop loop) {
         return Async.on(
                 loop,
@@ -100,7 +104,7 @@ public final class BookieRegistry implements AutoCloseable {
                                                 retired -> retired == null ? null : decoded(bookie, true, retired))));
     }
 
-    /** All bookies that ever joined and were not decommissioned, up or not: those with a cookie. */
+    /** Lists the bookies that have a cookie, ordered by id: all that have joined and were not decommissioned. */
     public Promise<List<BookieId>> all(Loop loop) {
         return store.children(cookies, loop)
                 .thenApply(names -> names == null
@@ -114,9 +118,10 @@ public final class BookieRegistry implements AutoCloseable {
     // ---- for bookies
 
     /**
-     * Enters a bookie, or brings its entry up to date, as a node of the present session.
+     * Registers a bookie with an ephemeral node of the current session, or updates that node.
      *
-     * @return true once the entry stands; false if another session's does, which must vanish first
+     * @return a promise of true if the bookie is registered, and of false if the node of another session must expire
+     *     first
      */
     public Promise<Boolean> register(BookieId bookie, BookieServiceInfo info, boolean readOnly, Loop loop) {
         byte[] data = info.encode();
@@ -138,28 +143,30 @@ public final class BookieRegistry implements AutoCloseable {
     }
 
     /**
-     * Moves an entered bookie between the two lists: enters it in the new one first, so that it is never in none.
+     * Registers a bookie as writable or read-only, and then removes it from the other list. Because of this order, the
+     * bookie is always on at least one list.
      *
-     * @return true once it is in that one alone; false if another session's entry is in either, which must vanish first
+     * @return a promise of true if the bookie is only on the requested list, and of false if the node of another
+     *     session on either list must expire first
      */
     public Promise<Boolean> move(BookieId bookie, BookieServiceInfo info, boolean readOnly, Loop loop) {
         return register(bookie, info, readOnly, loop)
                 .thenCompose(entered -> entered ? remove(bookie, !readOnly, loop) : loop.completed(false));
     }
 
-    /** Takes a bookie of the present session off both lists. */
+    /** Removes the nodes that the current session has created for {@code bookie} from both lists. */
     public Promise<Void> unregister(BookieId bookie, Loop loop) {
         return remove(bookie, false, loop)
                 .thenCompose(removed -> remove(bookie, true, loop))
                 .thenAccept(removed -> {});
     }
 
-    /** The node that {@link #register} makes, for watching it. */
+    /** Returns the path of the node that {@link #register} creates. */
     public String path(BookieId bookie, boolean readOnly) {
         return root + (readOnly ? "/readonly/" : "/") + bookie;
     }
 
-    /** Stops following. The metadata store stays open. */
+    /** Stops following the registry. Does not close the metadata store. */
     @Override
     public void close() {
         LiveMembership kept = live;
@@ -168,7 +175,7 @@ public final class BookieRegistry implements AutoCloseable {
         }
     }
 
-    /** Completes with false if another session's entry is there. */
+    /** Completes with false if the node belongs to another session, and so was not removed. */
     private Promise<Boolean> remove(BookieId bookie, boolean readOnly, Loop loop) {
         String path = path(bookie, readOnly);
         return Async.on(

@@ -13,47 +13,54 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a bookie tells of itself in its registration node: where it listens, and properties. Format: docs/formats/metadata.md.
+ * The content of a bookie's registration node: its endpoints and properties. The format is described in
+ * docs/formats/metadata.md.
  *
- * @param endpoints in the order published
- * @param properties by key; Daybook's own start with {@code daybook.}
+ * @param endpoints the endpoints in the order in which they were published
+ * @param properties the properties by key; Daybook's keys start with {@code daybook.}
  */
 public record BookieServiceInfo(List<Endpoint> endpoints, SortedMap<String, String> properties) {
 
-    /** Protocol of the endpoint that ledger clients use. */
+    /** The protocol of the endpoint that ledger clients use. */
     public static final String BOOKIE_PROTOCOL = "bookie-rpc";
 
-    /** Property: comma list of what the bookie can do beyond stock. */
+    /** The property that lists the bookie's extensions to BookKeeper, separated by commas. */
     public static final String FEATURES = "daybook.features";
 
-    /** Id of the endpoint for operators, as of stock bookies. */
+    /** The id of the admin endpoint, which is the same as in BookKeeper. */
     private static final String ADMIN = "httpserver";
 
-    /** Feature: a fence is on disk before anything is answered about it (R24). */
+    /** The feature of a bookie that writes a fence to disk before it responds to the fencing request (R24). */
     public static final String DURABLE_FENCE = "durable-fence";
 
-    /** Feature: adds may come in groups. */
+    /** The feature of a bookie that accepts several adds in one request. */
     public static final String GROUP_ADD = "group-add";
 
-    /** Feature: strided reads are answered, of striped ledgers, too. */
+    /** The feature of a bookie that serves batch reads with a stride, as striped ledgers need. */
     public static final String STRIPED_BATCH_READ = "striped-batch-read";
 
-    /** Feature: a list of entries may be asked for in parts. */
+    /** The feature of a bookie that can return the list of a ledger's entries in parts. */
     public static final String ENTRY_LIST_RANGE = "entry-list-range";
 
-    /** Property: number that grows whenever the bookie may have lost data (R2). */
+    /** The property with a number that increases whenever the bookie may have lost data (R2). */
     public static final String INCARNATION = "daybook.incarnation";
 
-    /** Property: number that differs at each start (R107). */
+    /** The property with a number that differs after each start of the bookie (R107). */
     public static final String BOOT = "daybook.boot";
 
-    /** Property: largest frame the bookie takes, in bytes, its length of four bytes included. It closes a connection that brings a larger one. */
+    /**
+     * The property with the maximum frame size in bytes, including the four-byte length prefix. The bookie closes a
+     * connection that sends a larger frame.
+     */
     public static final String FRAME_SIZE_MAX = "daybook.frame-size-max";
 
-    /** Property: {@code compatible} if the bookie changes to TLS when it is asked, {@code required} if it speaks nothing else; absent if it has none. */
+    /**
+     * The property with the TLS mode: {@code compatible} if the bookie upgrades to TLS on request, and {@code required}
+     * if it accepts only TLS. The property is absent if TLS is off.
+     */
     public static final String TLS = "daybook.tls";
 
-    /** Property: comma list of {@code key=value} that placement may look at. */
+    /** The property with the {@link Labels} for placement, as {@code key=value} pairs separated by commas. */
     public static final String LABELS = "daybook.labels";
 
     public BookieServiceInfo {
@@ -62,14 +69,14 @@ public record BookieServiceInfo(List<Endpoint> endpoints, SortedMap<String, Stri
     }
 
     /**
-     * One listening address.
+     * One address at which a bookie listens.
      *
      * @param id {@code bookie}, {@code httpserver} or another name
-     * @param host where clients reach it
-     * @param port as bound
-     * @param protocol {@link #BOOKIE_PROTOCOL}, {@code http} or another
-     * @param auth names of authentication methods
-     * @param extensions names of protocol extensions
+     * @param host the host name or address that clients connect to
+     * @param port the port that the bookie has bound
+     * @param protocol {@link #BOOKIE_PROTOCOL}, {@code http} or another protocol
+     * @param auth the names of the authentication methods
+     * @param extensions the names of the protocol extensions
      */
     public record Endpoint(
             String id, String host, int port, String protocol, List<String> auth, List<String> extensions) {
@@ -80,21 +87,21 @@ public record BookieServiceInfo(List<Endpoint> endpoints, SortedMap<String, Stri
         }
     }
 
-    /** What a bookie that listens at {@code address} publishes. */
+    /** Returns the service info of a bookie that serves ledger clients at {@code address}. */
     public static BookieServiceInfo of(HostPort address, SortedMap<String, String> properties) {
         return new BookieServiceInfo(
                 List.of(new Endpoint("bookie", address.host(), address.port(), BOOKIE_PROTOCOL, List.of(), List.of())),
                 properties);
     }
 
-    /** This, and where an admin server listens. */
+    /** Returns a copy with an additional admin endpoint at {@code address}. */
     public BookieServiceInfo withAdmin(HostPort address) {
         List<Endpoint> all = new ArrayList<>(endpoints);
         all.add(new Endpoint(ADMIN, address.host(), address.port(), "http", List.of(), List.of()));
         return new BookieServiceInfo(all, properties);
     }
 
-    /** The bytes of the registration node. */
+    /** Returns the content of the registration node. */
     public byte[] encode() {
         ServiceInfoRecord.Builder record = ServiceInfoRecord.newBuilder();
         for (Endpoint endpoint : endpoints) {
@@ -111,8 +118,10 @@ public record BookieServiceInfo(List<Endpoint> endpoints, SortedMap<String, Stri
     }
 
     /**
-     * Reads the registration node of {@code bookie}; what we do not know in it is passed over. An empty node, as older bookies make it, means that the
-     * id is the address. Fails with {@link MalformedMetadataException}.
+     * Parses the registration node of {@code bookie}, ignoring unknown fields. Old BookKeeper bookies create an empty
+     * node, which means that the bookie id is the address.
+     *
+     * @throws MalformedMetadataException if {@code data} cannot be parsed
      */
     public static BookieServiceInfo decode(BookieId bookie, byte[] data) {
         if (data.length == 0) {
@@ -138,17 +147,17 @@ public record BookieServiceInfo(List<Endpoint> endpoints, SortedMap<String, Stri
         }
     }
 
-    /** Where ledger clients connect, or null if nothing usable is published. */
+    /** Returns the address for ledger clients, or null if the bookie has published no usable one. */
     public @Nullable HostPort address() {
         return address(endpoint -> endpoint.protocol().equals(BOOKIE_PROTOCOL));
     }
 
-    /** Where operators connect, or null if there is no admin server. */
+    /** Returns the address of the admin server, or null if there is none. */
     public @Nullable HostPort admin() {
         return address(endpoint -> endpoint.id().equals(ADMIN));
     }
 
-    /** That of the first of {@code those}, unless it is unusable. */
+    /** Returns the address of the first matching endpoint, or null if there is none or its address is invalid. */
     private @Nullable HostPort address(Predicate<Endpoint> those) {
         for (Endpoint endpoint : endpoints) {
             if (those.test(endpoint)) {

@@ -2,15 +2,16 @@ package io.daybook.ledger.metadata;
 
 import io.daybook.ledger.LedgerMetadata;
 
-/** What became of a conditional change of a ledger's record; ambiguous replies are settled before (R7). */
+/** The result of a compare-and-set of a ledger's metadata. A lost response has already been resolved (R7). */
 public sealed interface CasOutcome {
 
-    /** It happened: the record is now {@code written}. */
+    /** The write was applied, and the metadata is now {@code written}. */
     record Applied(Versioned<LedgerMetadata> written) implements CasOutcome {}
 
     /**
-     * Somebody else changed the record. Re-evaluate the precondition on {@code current}, then try again from its version or give up (R6, R10). After a
-     * lost reply, {@code current} may also be a change made on top of ours.
+     * Another process has changed the metadata. The caller must check its precondition against {@code current}, and
+     * then retry with that version or give up (R6, R10). After a lost response, {@code current} may also be a later
+     * change on top of the caller's own write.
      */
     record Conflict(Versioned<LedgerMetadata> current) implements CasOutcome {}
 

@@ -26,13 +26,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The local wall clock, checked every minute against the clock of the metadata store. The store's time is the creation
- * time of an ephemeral node. Between checks the monotonic clock carries the result forward, so a step of the local
- * clock has no effect on {@link #millis}.
+ * A wall clock that is checked every minute against the clock of the metadata store. The store's time is read from the
+ * creation time of an ephemeral node. Between checks, the monotonic clock advances the result, so a jump of the local
+ * wall clock has no effect on {@link #millis}.
  *
- * <p>If the two clocks disagree, a vote decides which is right. The voters are the bookies, which publish their times,
- * and the previous result. After a tie, {@link #millis} follows the earlier clock, because timestamps never decrease
- * and one from the future would hold up all later ones.
+ * <p>If the local clock and the store's clock disagree, a majority vote decides which is right. The votes are the times
+ * that bookies publish, and the result of the previous check. After a tie, {@link #millis} follows the earlier clock:
+ * timestamps never decrease, so one timestamp in the future would pin all later ones to its value.
  *
  * <p>Thread safety: all methods may be called from any thread.
  */
@@ -45,10 +45,10 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     private static final int SAMPLES_MAX = 3;
 
     /**
-     * The result of a check. All times are as of {@code nanos}.
+     * The result of a check. All times refer to the moment {@code nanos} of the monotonic clock.
      *
      * @param storeMillis a lower bound of the store's time
-     * @param confirmed whether a second clock supports {@code bestMillis}
+     * @param confirmed whether a second clock agrees with {@code bestMillis}
      */
     private record Estimate(
             long nanos, long localMillis, long storeMillis, long bestMillis, long latestMillis, boolean confirmed) {
@@ -57,9 +57,9 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
         }
     }
 
-    /** Both clocks at {@code nanos}. The store's time is only known to within the duration of the request. */
+    /** A reading of both clocks at {@code nanos}. The store's time is only known to within the request's duration. */
     private record Sample(long nanos, long localMillis, long storeMillisMin, long storeMillisMax) {
-        /** Positive if the local clock is ahead. */
+        /** Returns the difference between the clocks, which is positive if the local clock is ahead. */
         long skewMillis() {
             return localMillis - Math.max(storeMillisMin, Math.min(storeMillisMax, localMillis));
         }
@@ -98,17 +98,21 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     }
 
     /**
-     * Creates a clock that follows {@code local} until it is {@link #ready}.
+     * Creates a clock that returns the unchecked time of {@code local} until it is {@link #ready}.
      *
      * @param root the parent of the clock nodes if {@code store} is not a {@link SameClusterStore}
-     * @param role tags the skew metric
+     * @param role the value of the {@code role} label of the skew metric
      */
     public static ClusterClock create(
             MetaStore store, String root, String role, Clock local, Loop loop, Metrics metrics) {
         return new ClusterClock(store, root, role, null, local, loop, metrics);
     }
 
-    /** Starts the clock of a bookie, which also publishes its time as a vote. {@code root} is as in {@link #create}. */
+    /**
+     * Starts the clock of a bookie, which also publishes its time as a vote.
+     *
+     * @param root the parent of the clock nodes if {@code store} is not a {@link SameClusterStore}
+     */
     public static ClusterClock startVoter(MetaStore store, String root, BookieId bookie, Loop loop, Metrics metrics) {
         ClusterClock clock = new ClusterClock(store, root, "bookie", bookie, loop.clock(), loop, metrics);
         // The vote is an ephemeral node, so a new session needs a new one.
@@ -173,8 +177,8 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     }
 
     /**
-     * Returns whether the local clock has stepped since {@code last}, and then requests one early check. A step can be
-     * right: the monotonic clock stands still while a machine is suspended.
+     * Returns whether the local wall clock has jumped since {@code last}, and if so requests one early check. The jump
+     * may be correct, because the monotonic clock stops while a machine is suspended.
      */
     private boolean checkIfStepped(Estimate last, long nowMillis) {
         boolean stepped = Math.abs(nowMillis - last.localMillis() - last.elapsedMillis(local)) > TOLERANCE_MILLIS;
@@ -290,7 +294,7 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
                         loop));
     }
 
-    /** A stale read could return a voter's previous node, or no node at all. */
+    /** Reads a node's creation time. A voter reads linearizably, or it could see the node of its previous check. */
     private Promise<Long> creationTime(String path) {
         Promise<@Nullable Node> read = voter == null ? store.get(path, loop) : loop.completed(null);
         return read.thenCompose(node -> node == null ? store.getLinearizable(path, loop) : read)
@@ -337,7 +341,10 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
                 .thenApply(done -> votes);
     }
 
-    /** A vote is renewed at every check, so a larger or negative age means that the store's clock has stepped. */
+    /**
+     * Returns the age of a vote, limited to the check interval. A vote is renewed at every check, so a larger or
+     * negative age means that the store's clock has jumped.
+     */
     private static long ageMillis(Node vote, Sample sample) {
         return Math.max(0, Math.min(INTERVAL.toMillis(), sample.storeMillisMin() - vote.createdMillis()));
     }

@@ -18,12 +18,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is fixed for the life of a cluster: where its nodes are, how ledgers are named, and its instance id.
+ * The properties of a cluster's metadata that never change: its paths, the naming of ledger nodes, and its instance id.
  *
- * @param root path of the ledgers root
+ * @param root the path of the ledgers root
  * @param tree how ledger nodes are named
- * @param instanceId a random text that tells this cluster from one made later at the same place; null if an ancient cluster has none
- * @param ownRoot path of the nodes that stock software does not know; see {@link ExtensionRoot}
+ * @param instanceId a random string that distinguishes this cluster from a later one at the same path; null for a very
+ *     old cluster that has none
+ * @param ownRoot the parent of the nodes that only Daybook uses; see {@link ExtensionRoot}
  * @hidden
  */
 @Internal
@@ -32,15 +33,16 @@ public record ClusterLayout(
     private static final byte[] EMPTY = {};
     private static final Pattern INSTANCE_ID = Pattern.compile("[\\x21-\\x7e&&[^/]]{1,64}");
 
-    /** A cluster that keeps Daybook's own nodes below its ledgers root. */
+    /** Creates the layout of a cluster that keeps Daybook's own nodes below its ledgers root. */
     public ClusterLayout(String root, LedgerTree tree, @Nullable String instanceId) {
         this(root, tree, instanceId, ExtensionRoot.below(root));
     }
 
     /**
-     * Makes a new cluster at the root that {@code uri} names: the whole skeleton in one write, then LAYOUT.
+     * Initializes a new cluster at the root of {@code uri}. One transaction creates the base nodes, and a second write
+     * creates LAYOUT.
      *
-     * <p>Fails with {@link MetaException}: NODE_EXISTS, with nothing changed, when there is a cluster already.
+     * <p>Fails with a {@link MetaException} of kind NODE_EXISTS, and changes nothing, if the cluster already exists.
      */
     public static Promise<ClusterLayout> init(MetaStore store, MetadataUri uri, Entropy entropy, Loop loop) {
         String root = uri.root();
@@ -55,10 +57,11 @@ public record ClusterLayout(
     }
 
     /**
-     * Reads the layout of an existing cluster. Where a stock cluster lacks LAYOUT it is written, and {@code available/readonly} is made if missing.
+     * Reads the layout of an existing cluster. Creates LAYOUT and {@code available/readonly} if they are missing, as
+     * they can be in a BookKeeper cluster.
      *
-     * <p>Fails with {@link MetaException}: NO_NODE when nothing was ever initialised there, REFUSED when {@code uri} names another layout than the
-     * cluster has.
+     * <p>Fails with a {@link MetaException}: NO_NODE if there is no cluster at that root, and REFUSED if {@code uri}
+     * names a different ledger layout than the cluster has.
      */
     public static Promise<ClusterLayout> open(MetaStore store, MetadataUri uri, Loop loop) {
         String root = uri.root();
@@ -98,7 +101,7 @@ public record ClusterLayout(
                                 store, uri.root(), uri.tree() == null ? LedgerTree.HIERARCHICAL : uri.tree(), loop));
     }
 
-    /** Opens the cluster, or makes one if there is none. */
+    /** Opens the cluster, and initializes it first if it does not exist. */
     public static Promise<ClusterLayout> openOrInit(MetaStore store, MetadataUri uri, Entropy entropy, Loop loop) {
         return MetaFailures.recover(open(store, uri, loop), Kind.NO_NODE, () -> {
             // Another process may initialize the cluster first.
@@ -107,9 +110,10 @@ public record ClusterLayout(
         });
     }
 
-    /** A random UUID, lower case with dashes. */
+    /** Returns a random UUID in lower case with dashes. */
     public static String randomId(Entropy entropy) {
-        long high = (entropy.nextLong() & 0xffff_ffff_ffff_0fffL) | 0x4000L; // version 4: random
+        // The fixed bits mark a version 4 (random) UUID.
+        long high = (entropy.nextLong() & 0xffff_ffff_ffff_0fffL) | 0x4000L;
         long low = (entropy.nextLong() & 0x3fff_ffff_ffff_ffffL) | 0x8000_0000_0000_0000L;
         return new UUID(high, low).toString();
     }
@@ -133,10 +137,11 @@ public record ClusterLayout(
 
     private static Promise<LedgerTree> recordTree(MetaStore store, String root, LedgerTree tree, Loop loop) {
         byte[] data = LayoutFormat.encode(tree);
+        // If another process has written LAYOUT first, the caller checks that layout against the URI.
         return new ConditionalWrites(store)
                 .create(root + "/LAYOUT", data, loop)
                 .thenApply(outcome -> outcome instanceof WriteOutcome.Conflict first
-                        ? LayoutFormat.decode(first.current().data()) // the caller compares
+                        ? LayoutFormat.decode(first.current().data())
                         : tree);
     }
 
@@ -144,7 +149,7 @@ public record ClusterLayout(
         String text = new String(data, StandardCharsets.UTF_8);
         if (!INSTANCE_ID.matcher(text).matches()) {
             throw new MalformedMetadataException(
-                    "%s/INSTANCEID holds no instance id but '%s'".formatted(root, text), null);
+                    "%s/INSTANCEID contains '%s', which is not a valid instance id".formatted(root, text), null);
         }
         return text;
     }

@@ -18,13 +18,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Conditional writes whose outcome is always known: a lost reply is settled by reading back, for as long as it takes (R7).
+ * Conditional metadata writes whose outcome is always determined. If a response is lost, the node is read back, with
+ * retries and without a deadline (R7).
  *
- * <p>A write is never repeated unless the node was read, after the reply was lost, still as it was before the write; and since the repetition
- * is conditional on that too, a first attempt that arrives late excludes the second.
+ * <p>A write is repeated only if that read shows the node unchanged. The repetition has the same condition as the first
+ * attempt, so at most one of them is applied, even if the first arrives late.
  *
- * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named. They fail with {@link MetaException}: UNAVAILABLE or REFUSED when
- * nothing was written, AMBIGUOUS only when the store was closed before the outcome was known.
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
+ * {@link MetaException}: UNAVAILABLE or REFUSED if nothing was written, and AMBIGUOUS only if the store was closed
+ * before the outcome was known.
  */
 public final class ConditionalWrites {
     private static final int UPDATE_ATTEMPTS_MAX = 16;
@@ -36,11 +38,11 @@ public final class ConditionalWrites {
     }
 
     /**
-     * Makes a node. Conflict if one is there, unless {@code claim} knows it as made by this very call. Fails with NO_NODE when the parent is
-     * missing.
+     * Creates a node. Completes with a conflict if the node exists, unless {@code claim} attributes it to this call.
+     * Fails with NO_NODE if the parent is missing.
      */
     public Promise<WriteOutcome> create(String path, byte[] data, Mode mode, OwnWriteCheck claim, Loop loop) {
-        Check.argument(mode != Mode.EPHEMERAL_SEQUENTIAL, "a sequential node cannot be found again after a lost reply");
+        Check.argument(mode != Mode.EPHEMERAL_SEQUENTIAL, "a sequential node cannot be identified after a lost response");
         return start(
                 path,
                 loop,
@@ -57,9 +59,9 @@ public final class ConditionalWrites {
                 });
     }
 
-    /** Replaces the data of the node if it has {@code expectedVersion}, 0 or more. */
+    /** Replaces the data of a node if it has {@code expectedVersion}, which must not be negative. */
     public Promise<WriteOutcome> cas(String path, byte[] data, int expectedVersion, Loop loop) {
-        Check.argument(expectedVersion >= 0, "a blind write of %s is not allowed (R6)", path);
+        Check.argument(expectedVersion >= 0, "an unconditional write of %s is not allowed (R6)", path);
         return start(
                 path,
                 loop,
@@ -79,9 +81,12 @@ public final class ConditionalWrites {
                 });
     }
 
-    /** Removes the node if it has {@code expectedVersion}, 0 or more. Gone if it is not there, or no more. Fails with NOT_EMPTY. */
+    /**
+     * Deletes a node if it has {@code expectedVersion}, which must not be negative. Completes with
+     * {@link WriteOutcome.Gone} if the node does not exist. Fails with NOT_EMPTY if it has children.
+     */
     public Promise<WriteOutcome> delete(String path, int expectedVersion, Loop loop) {
-        Check.argument(expectedVersion >= 0, "a blind deletion of %s is not allowed (R6)", path);
+        Check.argument(expectedVersion >= 0, "an unconditional deletion of %s is not allowed (R6)", path);
         return start(
                 path,
                 loop,
@@ -96,7 +101,7 @@ public final class ConditionalWrites {
                 });
     }
 
-    /** Makes {@code path} and its missing parents as empty nodes; asked again after a lost reply, since it may be done twice. */
+    /** Creates {@code path} and its missing parents as empty nodes. This is idempotent, so it is simply retried. */
     public Promise<Void> ensure(String path, Loop loop) {
         return MetaFailures.retry(
                 loop, failure -> MetaFailures.kind(failure) == Kind.AMBIGUOUS, () -> store.ensure(path, loop));
@@ -161,8 +166,10 @@ public final class ConditionalWrites {
     }
 
     /**
-     * All or none of {@code operations}. After a lost reply the node at {@code witness}, which the operations write with bytes that nobody else
-     * writes, tells whether they happened. Fails with the kind of the first operation that cannot be done.
+     * Applies {@code operations} atomically. Fails with the kind of the first operation that is rejected.
+     *
+     * @param witness a node that the operations change in a way that no other process does
+     * @param happened decides from that node, after a lost response, whether the operations were applied
      */
     public Promise<Void> multi(List<Op> operations, String witness, Predicate<@Nullable Node> happened, Loop loop) {
         Promise<WriteOutcome> write = start(
@@ -174,21 +181,22 @@ public final class ConditionalWrites {
         return write.thenAccept(done -> {});
     }
 
-    /** Tells a node of our own making from another's. */
+    /** Decides whether an existing node was created by this call or by another process. */
     @FunctionalInterface
     public interface OwnWriteCheck {
 
-        /** Never ours: only for creations that a second one does no harm to. */
+        /** Never attributes a node to this call. Use it only where a conflict is as good as a success. */
         OwnWriteCheck NEVER = (node, responseLost) -> false;
 
         /**
-         * Whether {@code node}, found where one was to be made, was made by this call.
+         * Returns whether {@code node} was created by this call.
          *
-         * @param responseLost whether an attempt of this call may have made it; without that only a mark that nobody else can have is proof
+         * @param responseLost whether an attempt of this call has lost its response. If none has, only unique content
+         *     such as a random token proves that the node is this call's.
          */
         boolean ours(Node node, boolean responseLost);
 
-        /** Takes equal bytes for ours, but only after a lost reply. */
+        /** Attributes a node with the same bytes to this call, but only after a lost response. */
         static OwnWriteCheck sameBytes(byte[] data) {
             return (node, responseLost) -> responseLost && Arrays.equals(node.data(), data);
         }

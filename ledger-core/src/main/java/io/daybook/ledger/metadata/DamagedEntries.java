@@ -9,8 +9,9 @@ import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
 /**
- * Entries that were confirmed and are on no bookie any more (R75), noted among the custom pairs of their ledger's record for people who look at it. The ledger keeps its
- * end, and nothing that is safe depends on the note. Format: docs/formats/metadata.md, section 3.
+ * Records the acknowledged entries of a ledger that no bookie has any more (R75). The ranges are stored in the ledger's
+ * custom metadata as information for operators. The last entry id of the ledger does not change, and no safety property
+ * depends on these ranges. The format is described in docs/formats/metadata.md, section 3.
  */
 public final class DamagedEntries {
     public static final String KEY = "daybook.damage";
@@ -21,7 +22,7 @@ public final class DamagedEntries {
 
     private DamagedEntries() {}
 
-    /** The entries noted in {@code record}: last id by first id of each range. What cannot be read says nothing. */
+    /** Returns the recorded ranges as a map from first to last entry id. Malformed lines are ignored. */
     public static SortedMap<Long, Long> of(LedgerMetadata record) {
         SortedMap<Long, Long> ranges = new TreeMap<>();
         String text = new String(record.custom().getOrDefault(KEY, NOTHING), StandardCharsets.UTF_8);
@@ -32,13 +33,13 @@ public final class DamagedEntries {
                     ranges.put(Long.parseLong(line.substring(0, tab)), Long.parseLong(line.substring(tab + 1)));
                 }
             } catch (NumberFormatException notOurs) {
-                // says nothing
+                // A malformed line is skipped, because the ranges are only informational.
             }
         }
         return ranges;
     }
 
-    /** Returns a test for the entries that are certainly lost. No bookie is expected to have a copy of them. */
+    /** Returns a predicate for the entries that are certainly lost. No bookie is expected to have a copy of them. */
     public static LongPredicate lostIn(LedgerMetadata metadata) {
         TreeMap<Long, Long> ranges = new TreeMap<>(of(metadata));
         if (ranges.size() >= RANGES_MAX) {
@@ -52,9 +53,10 @@ public final class DamagedEntries {
     }
 
     /**
-     * {@code record} with {@code lost} noted too, the very same if it was already. Of more than 256 ranges the last one covers what is above it.
+     * Returns the metadata with {@code lost} added to its ranges, or the same instance if nothing changes. At most 256
+     * ranges are stored; the last one is extended to cover any further ranges.
      *
-     * @param lost last id by first id of each range
+     * @param lost the ranges as a map from first to last entry id
      */
     public static LedgerMetadata withLostEntries(LedgerMetadata record, SortedMap<Long, Long> lost) {
         if (lost.isEmpty() || record.formatVersion() < FIRST_FORMAT_WITH_CUSTOM) {
@@ -71,7 +73,7 @@ public final class DamagedEntries {
         return record.withCustom(custom);
     }
 
-    /** Returns {@code record} without any note of lost entries. */
+    /** Returns the metadata without any recorded ranges. */
     public static LedgerMetadata cleared(LedgerMetadata record) {
         Map<String, byte[]> custom = new TreeMap<>(record.custom());
         return custom.remove(KEY) == null ? record : record.withCustom(custom);

@@ -13,12 +13,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds where a cluster keeps the nodes that stock software does not know: identities of bookies, tombstones, notes about ledgers.
+ * Finds the parent of the nodes that only Daybook uses, such as bookie identities, tombstones and notes about ledgers.
  *
- * <p>That is {@code <ledgers root>-daybook/<instance id>}: beside the ledgers root, because stock {@code nukeexistingcluster} refuses a root with unknown
- * nodes, and one folder for each instance, because ledger ids begin at 0 again when a cluster is made anew at the same place, and what was noted of a
- * ledger must not be taken for a note about another one of its number. Clusters that have {@code <ledgers root>/daybook} keep it; one that stock {@code
- * metaformat} left behind names bookies of another instance, and is passed over. Format: docs/formats/metadata.md.
+ * <p>The path is {@code <ledgers root>-daybook/<instance id>}. It is outside the ledgers root, because BookKeeper's
+ * {@code nukeexistingcluster} rejects a root with unknown nodes. It includes the instance id, because ledger ids start
+ * at 0 again when a cluster is initialized again at the same path, and old notes must not apply to new ledgers.
+ *
+ * <p>A cluster that already uses the legacy path {@code <ledgers root>/daybook} keeps it. That path is ignored if all
+ * its bookies belong to another instance, as they do after BookKeeper's {@code metaformat}. The format is described in
+ * docs/formats/metadata.md.
  */
 final class ExtensionRoot {
     private final MetaStore store;
@@ -33,14 +36,14 @@ final class ExtensionRoot {
         this.loop = loop;
     }
 
-    /** The place below the ledgers root. */
+    /** Returns the legacy path below the ledgers root. */
     static String below(String root) {
         return root + "/daybook";
     }
 
     /**
-     * The place of the cluster {@code instance}, made if there is none; an ancient cluster without an instance id has it below its root. To be called after a
-     * linearizable read.
+     * Returns the path for the cluster with the given instance id, and creates the node if necessary. A cluster without
+     * an instance id uses the legacy path. The caller must have done a linearizable read before.
      */
     Promise<String> find(@Nullable String instance) {
         if (instance == null) {

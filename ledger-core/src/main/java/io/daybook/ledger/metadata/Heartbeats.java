@@ -13,15 +13,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One counter per bookie, which only that bookie increments. The bookie also keeps the value on disk, so a lower value
- * here proves that the metadata went back in time. Transaction ids and node versions cannot prove that: the former grow
- * again after a restore, and a migration resets both. Format: docs/formats/metadata.md.
+ * Stores one counter per bookie, which only that bookie increments. The bookie also keeps the value on disk, so a lower
+ * value in the metadata store proves that the store was restored from a backup. Transaction ids and node versions
+ * cannot prove that: transaction ids grow again after a restore, and a migration resets both. The format is described
+ * in docs/formats/metadata.md.
  *
- * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with {@link
- * MetaException} or {@link MalformedMetadataException}.
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
+ * {@link MetaException} or {@link MalformedMetadataException}.
  */
 public final class Heartbeats {
-    /** Longer than the interval between the heartbeats of an idle bookie. */
+    /** The limit for {@link #awaitNext}. It is longer than the interval between the heartbeats of an idle bookie. */
     private static final Duration WAIT_MAX = Duration.ofSeconds(8);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
@@ -67,7 +68,10 @@ public final class Heartbeats {
         });
     }
 
-    /** Replaces {@code last}, or creates the node if that is null. Completes with null if the node is not as expected. */
+    /**
+     * Replaces {@code last} by compare-and-set, or creates the node if {@code last} is null. Completes with null if the
+     * node was changed, created or deleted by another process.
+     */
     public Promise<@Nullable Versioned<Heartbeat>> write(
             BookieId bookie, Heartbeat next, @Nullable Versioned<Heartbeat> last, Loop loop) {
         byte[] data = NodeFields.encode(
@@ -80,8 +84,9 @@ public final class Heartbeats {
     }
 
     /**
-     * Waits until each writable bookie that has a heartbeat has written another one. If the metadata was restored, those
-     * bookies have then advanced the ledger ids. Stops waiting after {@link #WAIT_MAX}, as a bookie may be down.
+     * Waits until each writable bookie that has a heartbeat has written another one. If the metadata was restored,
+     * those bookies have by then advanced the ledger id generator. Stops waiting after {@link #WAIT_MAX}, because a
+     * bookie may be down.
      */
     Promise<Void> awaitNext(Loop loop) {
         Deadline deadline = Deadline.after(loop.clock(), WAIT_MAX);

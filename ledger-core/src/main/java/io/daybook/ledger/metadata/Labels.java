@@ -7,23 +7,25 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * What a bookie says about where it stands, for placement: words like {@code zone=a} and {@code rack=r1}. The keys {@link #ZONE}, {@link #RACK} and {@link
- * #WEIGHT} mean something to placement, others are for people.
+ * The labels that describe a bookie's location, such as {@code zone=a} and {@code rack=r1}. Placement uses the keys
+ * {@link #ZONE}, {@link #RACK} and {@link #WEIGHT}. Other keys are only shown to operators.
  *
- * @param byKey value by key; a label without a value has the empty text
+ * @param byKey the values by key; a label without a value maps to the empty string
  */
 public record Labels(SortedMap<String, String> byKey) {
 
-    /** Bookies of one zone may fail together: a data centre or an availability zone. */
+    /** The key for a failure domain such as a data centre or an availability zone. */
     public static final String ZONE = "zone";
 
-    /** Bookies of one rack, within their zone, may fail together. */
+    /** The key for a rack, which is a failure domain within a zone. */
     public static final String RACK = "rack";
 
-    /** How many new fragments a bookie should get compared with others, 0 to {@link #WEIGHT_MAX}; 1 if it says nothing. */
+    /** The key for a bookie's relative share of new fragments, from 0 to {@link #WEIGHT_MAX}. The default is 1. */
     public static final String WEIGHT = "weight";
 
+    /** The highest valid weight. */
     public static final int WEIGHT_MAX = 1000;
+    /** The empty set of labels. */
     public static final Labels NONE = new Labels(Collections.emptySortedMap());
 
     private static final int LABELS_MAX = 16;
@@ -34,8 +36,14 @@ public record Labels(SortedMap<String, String> byKey) {
     }
 
     /**
-     * Reads what an operator wrote, such as {@code zone=a, rack=r1}; empty text means no labels. Fails with IllegalArgumentException that says what is
-     * wrong: at most 16 labels, keys of small letters, digits and {@code -}, values of letters, digits and {@code - _ . : /}, up to 63 characters each.
+     * Parses a comma-separated list of at most 16 labels, such as {@code zone=a, rack=r1}. A key consists of lower-case
+     * letters, digits and {@code -}. A value consists of letters, digits and {@code - _ . : /}. Each has at most 63
+     * characters.
+     *
+     * @param text the list; a blank string means no labels
+     * @return the labels
+     * @throws IllegalArgumentException if a label is malformed or repeated, there are too many, or the weight is out of
+     *     range
      */
     public static Labels parse(String text) {
         TreeMap<String, String> labels = new TreeMap<>();
@@ -48,11 +56,11 @@ public record Labels(SortedMap<String, String> byKey) {
             String value = equals < 0 ? "" : word.substring(equals + 1).strip();
             require(
                     consistsOf(key, "-") && key.equals(key.toLowerCase(Locale.ROOT)) && !key.isEmpty(),
-                    "'%s' is no label: write key=value with a key of small letters, digits and '-', such as zone=a, rack=r1",
+                    "'%s' is not a valid label: write key=value with a key of lower-case letters, digits and '-', such as zone=a, rack=r1",
                     word.strip());
             require(
                     consistsOf(value, "-_.:/") && (equals < 0 || !value.isEmpty()),
-                    "the value of label '%s' must be of letters, digits and - _ . : /, at most 63 of them",
+                    "the value of label '%s' must consist of at most 63 letters, digits and - _ . : /",
                     key);
             require(
                     equals >= 0 || !key.equals(ZONE) && !key.equals(RACK) && !key.equals(WEIGHT),
@@ -76,7 +84,7 @@ public record Labels(SortedMap<String, String> byKey) {
         return parsed;
     }
 
-    /** Reads what a bookie published; what cannot be understood in it is passed over, since it is not ours to correct. */
+    /** Parses the labels in a bookie's registration without validating them. Labels without a key are skipped. */
     static Labels published(String text) {
         TreeMap<String, String> labels = new TreeMap<>();
         for (String word : text.split(",", -1)) {
@@ -89,12 +97,22 @@ public record Labels(SortedMap<String, String> byKey) {
         return labels.isEmpty() ? NONE : new Labels(labels);
     }
 
-    /** The value of {@code key}, or the empty text. */
+    /**
+     * Returns the value of a label.
+     *
+     * @param key the key of the label
+     * @return the value, or the empty string if the label is absent or has no value
+     */
     public String get(String key) {
         return byKey.getOrDefault(key, "");
     }
 
-    /** The weight, 0 to {@link #WEIGHT_MAX}; {@code otherwise} if there is none that can be read. */
+    /**
+     * Returns the weight of the bookie.
+     *
+     * @param otherwise the result if the weight is absent or invalid
+     * @return the weight, from 0 to {@link #WEIGHT_MAX}, or {@code otherwise}
+     */
     public int weight(int otherwise) {
         String text = get(WEIGHT);
         boolean number = !text.isEmpty() && text.length() <= 4 && text.chars().allMatch(c -> c >= '0' && c <= '9');
@@ -102,11 +120,12 @@ public record Labels(SortedMap<String, String> byKey) {
         return weight >= 0 && weight <= WEIGHT_MAX ? weight : otherwise;
     }
 
+    /** Returns whether there are no labels. */
     public boolean isEmpty() {
         return byKey.isEmpty();
     }
 
-    /** As {@link #parse} reads it. */
+    /** Returns the labels in the form that {@link #parse} accepts. */
     @Override
     public String toString() {
         return byKey.entrySet().stream()

@@ -2,7 +2,10 @@ package io.daybook.ledger.metadata;
 
 import java.nio.charset.StandardCharsets;
 
-/** The text of the LAYOUT node: a format version, then the stock class that names ledger nodes, a colon and its version. */
+/**
+ * Encodes and decodes the LAYOUT node. Its first line is a format version. Its second line is the BookKeeper class that
+ * defines the names of ledger nodes, a colon, and the version of that class.
+ */
 final class LayoutFormat {
     private static final int VERSION = 2;
     private static final int TREE_VERSION = 1;
@@ -13,7 +16,7 @@ final class LayoutFormat {
         return (VERSION + "\n" + tree.factoryClass() + ":" + TREE_VERSION).getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Reads format version 2, and 1, which has a short name in place of the class. */
+    /** Parses format version 2, or version 1, which has a short name instead of the class name. */
     static LedgerTree decode(byte[] data) {
         String text = new String(data, StandardCharsets.UTF_8);
         String[] lines = text.split("\n", -1);
@@ -25,15 +28,16 @@ final class LayoutFormat {
             throw malformed(text, "its second line must be a class, a colon and the version 1");
         }
         for (LedgerTree tree : LedgerTree.values()) {
+            // Shaded builds of BookKeeper write the class name with a package prefix.
             boolean named = lines[0].equals("1")
                     ? parts[0].equals(tree.uriName())
                     : parts[0].equals(tree.factoryClass())
-                            || parts[0].endsWith("." + tree.factoryClass()); // shaded builds put a prefix before it
+                            || parts[0].endsWith("." + tree.factoryClass());
             if (named) {
                 return tree;
             }
         }
-        throw malformed(text, "it names no layout of ledgers that we know");
+        throw malformed(text, "it names an unknown ledger layout");
     }
 
     private static MalformedMetadataException malformed(String text, String why) {

@@ -17,22 +17,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives out ledger ids that were never given out before (R3), by the sequence numbers the metadata store puts on nodes.
+ * Generates ledger ids that have never been used before (R3), from the numbers of sequential nodes.
  *
- * <p>Below 2^31 − 1 the sequence number of a node in {@code idgen} is the id. Where that ends, {@code idgen-long} takes over: its {@code HOB-}
- * nodes are the high 32 bits, the sequence number inside is the low half. An id whose reply was lost is never used.
+ * <p>A <em>short</em> id, below 2^31 − 1, is the number of a sequential node in {@code idgen}. When those are
+ * exhausted, <em>long</em> ids come from {@code idgen-long}: the number of a {@code HOB-} node gives the high 32 bits,
+ * and a sequential node below it the low 32 bits. If a response is lost, that id is skipped.
  *
- * <p>A restore from a backup resets the sequence numbers. Bookies then call {@link #advancePast}, and so does a generator
- * that draws a lower id than it has already returned.
+ * <p>A restore from a backup resets the sequence numbers. Bookies then call {@link #advancePast}, and so does a
+ * generator that draws a lower id than it has already returned.
  *
- * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named and fail with {@link MetaException}.
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
+ * {@link MetaException}.
  */
 public final class LedgerIdGenerator {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerIdGenerator.class);
     private static final byte[] EMPTY = {};
     private static final String HIGH = "HOB-";
     private static final int HIGH_NODES_KEPT = 3;
-    private static final int ATTEMPTS_MAX = 16; // lost replies in a row before the caller hears of it
+    // The number of consecutive lost responses after which the call fails.
+    private static final int ATTEMPTS_MAX = 16;
     private static final int SHORT_IDS_PER_CHECK = 100;
     private static final int SKIPPED_BESIDE_LONG_IDS = 1_000;
     private static final int SKIPPED_WITHOUT_LONG_IDS = 100_000;
@@ -49,7 +52,7 @@ public final class LedgerIdGenerator {
     private volatile long trustedSession;
     private volatile boolean beyondShort;
 
-    /** The first short id that was drawn after {@code idgen-long} was last found missing; -1 before that. */
+    /** The first short id drawn after the last check that found no {@code idgen-long}; -1 before the first check. */
     private volatile long shortCheckedAt = -1;
 
     public LedgerIdGenerator(MetaStore store, ClusterLayout layout) {
@@ -60,7 +63,7 @@ public final class LedgerIdGenerator {
         this.trustedSession = store.sessionId();
     }
 
-    /** The next id. */
+    /** Generates the next id. */
     public Promise<LedgerId> next(Loop loop) {
         long floor = highestIssued.get();
         return Async.on(loop, () -> drawInTrustedSession(loop))
@@ -92,8 +95,9 @@ public final class LedgerIdGenerator {
     }
 
     /**
-     * A restore ends every session, and the backup still lists the bookies as registered. In a new session, the bookies
-     * therefore get the time to advance the ids before one is used.
+     * Draws an id, but in a new session first gives the bookies time to advance the generator. A new session may mean
+     * that the metadata was restored, because a restore ends every session. The backup still lists the bookies as
+     * registered, so their heartbeats can be awaited.
      */
     private Promise<LedgerId> drawInTrustedSession(Loop loop) {
         long session = store.sessionId();
@@ -106,13 +110,13 @@ public final class LedgerIdGenerator {
 
     private Promise<Long> skipShort(long highest, long margin, Loop loop) {
         return sequence(shortRoot(), ATTEMPTS_MAX, loop).thenCompose(current -> {
-            // An id that is far ahead of the counter is a long one, or was chosen by an application.
+            // An id that is far ahead of the counter is a long id, or was chosen by an application.
             long from = highest - current <= SKIPPED_MAX ? highest : current;
             return skipShortTo(Math.min(from + margin, Integer.MAX_VALUE), current, loop);
         });
     }
 
-    /** ZooKeeper's counter cannot be set, but it counts every child that is created. */
+    /** Advances ZooKeeper's counter, which cannot be set but counts every child that is created. */
     private Promise<Long> skipShortTo(long target, long current, Loop loop) {
         if (current < 0 || current >= target) {
             return loop.completed(target);
@@ -138,7 +142,7 @@ public final class LedgerIdGenerator {
         if (checkedAt < 0) {
             return drawUncached(loop);
         }
-        // Skipped ids show as a jump, so advancePast always causes a new check.
+        // Skipped ids appear as a jump in the sequence, so advancePast always causes a new check for long ids.
         return nextShort(loop)
                 .thenCompose(id -> beyondShort || id.value() - checkedAt < SHORT_IDS_PER_CHECK
                         ? loop.completed(id)
@@ -184,8 +188,8 @@ public final class LedgerIdGenerator {
         return store.children(longRoot(), loop).thenCompose(names -> {
             List<String> highs = names == null ? List.of() : highNodes(names);
             long last = highs.isEmpty() ? 0 : highOf(highs.get(highs.size() - 1));
-            // Ids that were counted below a name in the digits of another language stay used: its number is passed
-            // over.
+            // The last node may be named in non-ASCII digits by a client with another locale. Its ids may be in use, so
+            // the next block is opened.
             return highs.contains(HIGH + LedgerTree.padded(last, 10))
                     ? nextIn(last, loop)
                     : openHigh(last + 1, loop).thenCompose(made -> nextIn(last + 1, loop));
@@ -215,7 +219,7 @@ public final class LedgerIdGenerator {
                 });
     }
 
-    /** Makes a sequential node below {@code parent}, forgets it again, and completes with its number. */
+    /** Creates a sequential node below {@code parent}, deletes it again, and completes with its number. */
     private Promise<Long> sequence(String parent, int attemptsLeft, Loop loop) {
         return store.create(parent + "/ID-", EMPTY, Mode.EPHEMERAL_SEQUENTIAL, loop)
                 .thenApply(path -> {
@@ -236,11 +240,12 @@ public final class LedgerIdGenerator {
 
     private long number(String path) {
         try {
+            // The number is negative once the store's 32-bit counter has overflowed.
             return Long.parseLong(
-                    path.substring(path.lastIndexOf("/ID-") + 4)); // negative once the store's counter has run over
+                    path.substring(path.lastIndexOf("/ID-") + 4));
         } catch (NumberFormatException notANumber) {
             throw new MalformedMetadataException(
-                    "the metadata store made the sequential node %s, which ends in no number".formatted(path),
+                    "the name of the sequential node %s does not end in a number".formatted(path),
                     notANumber);
         }
     }

@@ -24,10 +24,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of a ledger's node: a line that names the version, then lines of text (1), protobuf as text (2) or protobuf (3).
+ * Encodes and decodes the metadata node of a ledger. The first line gives the format version. The body is plain text in
+ * version 1, protobuf text in version 2, and binary protobuf in version 3.
  *
- * <p>All three are read. A record is written in the version it was read in, a new one in version 3, so that every client of
- * the ledger goes on understanding it. What a newer version-3 writer added is kept. Format: docs/formats/metadata.md.
+ * <p>New ledgers use version 3. Existing metadata is written back in the version in which it was read, so that all
+ * clients of the ledger can still read it. Unknown fields of version 3 are preserved. The format is described in
+ * docs/formats/metadata.md.
  */
 public final class LedgerMetadataFormat {
     private static final String HEADER = "BookieMetadataFormatVersion\t";
@@ -35,7 +37,7 @@ public final class LedgerMetadataFormat {
 
     private LedgerMetadataFormat() {}
 
-    /** The bytes of {@code metadata} in its own format version. */
+    /** Encodes {@code metadata} in its own format version. */
     public static byte[] encode(LedgerMetadata metadata) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.writeBytes((HEADER + metadata.formatVersion() + "\n").getBytes(StandardCharsets.US_ASCII));
@@ -49,7 +51,8 @@ public final class LedgerMetadataFormat {
                 try {
                     withUnknown(record(metadata), metadata.unknown()).build().writeDelimitedTo(out);
                 } catch (IOException impossible) {
-                    throw new UncheckedIOException(impossible); // the stream is an array
+                    // Writing to a byte array cannot fail.
+                    throw new UncheckedIOException(impossible);
                 }
             }
             default ->
@@ -59,9 +62,10 @@ public final class LedgerMetadataFormat {
     }
 
     /**
-     * Reads the bytes of a node; fails with {@link MalformedMetadataException}.
+     * Parses the content of a ledger's node.
      *
-     * @param nodeCreatedMillis creation time of the node, which stands in for one that the record does not hold
+     * @param nodeCreatedMillis the creation time of the node, which is used if the metadata has no creation time
+     * @throws MalformedMetadataException if {@code data} is not valid ledger metadata
      */
     public static LedgerMetadata decode(byte[] data, long nodeCreatedMillis) {
         int end = headerEnd(data);
@@ -77,7 +81,7 @@ public final class LedgerMetadataFormat {
                 }
                 case 3 -> {
                     CodedInputStream in = CodedInputStream.newInstance(body);
-                    // parseDelimitedFrom would take a record that ends too early, between two fields, for a whole one
+                    // parseDelimitedFrom would accept a message that is truncated between two fields.
                     byte[] record = in.readRawBytes(in.readRawVarint32());
                     yield metadata(LedgerRecord.parseFrom(record), 3, nodeCreatedMillis);
                 }
@@ -88,7 +92,8 @@ public final class LedgerMetadataFormat {
                 | TextFormat.ParseException unreadable) {
             throw malformed(unreadable.getMessage(), unreadable);
         } catch (IOException impossible) {
-            throw new UncheckedIOException(impossible); // the stream is an array
+            // Reading from a byte array cannot fail.
+            throw new UncheckedIOException(impossible);
         } catch (IllegalArgumentException contradictory) {
             throw malformed(contradictory.getMessage(), contradictory);
         }
@@ -111,7 +116,7 @@ public final class LedgerMetadataFormat {
         }
         String digits = line.substring(HEADER.length());
         if (digits.isEmpty() || !LedgerTree.digits(digits, digits.length()) || digits.length() > 9) {
-            throw malformed("its format version '" + digits + "' is not a number we know", null);
+            throw malformed("its format version '" + digits + "' is not a valid number", null);
         }
         return Integer.parseInt(digits);
     }
@@ -145,7 +150,7 @@ public final class LedgerMetadataFormat {
 
     private static LedgerMetadata metadata(LedgerRecord record, int version, long nodeCreatedMillis) {
         if (record.getUnknownFields().hasField(LedgerRecord.DIGESTTYPE_FIELD_NUMBER)) {
-            throw malformed("its digest type is none we know", null);
+            throw malformed("its digest type is unknown", null);
         }
         boolean closed = record.getState() == LedgerRecord.State.CLOSED;
         if (closed && !record.hasLastEntryId()) {
@@ -203,7 +208,7 @@ public final class LedgerMetadataFormat {
         };
     }
 
-    /** The parts of {@code record} that our schema does not name: a partial record that holds nothing else. */
+    /** Extracts the fields that the schema does not define, as a serialized partial message. */
     private static byte[] unknown(LedgerRecord record) {
         LedgerRecord.Builder rest = LedgerRecord.newBuilder().setUnknownFields(record.getUnknownFields());
         for (LedgerRecord.Segment segment : record.getSegmentList()) {
@@ -224,7 +229,7 @@ public final class LedgerMetadataFormat {
         try {
             rest.mergeFrom(unknown);
         } catch (InvalidProtocolBufferException notOurs) {
-            throw new IllegalArgumentException("the unknown part of a ledger's metadata was not made here", notOurs);
+            throw new IllegalArgumentException("the preserved unknown fields of the ledger metadata cannot be parsed", notOurs);
         }
         record.setUnknownFields(rest.getUnknownFields());
         Map<Long, LedgerRecord.Segment> kept = new TreeMap<>();

@@ -15,12 +15,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Version 1 of {@link LedgerMetadataFormat}: lines of text that know neither ack quorum nor digest, password, creation time
- * or custom pairs.
+ * Version 1 of {@link LedgerMetadataFormat}, which consists of lines of text. It has no ack quorum, digest type,
+ * password, creation time or custom metadata.
  */
 final class LedgerMetadataLines {
     private static final String CLOSED = "CLOSED";
-    private static final long IN_RECOVERY = -102; // in place of the last entry
+    // Written instead of the last entry id while the ledger is in recovery.
+    private static final long IN_RECOVERY = -102;
     private static final long UNKNOWN_TIME = -1;
 
     private LedgerMetadataLines() {}
@@ -47,7 +48,8 @@ final class LedgerMetadataLines {
     }
 
     static LedgerMetadata parse(String body) {
-        String[] lines = body.split("\n"); // what follows the last newline is a line only if there is something
+        // split() drops the empty string after a final newline.
+        String[] lines = body.split("\n");
         if (lines.length < 4) {
             throw malformed("version 1 has at least four lines after the header, not " + lines.length, null);
         }
@@ -97,7 +99,7 @@ final class LedgerMetadataLines {
         try {
             return Long.parseLong(text);
         } catch (NumberFormatException notANumber) {
-            throw malformed("'" + text + "' stands where version 1 has a number", notANumber);
+            throw malformed("'" + text + "' is not a number, which version 1 requires here", notANumber);
         }
     }
 }

@@ -18,16 +18,18 @@ import io.daybook.ledger.LedgerState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of all ledgers, one node each; every change is a compare-and-set (R6) whose outcome is known (R7).
+ * Reads and writes the metadata of ledgers, one node per ledger. Every change is a compare-and-set (R6), and a lost
+ * response is resolved by reading the node back (R7).
  *
- * <p><b>Threads.</b> Safe from any thread; promises and watches run on the loop named. Failures are {@link LedgerException}: {@code MetadataFailed}
- * with outcome NOT_APPLIED when the store could not be asked or holds bytes we cannot read, UNKNOWN only when the store was closed in the middle of a
- * write.
+ * <p>Thread safety: may be called from any thread. Promises complete and watches run on the given loop. Promises fail
+ * with {@link MetadataFailed}. Its outcome is NOT_APPLIED if the store is unreachable or the metadata is malformed, and
+ * UNKNOWN only if the store was closed during a write.
  */
 public final class LedgerMetadataStore {
-    // Each failure means that somebody deleted a last neighbour meanwhile
+    // A creation is repeated if the deletion of another ledger has just removed the empty parent.
     private static final int PARENT_ATTEMPTS_MAX = 16;
-    private static final int ID_ATTEMPTS_MAX = 64; // each failure is an id that somebody chose by hand
+    // A creation is repeated if an application has already chosen the generated id.
+    private static final int ID_ATTEMPTS_MAX = 64;
 
     private final MetaStore store;
     private final ConditionalWrites writes;
@@ -49,27 +51,30 @@ public final class LedgerMetadataStore {
         this.firstSession = store.sessionId();
     }
 
-    /** What is noted of copies that ledgers lack, beside their records. */
+    /** Returns the store of repair hints, which record the entries that may lack copies. */
     public RepairHintStore hints() {
         return hints;
     }
 
-    /** What deleted ledgers leave. */
+    /** Returns the tombstones of deleted ledgers. */
     public Tombstones tombstones() {
         return tombstones;
     }
 
-    /** Notes of {@code kind} about ledgers, beside their records. */
+    /** Returns the store for one kind of auxiliary notes about ledgers. */
     public LedgerNotes notes(String kind) {
         return new LedgerNotes(store, layout, kind);
     }
 
-    /** Makes the record of a new ledger under an id never used before (R3), with a creation token of its own. */
+    /** Creates the metadata of a new ledger, with a creation token and an id that has never been used (R3). */
     public Promise<NewLedger> create(LedgerMetadata metadata, Loop loop) {
         return Async.on(loop, () -> createUnderNextId(metadata, ID_ATTEMPTS_MAX, loop));
     }
 
-    /** Makes the record of a new ledger under an id of the caller's choice; null if the id is taken, or was before (R3, R65). */
+    /**
+     * Creates the metadata of a new ledger with the given id. Completes with null if a ledger with this id exists or
+     * has been deleted (R3, R65).
+     */
     public Promise<@Nullable NewLedger> create(LedgerId id, LedgerMetadata metadata, Loop loop) {
         Promise<Boolean> deleted = Async.on(loop, () -> translated(id, loop, "create", tombstones.stands(id, loop)));
         return deleted.thenCompose(
@@ -88,22 +93,22 @@ public final class LedgerMetadataStore {
                         createWithParents(id, marked, LedgerMetadataFormat.encode(marked), 1, loop)));
     }
 
-    /** The record, or null if there is no such ledger; may be stale. */
+    /** Reads the metadata, which may be stale. Completes with null if there is no such ledger. */
     public Promise<@Nullable Versioned<LedgerMetadata>> read(LedgerId id, Loop loop) {
         return Async.on(loop, () -> translated(id, loop, "read", decoded(id, store.get(path(id), loop))));
     }
 
-    /** The record as of some moment after the call, or null if there is no such ledger. */
+    /** Reads the metadata linearizably. Completes with null if there is no such ledger. */
     public Promise<@Nullable Versioned<LedgerMetadata>> readLinearizable(LedgerId id, Loop loop) {
         return Async.on(loop, () -> translated(id, loop, "read", decoded(id, store.getLinearizable(path(id), loop))));
     }
 
     /**
-     * Replaces the record if it still has the version that {@code next} was derived from.
+     * Replaces the metadata if its node still has {@code expectedVersion}.
      *
      * <p>After a restore from a backup, the same version can belong to other content, and the same id to another
-     * ledger. Once the session has changed, the metadata is therefore read first, and {@code next} must be able to
-     * follow it. Another ledger with the same id is reported as Gone.
+     * ledger. Once the session has changed, the metadata is therefore read first, and {@code next} must be a valid
+     * successor of it. Another ledger with the same id is reported as {@link CasOutcome.Gone}.
      */
     public Promise<CasOutcome> compareAndSet(LedgerId id, LedgerMetadata next, int expectedVersion, Loop loop) {
         Promise<CasOutcome> write = store.sessionId() == firstSession
@@ -152,8 +157,11 @@ public final class LedgerMetadataStore {
     }
 
     /**
-     * Removes the record if it still has the version that the decision was based on, and leaves a tombstone in its place, in one write (R65); then removes
-     * parents that became empty. Gone means that it is removed now, by this call or another; Applied is never answered.
+     * Deletes the metadata if its node still has {@code expectedVersion}, and creates a tombstone in the same
+     * transaction (R65). Then deletes the parents that have become empty.
+     *
+     * @return a promise of {@link CasOutcome.Gone} if this call or another one has deleted the ledger, and otherwise of
+     *     {@link CasOutcome.Conflict}
      */
     public Promise<CasOutcome> delete(LedgerId id, int expectedVersion, Loop loop) {
         return Async.on(loop, () -> translated(id, loop, "delete", bury(id, expectedVersion, false, loop)));
@@ -166,13 +174,13 @@ public final class LedgerMetadataStore {
                 .recoverWith(MetaException.class, failure -> switch (failure.kind()) {
                     // An earlier ledger with this id has left a tombstone.
                     case NODE_EXISTS -> bury(id, expectedVersion, true, loop);
-                    case BAD_VERSION, NO_NODE -> changed(id, loop);
+                    case BAD_VERSION, NO_NODE -> readAfterConflict(id, loop);
                     default -> loop.failed(failure);
                 });
     }
 
-    /** The record is another than expected, or gone. */
-    private Promise<CasOutcome> changed(LedgerId id, Loop loop) {
+    /** Finds out whether a conditional delete has failed because the ledger was changed or was already deleted. */
+    private Promise<CasOutcome> readAfterConflict(LedgerId id, Loop loop) {
         return store.getLinearizable(path(id), loop)
                 .thenCompose(node ->
                         node == null ? gone(id, loop) : loop.completed(lost(id, new WriteOutcome.Conflict(node))));
@@ -185,20 +193,23 @@ public final class LedgerMetadataStore {
         return cleanup.thenApply(done -> new CasOutcome.Gone());
     }
 
-    /** Whether the ledger was deleted and left a tombstone (R65), as of some moment after the call. */
+    /** Checks linearizably whether the ledger has a tombstone, which means that it was deleted (R65). */
     public Promise<Boolean> deleted(LedgerId id, Loop loop) {
         return Async.on(loop, () -> translated(id, loop, "read", tombstones.stands(id, loop)));
     }
 
     /**
-     * The session with the metadata store. What is read within one session is never older than what was read before; {@link #list} begins with a read that is
-     * up to date.
+     * Returns the id of the current session with the metadata store. Within one session, a read never returns older
+     * data than an earlier read. {@link #list} starts with a linearizable read.
      */
     public long sessionId() {
         return store.sessionId();
     }
 
-    /** The ids of all ledgers that existed throughout the call, ascending; ledgers made or removed meanwhile may be among them. Complete or failed. */
+    /**
+     * Lists the ids of all ledgers in ascending order. Ledgers that are created or deleted during the call may or may
+     * not be included. The call fails rather than return an incomplete list.
+     */
     public Promise<long[]> list(Loop loop) {
         return Async.on(loop, new LedgerListing(store, layout, loop)::ids).recover(Exception.class, failure -> {
             throw new MetadataFailed(
@@ -208,14 +219,15 @@ public final class LedgerMetadataStore {
         });
     }
 
-    /** Calls {@code changed} soon after the record changed or vanished; read it again then. */
+    /** Calls {@code changed} soon after the metadata was changed or deleted. The caller must then read it again. */
     public MetaStore.Watch watch(LedgerId id, Runnable changed, Loop loop) {
         return store.watch(path(id), changed, loop);
     }
 
     private Promise<NewLedger> createUnderNextId(LedgerMetadata metadata, int attemptsLeft, Loop loop) {
+        // A generated id has never been used, so there is no need to look for a tombstone.
         return ids.next(loop)
-                .thenCompose(id -> createUnder(id, metadata, loop)) // never used before, so never deleted
+                .thenCompose(id -> createUnder(id, metadata, loop))
                 .thenCompose(made -> {
                     if (made != null) {
                         return loop.completed(made);
@@ -247,7 +259,10 @@ public final class LedgerMetadataStore {
                                 .thenCompose(done -> createWithParents(id, metadata, data, attempt + 1, loop)));
     }
 
-    /** Versions 1 and 2 carry no token: there a record that was found counts as another's. */
+    /**
+     * Returns whether {@code node} has the creation token of {@code metadata}. Format versions 1 and 2 have no token,
+     * so an existing node is always attributed to another process.
+     */
     private boolean madeBy(LedgerMetadata metadata, Node node) {
         if (metadata.formatVersion() < LedgerMetadata.NEWEST_FORMAT || node.version() > 0) {
             return false;

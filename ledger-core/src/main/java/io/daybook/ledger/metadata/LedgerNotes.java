@@ -14,10 +14,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Small notes about ledgers, kept where stock software does not look. Nothing that is
- * safe depends on one; who writes one bounds its size. Format: docs/formats/metadata.md, section 9.
+ * Stores one kind of small auxiliary notes about ledgers, outside the nodes that BookKeeper reads. No safety property
+ * depends on a note. Callers must limit the size of their notes. The format is described in docs/formats/metadata.md.
  *
- * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named, and fail with {@link MetaException}.
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
+ * {@link io.daybook.base.seam.MetaException}.
  */
 public final class LedgerNotes {
     private static final Pattern ID = Pattern.compile("[0-9]{1,18}");
@@ -32,14 +33,14 @@ public final class LedgerNotes {
         this.folder = layout.ownRoot() + "/" + kind;
     }
 
-    /** The note about {@code ledger}, not to be changed, or null if there is none. */
+    /** Reads the note of {@code ledger}, or null if there is none. The caller must not modify the array. */
     public Promise<byte @Nullable []> read(LedgerId ledger, Loop loop) {
         return Async.on(
                 loop,
                 () -> store.getLinearizable(path(ledger), loop).thenApply(node -> node == null ? null : node.data()));
     }
 
-    /** Replaces the note by what {@code update} makes of it, an empty one if there is none; another's change in between is not lost; nothing is written if nothing changes. */
+    /** Replaces the note with the result of {@code change} by compare-and-set, and retries after a conflict. A missing note is passed as an empty array. An unchanged note is not written. */
     public Promise<Void> update(LedgerId ledger, UnaryOperator<byte[]> change, Loop loop) {
         return writes.update(
                 path(ledger),
@@ -50,7 +51,7 @@ public final class LedgerNotes {
                 loop);
     }
 
-    /** Removes the note, if there is one. */
+    /** Deletes the note if there is one. */
     public Promise<Void> remove(LedgerId ledger, Loop loop) {
         return Async.on(
                 loop,
@@ -61,7 +62,7 @@ public final class LedgerNotes {
                                         .thenApply(done -> null)));
     }
 
-    /** Removes the note if it is still {@code data}; whether it is gone. */
+    /** Deletes the note if its content is still {@code data}. Completes with true if there is no note afterwards. */
     Promise<Boolean> remove(LedgerId ledger, byte[] data, Loop loop) {
         return Async.on(
                 loop,
@@ -72,7 +73,7 @@ public final class LedgerNotes {
                                         .thenApply(outcome -> !(outcome instanceof WriteOutcome.Conflict))));
     }
 
-    /** The ledgers of which something is noted, ascending. */
+    /** Lists the ledgers that have a note, in ascending order. */
     Promise<List<LedgerId>> ledgers(Loop loop) {
         return Async.on(
                 loop,
@@ -87,7 +88,7 @@ public final class LedgerNotes {
                                         .toList()));
     }
 
-    /** Calls {@code changed} soon after notes came or went. */
+    /** Calls {@code changed} soon after a note has been created or deleted. */
     MetaStore.Watch watch(Runnable changed, Loop loop) {
         return store.watch(folder, changed, loop);
     }

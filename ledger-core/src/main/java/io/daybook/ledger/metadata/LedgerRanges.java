@@ -6,10 +6,10 @@ import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
 /**
- * A set of ledger ids in a form for people, such as {@code 3-7,12}.
+ * A set of ledger ids in a human-readable form, such as {@code 3-7,12}.
  *
  * @param count the number of ids
- * @param text ascending ranges; ends with {@code ...} if there are too many to list
+ * @param text the ranges in ascending order; ends with {@code ...} if there are too many to list
  */
 public record LedgerRanges(long count, String text) {
     private static final int TEXT_LENGTH_MAX = 10_000;
@@ -32,7 +32,7 @@ public record LedgerRanges(long count, String text) {
         return new LedgerRanges(sorted.length, next < sorted.length ? text + ",..." : text.toString());
     }
 
-    /** Returns a test for the ids in this set. If the text is truncated, all ids after the listed ones pass too. */
+    /** Returns a predicate for the ids in this set. If the text is truncated, it also accepts all higher ids. */
     public LongPredicate mayContain() {
         TreeMap<Long, Long> lastByFirst = new TreeMap<>();
         long last = -1;

@@ -5,17 +5,18 @@ import io.daybook.ledger.LedgerId;
 import java.util.List;
 
 /**
- * How the node of a ledger is named after its id; one choice per cluster, recorded in LAYOUT.
+ * The ledger layouts, which map a ledger id to the path of its node. A cluster has one layout, stored in its LAYOUT
+ * node.
  *
- * <p>Ids are written in decimal with leading zeros and cut into groups; the last group carries an {@code L}. Format:
- * docs/formats/metadata.md.
+ * <p>An id is written in decimal with leading zeros and split into groups, one per path element. The last group has the
+ * prefix {@code L}. The format is described in docs/formats/metadata.md.
  *
  * @hidden
  */
 @Internal
 public enum LedgerTree {
 
-    /** All ledgers in one node, ten digits. */
+    /** Ten digits, with all ledgers directly below the root. */
     FLAT("flat", "FlatLedgerManagerFactory") {
         @Override
         public String path(LedgerId ledger) {
@@ -33,7 +34,7 @@ public enum LedgerTree {
         }
     },
 
-    /** Ten digits as 2/4/4. */
+    /** Ten digits in groups of 2, 4 and 4. */
     LEGACY_HIERARCHICAL("legacyhierarchical", "LegacyHierarchicalLedgerManagerFactory") {
         @Override
         public String path(LedgerId ledger) {
@@ -51,7 +52,9 @@ public enum LedgerTree {
         }
     },
 
-    /** The default: short form below 2^31 − 1, long form from there on. */
+    /**
+     * The default: like {@link #LEGACY_HIERARCHICAL} below 2^31 − 1, and like {@link #LONG_HIERARCHICAL} from there.
+     */
     HIERARCHICAL("hierarchical", "HierarchicalLedgerManagerFactory") {
         @Override
         public String path(LedgerId ledger) {
@@ -69,7 +72,7 @@ public enum LedgerTree {
         }
     },
 
-    /** Nineteen digits as 3/4/4/4/4. */
+    /** Nineteen digits in groups of 3, 4, 4, 4 and 4. */
     LONG_HIERARCHICAL("longhierarchical", "LongHierarchicalLedgerManagerFactory") {
         @Override
         public String path(LedgerId ledger) {
@@ -87,7 +90,7 @@ public enum LedgerTree {
         }
     };
 
-    /** Digits of the groups below the topmost one; the last is the ledger's own. */
+    /** The number of digits in each group after the first one. */
     private static final List<Integer> SHORT = List.of(4, 4);
 
     private static final List<Integer> LONG = List.of(4, 4, 4, 4);
@@ -101,25 +104,25 @@ public enum LedgerTree {
         this.factoryName = factoryName;
     }
 
-    /** The name in a metadata URI, after {@code zk+}. */
+    /** Returns the name of this layout in a metadata URI, where it follows {@code zk+}. */
     public String uriName() {
         return uriName;
     }
 
-    /** The class that stock BookKeeper names in LAYOUT for this choice. */
+    /** Returns the class name that BookKeeper writes to LAYOUT for this layout. */
     public String factoryClass() {
         return STOCK_PACKAGE + factoryName;
     }
 
-    /** The ledger's node below the ledgers root, starting with a slash. */
+    /** Returns the path of a ledger's node relative to the ledgers root, starting with a slash. */
     public abstract String path(LedgerId ledger);
 
-    /** Whether deleting a ledger also removes parents that became empty. */
+    /** Returns whether deleting a ledger also deletes the parents that have become empty. */
     final boolean removesEmptyParents() {
         return this == HIERARCHICAL || this == LONG_HIERARCHICAL;
     }
 
-    /** The ledger whose node below the ledgers root is {@code path}, or −1 if a ledger of this tree has no such node. */
+    /** Returns the id of the ledger with the given relative path, or −1 if that is not a ledger path in this layout. */
     public final long ledgerAt(String path) {
         StringBuilder text = new StringBuilder();
         String[] names = path.split("/", -1);
@@ -139,16 +142,17 @@ public enum LedgerTree {
         } catch (NumberFormatException beyondALong) {
             return -1;
         }
-        return path(new LedgerId(id)).equals(path) ? id : -1; // no second spelling of an id
+        // Only the canonical path of an id is accepted.
+        return path(new LedgerId(id)).equals(path) ? id : -1;
     }
 
-    /** Whether {@code name}, a child of the ledgers root, holds ledgers below it. */
+    /** Returns whether {@code name}, a child of the ledgers root, is a directory that contains ledgers. */
     abstract boolean top(String name);
 
-    /** Digits of each level below the parent {@code top}; the last level holds the ledgers. */
+    /** Returns the number of digits at each level below the given child of the root. The last level holds ledgers. */
     abstract List<Integer> shape(String top);
 
-    /** Whether {@code text} is {@code count} ASCII digits. */
+    /** Returns whether {@code text} consists of exactly {@code count} ASCII digits. */
     public static boolean digits(CharSequence text, int count) {
         return text.length() == count && text.chars().allMatch(c -> c >= '0' && c <= '9');
     }

@@ -4,7 +4,7 @@ import io.daybook.base.error.Advice;
 import io.daybook.base.error.DaybookException;
 import org.jspecify.annotations.Nullable;
 
-/** A node of the metadata store, or a file that repeats one, holds bytes that mean nothing to us. */
+/** Thrown when a metadata node, or a local file with a copy of one, cannot be parsed. */
 public final class MalformedMetadataException extends DaybookException {
     private static final long serialVersionUID = 1;
 

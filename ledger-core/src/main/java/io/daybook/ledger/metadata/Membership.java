@@ -10,11 +10,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The registered bookies at one moment. Immutable.
+ * An immutable snapshot of the registered bookies.
  *
- * @param writable bookies that take new ledgers, by id
- * @param readOnly bookies that only serve what they have, by id; one that is changing over counts as read-only
- * @param current false while the metadata store cannot be asked: then this is the last list that was read, which stays in use
+ * @param writable the bookies that accept new ledgers, by id
+ * @param readOnly the bookies that only serve reads, by id; includes a bookie that is registered on both lists while it
+ *     changes its state
+ * @param current false if the last read of the registry has failed, in which case this is the last known list
  * @hidden
  */
 @Internal
@@ -23,7 +24,7 @@ public record Membership(
         SortedMap<BookieId, RegisteredBookie> readOnly,
         boolean current) {
 
-    /** Before anything was read. */
+    /** The membership before the first successful read. */
     public static final Membership UNKNOWN =
             new Membership(Collections.emptySortedMap(), Collections.emptySortedMap(), false);
 
@@ -32,13 +33,13 @@ public record Membership(
         readOnly = Collections.unmodifiableSortedMap(new TreeMap<>(readOnly));
     }
 
-    /** The bookie, writable or not, or null if it is not registered. */
+    /** Returns the writable or read-only bookie with the given id, or null if it is not registered. */
     public @Nullable RegisteredBookie find(BookieId id) {
         RegisteredBookie bookie = writable.get(id);
         return bookie != null ? bookie : readOnly.get(id);
     }
 
-    /** Those of this list that are not on {@code other}. */
+    /** Returns the ids of the bookies that are in this snapshot but not in {@code other}. */
     Set<BookieId> without(Membership other) {
         Set<BookieId> gone = new TreeSet<>(writable.keySet());
         gone.addAll(readOnly.keySet());
@@ -47,7 +48,7 @@ public record Membership(
         return gone;
     }
 
-    /** This list, with {@code bookies} as they are on {@code other}. */
+    /** Returns a copy to which the registrations of {@code bookies} are added from {@code other}. */
     Membership keeping(Set<BookieId> bookies, Membership other) {
         SortedMap<BookieId, RegisteredBookie> moreWritable = new TreeMap<>(other.writable);
         moreWritable.keySet().retainAll(bookies);

@@ -13,10 +13,14 @@ import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** How long the metadata store takes to answer, with a warning when it has become slow. Safe from any loop. */
+/**
+ * Records the latency and the failures of metadata requests, and warns when the store becomes slow.
+ *
+ * <p>Thread safety: may be called from any loop.
+ */
 final class MetadataMetrics {
 
-    /** The others are answers. */
+    /** The kinds that count as failures. The others, such as NO_NODE, are normal responses. */
     private static final Set<MetaException.Kind> FAILURES =
             Set.of(MetaException.Kind.AMBIGUOUS, MetaException.Kind.UNAVAILABLE, MetaException.Kind.REFUSED);
 
@@ -31,7 +35,7 @@ final class MetadataMetrics {
                 new SlowCalls(metrics.gauge("daybook.metadata.slow"), "calls to the metadata store at " + uri)));
     }
 
-    /** What is asked of the store. */
+    /** The type of a request. */
     enum Call {
         READ,
         WRITE,
@@ -42,10 +46,16 @@ final class MetadataMetrics {
         }
     }
 
-    /** @param times by {@link Call} */
+    /**
+     * The metrics of one loop.
+     *
+     * @param times the timers, indexed by the ordinal of {@link Call}
+     */
     private record Meters(List<Timer> times, Counter failures, SlowCalls slow) {}
 
-    /** An answer came after {@code nanos}, or {@code failure}. On {@code loop}. */
+    /**
+     * Records a request that has ended after {@code nanos}, with or without a failure. Must be called on {@code loop}.
+     */
     void ended(Call call, Loop loop, long nanos, @Nullable Throwable failure) {
         Meters its = meters.of(loop);
         its.times.get(call.ordinal()).record(nanos);

@@ -10,12 +10,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a cluster's metadata is, written {@code zk+hierarchical://host:2181,host:2181/ledgers}, and behind it {@code ?credentials=FILE} where ZooKeeper is to admit nobody else.
+ * The location of a cluster's metadata, written as {@code zk+hierarchical://host:2181,host:2181/ledgers}. If the
+ * metadata is protected by ZooKeeper ACLs, the URI ends with {@code ?credentials=FILE}.
  *
- * @param servers ZooKeeper servers, one or more
- * @param tree how ledger nodes are named, or null to take what the cluster's LAYOUT says
- * @param root path of the ledgers root, absolute, without a trailing slash
- * @param credentials file with the user and password to log in with, divided by a colon, or null
+ * @param servers the ZooKeeper servers, at least one
+ * @param tree the expected ledger layout, or null to accept the layout that the cluster has
+ * @param root the absolute path of the ledgers root, without a trailing slash
+ * @param credentials the file that contains {@code user:password} for ZooKeeper, or null to connect anonymously
  */
 public record MetadataUri(
         List<HostPort> servers,
@@ -23,7 +24,7 @@ public record MetadataUri(
         String root,
         @Nullable Path credentials) {
 
-    /** The port of a server that is named without one. */
+    /** The port that is used for a server that is given without one. */
     public static final int DEFAULT_PORT = 2181;
 
     private static final String CREDENTIALS = "?credentials=";
@@ -32,17 +33,30 @@ public record MetadataUri(
     public MetadataUri {
         servers = List.copyOf(servers);
         if (servers.isEmpty()) {
-            throw new IllegalArgumentException("a metadata URI names at least one server");
+            throw new IllegalArgumentException("a metadata URI must name at least one server");
         }
         checkRoot(root, root);
     }
 
-    /** Without credentials. */
+    /**
+     * Creates a URI without credentials.
+     *
+     * @param servers the ZooKeeper servers, at least one
+     * @param tree the expected ledger layout, or null to accept the layout that the cluster has
+     * @param root the absolute path of the ledgers root, without a trailing slash
+     * @throws IllegalArgumentException if there is no server, or the root is not a valid path
+     */
     public MetadataUri(List<HostPort> servers, @Nullable LedgerTree tree, String root) {
         this(servers, tree, root, null);
     }
 
-    /** Reads a URI; throws IllegalArgumentException with a sentence that says what is wrong. */
+    /**
+     * Parses a URI.
+     *
+     * @param text a URI such as {@code zk://127.0.0.1:2181/ledgers}
+     * @return the parsed URI
+     * @throws IllegalArgumentException if {@code text} is malformed; the message says what is wrong
+     */
     public static MetadataUri parse(String text) {
         int hostsAt = text.indexOf("://");
         if (hostsAt < 0) {
@@ -63,12 +77,12 @@ public record MetadataUri(
                 credentialsAt < 0 ? null : file(text, text.substring(credentialsAt + CREDENTIALS.length())));
     }
 
-    /** The servers as ZooKeeper clients take them: {@code host:port,host:port}. */
+    /** Returns the servers as a ZooKeeper connect string, {@code host:port,host:port}. */
     public String connectString() {
         return servers.stream().map(HostPort::toString).collect(Collectors.joining(","));
     }
 
-    /** The URI, with commas between servers and every port written. */
+    /** Returns the URI in its canonical form, with commas between the servers and an explicit port for each. */
     @Override
     public String toString() {
         return "zk"
@@ -85,9 +99,9 @@ public record MetadataUri(
                 return Path.of(name);
             }
         } catch (InvalidPathException impossible) {
-            throw wrong(text, "'" + name + "' cannot be a file");
+            throw wrong(text, "'" + name + "' is not a valid file path");
         }
-        throw wrong(text, "no file is named after " + CREDENTIALS);
+        throw wrong(text, "the file name is missing after " + CREDENTIALS);
     }
 
     private static @Nullable LedgerTree tree(String text, String scheme) {
@@ -96,7 +110,7 @@ public record MetadataUri(
             return null;
         }
         if (!lower.startsWith("zk+")) {
-            throw wrong(text, "the scheme '" + scheme + "' is not zk, the only kind of metadata store there is");
+            throw wrong(text, "the scheme '" + scheme + "' is not zk, the only supported metadata store");
         }
         String name = lower.substring(3);
         for (LedgerTree each : LedgerTree.values()) {
@@ -106,8 +120,8 @@ public record MetadataUri(
         }
         throw wrong(
                 text,
-                "'" + name + "' is not a ledger layout; use hierarchical, longhierarchical, flat, or null to take the"
-                        + " cluster's own");
+                "'" + name + "' is not a ledger layout; use hierarchical, longhierarchical, flat, or null to accept the"
+                        + " cluster's layout");
     }
 
     private static List<HostPort> servers(String text, String hosts) {
@@ -116,7 +130,7 @@ public record MetadataUri(
             try {
                 HostPort server = hasPort(host) ? HostPort.parse(host) : new HostPort(unbracketed(host), DEFAULT_PORT);
                 if (server.host().chars().anyMatch(c -> c <= ' ' || c == 0x7f || c == '[' || c == ']')) {
-                    throw new IllegalArgumentException("no host is called that");
+                    throw new IllegalArgumentException("invalid host name");
                 }
                 servers.add(server);
             } catch (IllegalArgumentException malformed) {

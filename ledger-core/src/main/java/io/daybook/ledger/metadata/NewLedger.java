@@ -4,9 +4,9 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerMetadata;
 
 /**
- * A ledger whose record this process has just made.
+ * A ledger whose metadata this process has just created.
  *
- * @param id its id
- * @param record as written, with its creation token
+ * @param id the id of the ledger
+ * @param record the metadata as written, including its creation token
  */
 public record NewLedger(LedgerId id, Versioned<LedgerMetadata> record) {}

@@ -12,13 +12,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bookie that is registered, and so said to be up.
+ * A bookie that has a registration node, and is therefore considered to be up.
  *
- * @param id its name in metadata
- * @param address where ledger clients connect; null if it published nothing usable
- * @param readOnly whether it takes no new ledgers
- * @param properties everything it published, by key
- * @param admin where its admin server listens; null if it has none
+ * @param id the id of the bookie
+ * @param address the address for ledger clients, or null if the bookie has published no usable one
+ * @param readOnly whether the bookie rejects new ledgers
+ * @param properties all published properties, by key
+ * @param admin the address of the admin server, or null if there is none
  * @hidden
  */
 @Internal
@@ -33,7 +33,7 @@ public record RegisteredBookie(
         properties = Collections.unmodifiableSortedMap(new TreeMap<>(properties));
     }
 
-    /** Without an admin server. */
+    /** Creates the registration of a bookie without an admin server. */
     public RegisteredBookie(
             BookieId id, @Nullable HostPort address, boolean readOnly, SortedMap<String, String> properties) {
         this(id, address, readOnly, properties, null);
@@ -43,22 +43,25 @@ public record RegisteredBookie(
         return new RegisteredBookie(id, info.address(), readOnly, info.properties(), info.admin());
     }
 
-    /** What it can do beyond stock; empty for a stock bookie. */
+    /** Returns the bookie's extensions to BookKeeper. The set is empty for a BookKeeper bookie. */
     public Set<String> features() {
         return words(BookieServiceInfo.FEATURES);
     }
 
-    /** Whether it can do {@code feature}. */
+    /** Returns whether the bookie supports {@code feature}. */
     public boolean can(String feature) {
         return features().contains(feature);
     }
 
-    /** Whether it reads the commands of operators; a stock bookie knows of none. */
+    /** Returns whether the bookie follows operator commands in metadata. BookKeeper bookies do not. */
     public boolean takesOrders() {
         return !features().isEmpty();
     }
 
-    /** Largest frame it takes, in bytes, its length included; {@link Long#MAX_VALUE} if it does not say, as stock ones do not. */
+    /**
+     * Returns the maximum frame size in bytes, including the length prefix. Returns {@link Long#MAX_VALUE} if the
+     * bookie does not publish it, as BookKeeper bookies do not.
+     */
     public long frameBytesMax() {
         try {
             long bytes = Long.parseLong(properties.getOrDefault(BookieServiceInfo.FRAME_SIZE_MAX, ""));
@@ -68,12 +71,12 @@ public record RegisteredBookie(
         }
     }
 
-    /** Whether it speaks TLS from the first byte, and nothing else. */
+    /** Returns whether the bookie requires TLS from the first byte of a connection. */
     public boolean speaksOnlyTls() {
         return "required".equals(properties.get(BookieServiceInfo.TLS));
     }
 
-    /** What it says about where it stands, for placement; none for a stock bookie. */
+    /** Returns the bookie's labels for placement. A BookKeeper bookie has none. */
     public Labels labels() {
         return Labels.published(properties.getOrDefault(BookieServiceInfo.LABELS, ""));
     }

@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** The node of a ledger's repair hints as text, and how hints are put together. Described in docs/formats/metadata.md. */
+/** Encodes, decodes and merges the repair hints of a ledger. The format is described in docs/formats/metadata.md. */
 final class RepairHintFormat {
-    /** Ranges in one node; more are joined. */
+    /** The maximum number of ranges in one node. */
     static final int HINTS_MAX = 256;
 
     private static final String HEAD = "DaybookRepairHints\t1";
@@ -30,12 +30,16 @@ final class RepairHintFormat {
         return text.toString().getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Reads a node; MalformedMetadataException if it is no such text. */
+    /**
+     * Parses the content of a node.
+     *
+     * @throws MalformedMetadataException if {@code data} is not a valid list of hints
+     */
     static List<RepairHint> decode(byte[] data) {
         String[] lines = new String(data, StandardCharsets.UTF_8).split("\n", -1);
         if (!lines[0].equals(HEAD) || !lines[lines.length - 1].isEmpty() || lines.length > HINTS_MAX + 2) {
             throw malformed(
-                    "it does not begin with '%s', is cut off, or has over %d ranges".formatted(HEAD, HINTS_MAX));
+                    "it does not begin with '%s', is truncated, or has more than %d ranges".formatted(HEAD, HINTS_MAX));
         }
         List<RepairHint> hints = new ArrayList<>();
         for (int i = 1; i < lines.length - 1; i++) {
@@ -47,7 +51,7 @@ final class RepairHintFormat {
     private static RepairHint hint(String line) {
         String[] parts = line.split("\t", -1);
         if (parts.length != 5 || !BookieId.valid(parts[2])) {
-            throw malformed("the line '%s' is not fragment, slot, bookie, first and last entry".formatted(line));
+            throw malformed("the line '%s' does not consist of fragment, slot, bookie, first entry and last entry".formatted(line));
         }
         try {
             var hint = new RepairHint(
@@ -57,11 +61,11 @@ final class RepairHintFormat {
                     Long.parseLong(parts[3]),
                     Long.parseLong(parts[4]));
             if (hint.slot() < 0 || hint.firstEntry() < hint.fragment() || hint.lastEntry() < hint.firstEntry()) {
-                throw malformed("the line '%s' is no range of a slot".formatted(line));
+                throw malformed("the line '%s' has an invalid slot or entry range".formatted(line));
             }
             return hint;
         } catch (NumberFormatException notANumber) {
-            throw malformed("the line '%s' holds no numbers".formatted(line));
+            throw malformed("the line '%s' contains an invalid number".formatted(line));
         }
     }
 
@@ -69,7 +73,11 @@ final class RepairHintFormat {
         return new MalformedMetadataException(why, null);
     }
 
-    /** All of both, ranges of one slot that touch or overlap joined; beyond {@link #HINTS_MAX} those of a slot are joined over what lies between, and the highest dropped. */
+    /**
+     * Returns the union of two lists, in which adjacent or overlapping ranges of one slot are merged. If that leaves
+     * more than {@link #HINTS_MAX} ranges, all ranges of each slot are merged into one, and any remaining excess is
+     * dropped from the end.
+     */
     static List<RepairHint> joined(List<RepairHint> some, List<RepairHint> others) {
         List<RepairHint> all = new ArrayList<>(some);
         all.addAll(others);

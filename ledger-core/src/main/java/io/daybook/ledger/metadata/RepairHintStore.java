@@ -10,11 +10,12 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Which confirmed entries of a ledger may lack copies (R45): a {@linkplain LedgerNotes note} beside its record, put there by writers for whoever repairs.
- * Bounded; each write is conditional and keeps what others have noted (R6).
+ * Stores repair hints: the ranges of acknowledged entries that may lack a copy (R45). Writers add hints, and repair
+ * removes them. The hints of a ledger are one {@linkplain LedgerNotes note} of limited size. Every write is a
+ * compare-and-set, so concurrent changes are not lost (R6).
  *
- * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named, and fail with {@link io.daybook.base.seam.MetaException} or {@link
- * MalformedMetadataException}.
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
+ * {@link io.daybook.base.seam.MetaException} or {@link MalformedMetadataException}.
  */
 public final class RepairHintStore {
     private static final byte[] NOTHING = {};
@@ -25,19 +26,19 @@ public final class RepairHintStore {
         this.notes = new LedgerNotes(store, layout, "hints");
     }
 
-    /** What is noted of a ledger, by fragment, slot and entry; empty if nothing is. */
+    /** Reads the hints of a ledger, ordered by fragment, slot and entry. The list is empty if there are none. */
     public Promise<List<RepairHint>> read(LedgerId ledger, Loop loop) {
         return notes.read(ledger, loop).thenApply(data -> decoded(ledger, data == null ? NOTHING : data));
     }
 
-    /** Adds hints to what is noted; nothing is written if all is known. */
+    /** Adds hints to a ledger. Writes nothing if the stored hints already cover them. */
     public Promise<Void> add(LedgerId ledger, List<RepairHint> hints, Loop loop) {
         List<RepairHint> added = List.copyOf(hints);
         return notes.update(
                 ledger, data -> RepairHintFormat.encode(RepairHintFormat.joined(decoded(ledger, data), added)), loop);
     }
 
-    /** Takes {@code hints} out of what is noted; what was added to them meanwhile stays. */
+    /** Removes exactly the given hints. A hint whose range was extended in the meantime is kept. */
     public Promise<Void> removeHints(LedgerId ledger, Collection<RepairHint> hints, Loop loop) {
         byte[] empty = RepairHintFormat.encode(List.of());
         return notes.read(ledger, loop)
@@ -55,17 +56,17 @@ public final class RepairHintStore {
                 .thenAccept(removed -> {});
     }
 
-    /** The ledgers of which something is noted, ascending. */
+    /** Lists the ledgers that have hints, in ascending order. */
     public Promise<List<LedgerId>> ledgers(Loop loop) {
         return notes.ledgers(loop);
     }
 
-    /** Calls {@code changed} soon after a ledger had its first hint, or was forgotten. */
+    /** Calls {@code changed} soon after a ledger has received its first hint, or has lost its last one. */
     public MetaStore.Watch watch(Runnable changed, Loop loop) {
         return notes.watch(changed, loop);
     }
 
-    /** Forgets a ledger; one of which nothing is noted is forgotten already. */
+    /** Removes all hints of a ledger, if it has any. */
     public Promise<Void> remove(LedgerId ledger, Loop loop) {
         return notes.remove(ledger, loop);
     }

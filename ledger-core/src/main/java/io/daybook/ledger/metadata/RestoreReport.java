@@ -19,14 +19,14 @@ public record RestoreReport(BookieId bookie, boolean complete, SortedMap<Reason,
     public enum Reason {
         /** There is no ledger with this id. */
         MISSING,
-        /** The id belongs to another ledger now. */
+        /** The id now belongs to a different ledger. */
         REUSED,
         /** The ledger does not list this bookie. */
         UNASSIGNED,
-        /** A ledger with this id was deleted, which may have been a later one. */
+        /** The id has a tombstone, which may come from a different ledger with the same id. */
         DELETED;
 
-        /** Returns the name in nodes, logs and command output. */
+        /** Returns the name that is used in metadata, logs and command output. */
         public String label() {
             return name().toLowerCase(Locale.ROOT);
         }

@@ -33,7 +33,7 @@ public final class RestoreReports {
         this.parent = layout.ownRoot() + "/restored";
     }
 
-    /** Returns whether garbage collection is stopped, by a linearizable read. */
+    /** Checks linearizably whether garbage collection is stopped. */
     public Promise<Boolean> collectionStopped(Loop loop) {
         return store.getLinearizable(parent, loop).thenApply(node -> node != null);
     }
@@ -43,7 +43,7 @@ public final class RestoreReports {
         return store.watch(parent, changed, loop);
     }
 
-    /** Stops garbage collection in the whole cluster, and announces a report of {@code bookie}. */
+    /** Stops garbage collection in the whole cluster, and creates an incomplete report for {@code bookie}. */
     public Promise<Void> stopCollection(BookieId bookie, Loop loop) {
         return writes.ensure(parent, loop)
                 .thenCompose(created -> publish(new RestoreReport(bookie, false, new TreeMap<>()), loop));

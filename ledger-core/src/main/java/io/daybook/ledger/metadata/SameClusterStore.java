@@ -19,13 +19,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The metadata of one cluster: takes no other cluster for it that came to stand at the same place, where ledger ids begin at 0 again.
+ * A {@link MetaStore} that verifies the cluster's instance id. It protects a running process from a new cluster that
+ * was initialized at the same path, where ledger ids start at 0 again.
  *
- * <p>The instance id is read before anything else is asked in a new session, and again after each change of its node; a request reaches the session in which
- * the id was found to be right, or none. While another id stands there, all requests fail with REFUSED; while none does, as during a restoration, with
- * UNAVAILABLE, so that nothing is made in an empty tree. Once the old id is back, all goes on. A cluster that never had an id is the same as long as it has none.
+ * <p>The instance id is read before the first request of each session, and again after each change of its node. A
+ * request is sent only in a session in which the id was verified. While the id is different, all requests fail with
+ * REFUSED. While it is missing, as during a restore, they fail with UNAVAILABLE, so that nothing is written to an empty
+ * tree. Requests succeed again once the original id is back. A cluster that never had an instance id passes the check
+ * as long as its root exists and it still has none.
  *
- * <p><b>Threads.</b> As {@link MetaStore}.
+ * <p>Thread safety: as for {@link MetaStore}.
  *
  * @hidden
  */
@@ -41,16 +44,20 @@ public final class SameClusterStore implements MetaStore {
     private final MetadataMetrics metrics;
 
     private final AtomicLong idChanges = new AtomicLong();
-    private volatile @Nullable Proof proof; // the last one; counts only for its session, and until the next change
-    private volatile @Nullable Kind trouble; // why the cluster was not found when last looked for
+    // The last successful check. It is valid only for its session, and until the id's node changes.
+    private volatile @Nullable Proof proof;
+    // Why the last check has failed, or null if it has succeeded.
+    private volatile @Nullable Kind trouble;
 
-    /** The session in which the cluster was found, and the store for requests in it. */
+    /** A successful check of the instance id, with the store that sends requests in the checked session. */
     private record Proof(long session, long idChanges, MetaStore store) {}
 
     /**
-     * @param store stays its owner's: {@link #close} does not close it
-     * @param uri where {@code cluster} was opened
-     * @param loop told of changes
+     * Wraps a store.
+     *
+     * @param store the underlying store, which {@link #close} does not close
+     * @param uri the URI at which {@code cluster} was opened
+     * @param loop the loop on which the watch of the instance id runs
      */
     public SameClusterStore(MetaStore store, MetadataUri uri, ClusterLayout cluster, Loop loop) {
         this(store, uri, cluster, loop, new Metrics());
@@ -65,23 +72,23 @@ public final class SameClusterStore implements MetaStore {
         this.idWatch = this.store.watch(idPath, idChanges::incrementAndGet, loop);
     }
 
-    /** Opens the cluster as {@link ClusterLayout#open} does, and keeps to it. */
+    /** Opens the cluster as {@link ClusterLayout#open} does, and returns a store that is bound to its instance id. */
     public static Promise<SameClusterStore> open(MetaStore store, MetadataUri uri, Loop loop) {
         return open(store, uri, loop, new Metrics());
     }
 
-    /** As the other; counts in {@code metrics}. */
+    /** Opens the cluster, and returns a store that is bound to its instance id and records to {@code metrics}. */
     public static Promise<SameClusterStore> open(MetaStore store, MetadataUri uri, Loop loop, Metrics metrics) {
         return ClusterLayout.open(store, uri, loop)
                 .thenApply(cluster -> new SameClusterStore(store, uri, cluster, loop, metrics));
     }
 
-    /** What was there when the cluster was opened. */
+    /** Returns the layout that was read when the cluster was opened. */
     public ClusterLayout cluster() {
         return cluster;
     }
 
-    /** Whether another cluster stood in the place of this one when last looked for. */
+    /** Returns whether the last check has found the instance id of a different cluster. */
     public boolean replaced() {
         return trouble == Kind.REFUSED;
     }
@@ -141,7 +148,10 @@ public final class SameClusterStore implements MetaStore {
         return store.sessionTimeout(asked);
     }
 
-    /** For requests that depend on a node of that session: where it stands is the cluster it was made in, so that nothing more needs to be proven. */
+    /**
+     * Returns the underlying store for one session, without further checks. The caller depends on an ephemeral node of
+     * that session, and such a node can only exist in the cluster in which it was created.
+     */
     @Override
     public MetaStore inSession(long id) {
         return store.inSession(id);
@@ -152,7 +162,7 @@ public final class SameClusterStore implements MetaStore {
         return store.watchSession(listener, loop);
     }
 
-    /** Stops watching; the store below stays open. */
+    /** Stops watching the instance id. Does not close the underlying store. */
     @Override
     public void close() {
         idWatch.close();
@@ -163,7 +173,7 @@ public final class SameClusterStore implements MetaStore {
         return uri.toString();
     }
 
-    // ---- one request
+    // ---- executing one request
 
     private <T extends @Nullable Object> Promise<T> ask(Loop loop, Call call, Function<MetaStore, Promise<T>> request) {
         long startNanos = loop.clock().nanos();
@@ -185,7 +195,7 @@ public final class SameClusterStore implements MetaStore {
                 response, Kind.UNAVAILABLE, () -> session == store.sessionId() ? response : send(request, loop));
     }
 
-    // ---- is it the same cluster?
+    // ---- verifying the instance id
 
     private Promise<Proof> prove(long session, Loop loop) {
         long changes = idChanges.get();
@@ -206,7 +216,7 @@ public final class SameClusterStore implements MetaStore {
                     }
                     if (trouble != null) {
                         trouble = null;
-                        LOG.info("the metadata of the cluster at {} are back", uri);
+                        LOG.info("the metadata of the cluster at {} is available again", uri);
                     }
                     Proof found = new Proof(session, changes, asked);
                     proof = found;
@@ -217,14 +227,14 @@ public final class SameClusterStore implements MetaStore {
     private MetaException gone() {
         return troubled(
                 Kind.UNAVAILABLE,
-                "the metadata of the cluster at %s are gone: there is no instance id; bring them back from a backup, or from the disk on which ZooKeeper had them"
+                "the metadata of the cluster at %s is gone: there is no instance id; restore it from a backup, or from ZooKeeper's original data directory"
                         .formatted(uri));
     }
 
     private MetaException another(String id) {
         return troubled(
                 Kind.REFUSED,
-                "there is another cluster at %s now: its instance id is %s, not %s; bring the old metadata back, or start anew what shall use the new cluster, bookies with empty directories"
+                "there is another cluster at %s now: its instance id is %s, not %s; restore the old metadata, or restart the processes that should use the new cluster, and give bookies empty directories"
                         .formatted(uri, id, cluster.instanceId()));
     }
 

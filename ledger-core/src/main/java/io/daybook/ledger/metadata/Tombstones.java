@@ -15,11 +15,14 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * What deleted ledgers leave behind: one small node each, so that nobody makes them anew (R65). A record and its tombstone change places in one write.
- * Format: docs/formats/metadata.md.
+ * Stores a small node for each deleted ledger, which prevents the ledger from being created again (R65). One
+ * transaction deletes the ledger's metadata and creates its tombstone. The format is described in
+ * docs/formats/metadata.md.
+ *
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop.
  */
 public final class Tombstones {
-    /** Tombstones are kept below so many parents. */
+    /** The number of directories, called slices, over which the tombstones are spread. */
     public static final int SLICES = 256;
 
     private static final Pattern ID = Pattern.compile("[0-9]{1,18}");
@@ -36,15 +39,17 @@ public final class Tombstones {
         this.entropy = entropy;
     }
 
-    /** Whether the ledger was deleted, as of some moment after the call. */
+    /** Checks linearizably whether the ledger has a tombstone. */
     Promise<Boolean> stands(LedgerId id, Loop loop) {
         return store.getLinearizable(path(id), loop).thenApply(node -> node != null);
     }
 
     /**
-     * Puts the tombstone in the place of the record at {@code record}; all or nothing. Fails with the kind of what cannot be done.
+     * Atomically deletes the ledger's metadata node and creates its tombstone. Fails with the kind of the operation
+     * that is rejected.
      *
-     * @param again whether an earlier ledger with this id left a tombstone, which the new one replaces: bookies look only where tombstones come or go
+     * @param again whether to delete the tombstone of an earlier ledger with this id first. It is recreated instead of
+     *     kept, because bookies only rescan slices whose children have changed.
      */
     Promise<Void> replace(String record, int expectedVersion, LedgerId id, boolean again, Loop loop) {
         String path = path(id);
@@ -61,12 +66,17 @@ public final class Tombstones {
                         writes.multi(operations, path, node -> node != null && Arrays.equals(node.data(), data), loop));
     }
 
-    /** A number that changes whenever tombstones of {@code slice} (0 to {@link #SLICES} − 1) come or go; −1 if there are none; may be stale. */
+    /**
+     * Reads a number that changes whenever a tombstone is created or deleted in a slice. It may be stale, and is −1 if
+     * the slice's directory does not exist.
+     *
+     * @param slice from 0 to {@link #SLICES} − 1
+     */
     public Promise<Integer> version(int slice, Loop loop) {
         return store.get(parent(slice), loop).thenApply(node -> node == null ? -1 : node.childrenVersion());
     }
 
-    /** The ids of {@code slice}; complete or failed. */
+    /** Lists the ledger ids in a slice. Fails rather than return an incomplete list. */
     public Promise<long[]> ids(int slice, Loop loop) {
         return store.children(parent(slice), loop)
                 .thenApply(names -> names == null
@@ -77,7 +87,7 @@ public final class Tombstones {
                                 .toArray());
     }
 
-    /** The store's own time, by which tombstones are as old as they are: that of a node that is made for it. */
+    /** Reads the store's clock, by which tombstones are dated, from the creation time of a temporary node. */
     public Promise<Long> storeMillis(Loop loop) {
         String prefix = layout.ownRoot() + "/now-";
         return store.create(prefix, new byte[0], Mode.EPHEMERAL_SEQUENTIAL, loop)
@@ -86,7 +96,10 @@ public final class Tombstones {
                                 .thenApply(deleted -> node == null ? 0 : node.createdMillis())));
     }
 
-    /** Removes the tombstone of {@code id} unless it was made after {@code beforeMillis}; completes with whether there is none now. */
+    /**
+     * Deletes the tombstone of {@code id} unless it was created after {@code beforeMillis}. Completes with true if
+     * there is no tombstone afterwards.
+     */
     public Promise<Boolean> remove(LedgerId id, long beforeMillis, Loop loop) {
         return store.getLinearizable(path(id), loop).thenCompose(node -> {
             if (node == null || node.createdMillis() > beforeMillis) {
@@ -96,7 +109,7 @@ public final class Tombstones {
         });
     }
 
-    /** Spread by the id's last digits. */
+    /** Returns the path of a tombstone. The lowest byte of the id selects the slice. */
     private String path(LedgerId id) {
         return parent((int) (id.value() & (SLICES - 1))) + "/" + id.value();
     }

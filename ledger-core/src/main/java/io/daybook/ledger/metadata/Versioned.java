@@ -1,9 +1,9 @@
 package io.daybook.ledger.metadata;
 
 /**
- * A record with the version that a conditional write of its successor must name.
+ * A value together with the version of its node, which a compare-and-set needs as the expected version.
  *
- * @param value the record
- * @param version version of the node it was read from
+ * @param value the value
+ * @param version the version of the node that the value was read from
  */
 public record Versioned<T>(T value, int version) {}

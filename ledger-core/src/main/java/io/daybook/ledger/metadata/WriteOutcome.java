@@ -2,16 +2,18 @@ package io.daybook.ledger.metadata;
 
 import io.daybook.base.seam.MetaStore;
 
-/** What became of a conditional write of one node. */
+/** The result of a conditional write of one node. */
 public sealed interface WriteOutcome {
 
-    /** It happened; the node now has {@code version} (for a deletion: had). */
+    /** The write was applied. {@code version} is the node's new version or, after a deletion, its last one. */
     record Applied(int version) implements WriteOutcome {}
 
-    /** It did not happen, or was overtaken at once: this is there instead. Judge again from {@code current} (R6). */
+    /**
+     * The write was not applied, or has already been overwritten. The caller must decide again from {@code current}.
+     */
     record Conflict(MetaStore.Node current) implements WriteOutcome {}
 
-    /** There is no such node (any more). */
+    /** The node does not exist. */
     record Gone() implements WriteOutcome {}
 
     WriteOutcome GONE = new Gone();

@@ -46,7 +46,7 @@ final class MetadataUriTest {
 
     @Test
     void saysWhatIsWrongWithAUri() {
-        assertWrong("zk://h:1/ledgers?credentials=", "no file is named");
+        assertWrong("zk://h:1/ledgers?credentials=", "the file name is missing");
         assertWrong("zk://h:1/ledgers?password=x", "cannot be part");
         assertWrong("127.0.0.1:2181/ledgers", "not of the form");
         assertWrong("etcd://h:1/ledgers", "'etcd'");

@@ -18,10 +18,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where each bookie listened last, also while it is down: tells people which machine a bookie is, and a machine whose disks are empty which bookie it was. A bookie
- * that never noted it, as those of BookKeeper, is taken to be at the address that its id is. Format: docs/formats/metadata.md, section 2.
+ * Stores the last address of each bookie, which stays known while the bookie is down. Operators use it to find the
+ * machine of a bookie, and a machine with empty disks uses it to find its former bookie id. If no address is stored, as
+ * for a BookKeeper bookie, the bookie id is parsed as an address. The format is described in docs/formats/metadata.md,
+ * section 2.
  *
- * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named, and fail with {@link io.daybook.base.seam.MetaException}.
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
+ * {@link io.daybook.base.seam.MetaException}.
  */
 public final class BookieAddresses {
     private static final String HEADER = "1\n";
@@ -38,14 +41,16 @@ public final class BookieAddresses {
         this.folder = layout.ownRoot() + "/addresses";
     }
 
-    /** Notes that {@code bookie} listens at {@code address} now; writes nothing if that is known. */
+    /** Stores {@code address} as the current address of {@code bookie}. Writes nothing if it is unchanged. */
     public Promise<Void> publish(BookieId bookie, HostPort address, Loop loop) {
         byte[] data = (HEADER + address).getBytes(StandardCharsets.UTF_8);
         return writes.update(
                 path(bookie), node -> node != null && Arrays.equals(node.data(), data) ? null : data, loop);
     }
 
-    /** The last address of each bookie that the cluster knows, up or not; those of which none is known are left out. */
+    /**
+     * Returns the last address of every bookie that has a cookie, up or down. Bookies without an address are omitted.
+     */
     public Promise<SortedMap<BookieId, HostPort>> all(Loop loop) {
         SortedMap<BookieId, HostPort> found = new TreeMap<>();
         return registry.all(loop)
@@ -53,7 +58,10 @@ public final class BookieAddresses {
                 .thenApply(done -> Collections.unmodifiableSortedMap(found));
     }
 
-    /** The bookies that the cluster knows whose last address this is, in the order of their ids: one at most, unless one took the place of another that was not decommissioned. */
+    /**
+     * Returns the bookies whose last address is {@code address}, ordered by id. There is more than one only if a bookie
+     * has replaced another one that was not decommissioned.
+     */
     public Promise<List<BookieId>> at(HostPort address, Loop loop) {
         return all(loop)
                 .thenApply(known -> known.entrySet().stream()

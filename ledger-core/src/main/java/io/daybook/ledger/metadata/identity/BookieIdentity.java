@@ -15,14 +15,17 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What tells a bookie with its data from one of the same name that lost it (R2, R78): Daybook's addition to the cookie. The node of a bookie names all directories, the file {@code IDENTITY} in each directory that one. Format: docs/formats/metadata.md.
+ * Daybook's extension of the {@link Cookie}. It distinguishes a bookie that has its data from a bookie with the same id
+ * that has lost data (R2, R78). The bookie's metadata node lists all its directories, and the {@code IDENTITY} file in
+ * each directory lists only that directory. The format is described in docs/formats/metadata.md.
  *
- * @param bookie whose it is
- * @param instanceId of the cluster, or null if it has none
- * @param incarnation 1 at first, greater whenever data may have been lost
- * @param generation grows while the bookie is in use, so that an old copy of a directory has a lesser one than the node; 0 in what was written before there was one
- * @param directories random id of each directory, by its path
- * @param formatted false while the directories of a new bookie are being made: it has never served anything then
+ * @param bookie the id of the bookie
+ * @param instanceId the instance id of the cluster, or null if it has none
+ * @param incarnation starts at 1, and increases whenever the bookie may have lost data
+ * @param generation increases while the bookie is in use, so an old copy of a directory has a lower value than the
+ *     node; 0 if the identity was written before this field existed
+ * @param directories the random id of each directory, by path
+ * @param formatted false while a new bookie is creating its directories, and so has never served a request
  */
 public record BookieIdentity(
         BookieId bookie,
@@ -34,26 +37,26 @@ public record BookieIdentity(
     private static final String VERSION_LINE = "1\n";
 
     public BookieIdentity {
-        Check.argument(generation >= 0, "a generation is 0 or more, not %s", generation);
+        Check.argument(generation >= 0, "the generation must not be negative, but is %s", generation);
         directories = Collections.unmodifiableSortedMap(new TreeMap<>(directories));
     }
 
-    /** The parent of all identity nodes. */
+    /** Returns the path of the parent of all identity nodes. */
     public static String root(ClusterLayout cluster) {
         return cluster.ownRoot() + "/bookies";
     }
 
-    /** The node of {@code bookie}. */
+    /** Returns the path of the identity node of {@code bookie}. */
     public static String path(ClusterLayout cluster, BookieId bookie) {
         return root(cluster) + "/" + bookie;
     }
 
-    /** This identity once every directory has its files. */
+    /** Returns a copy that records that all directories have been initialized. */
     public BookieIdentity asFormatted() {
         return new BookieIdentity(bookie, instanceId, incarnation, generation, directories, true);
     }
 
-    /** What stands in the file of one of the directories. */
+    /** Returns the identity that is stored in the {@code IDENTITY} file of {@code directory}. */
     public BookieIdentity of(String directory) {
         String id = directories.get(directory);
         if (id == null) {
@@ -63,17 +66,19 @@ public record BookieIdentity(
                 bookie, instanceId, incarnation, generation, new TreeMap<>(Map.of(directory, id)), true);
     }
 
-    /** Tells this identity from the same bookie's at another time: it changes with every start, and with every loss of data. */
+    /** Returns incarnation and generation as one string, which changes with every start and every loss of data. */
     public String revision() {
         return incarnation + "." + generation;
     }
 
-    /** The random id of the directory in whose file this stands. */
+    /**
+     * Returns the random id of the only directory of an identity that was read from a file, or else an empty string.
+     */
     public String directoryId() {
         return directories.size() == 1 ? directories.values().iterator().next() : "";
     }
 
-    /** The bytes of the node or file. */
+    /** Returns the content of the node or file. */
     public byte[] encode() {
         IdentityRecord.Builder record = IdentityRecord.newBuilder()
                 .setBookieId(bookie.value())
@@ -90,11 +95,15 @@ public record BookieIdentity(
         return (VERSION_LINE + TextFormat.printer().printToString(record.build())).getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Reads a node or file; fails with {@link MalformedMetadataException}. */
+    /**
+     * Parses the content of a node or file.
+     *
+     * @throws MalformedMetadataException if {@code data} is not a valid identity
+     */
     public static BookieIdentity decode(byte[] data) {
         String text = new String(data, StandardCharsets.UTF_8);
         if (!text.startsWith(VERSION_LINE)) {
-            throw malformed("its first line is not the version 1", null);
+            throw malformed("its first line is not the format version 1", null);
         }
         try {
             IdentityRecord.Builder builder = IdentityRecord.newBuilder();
@@ -115,6 +124,6 @@ public record BookieIdentity(
     }
 
     private static MalformedMetadataException malformed(@Nullable String why, @Nullable Throwable cause) {
-        return new MalformedMetadataException("this is not the identity of a bookie: " + why, cause);
+        return new MalformedMetadataException("invalid bookie identity: " + why, cause);
     }
 }

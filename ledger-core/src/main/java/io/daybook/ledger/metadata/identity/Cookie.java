@@ -14,16 +14,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds a bookie id to its directories: a node of the metadata store, and the file {@code VERSION} in each directory (R78).
+ * BookKeeper's cookie, which binds a bookie id to its directories (R78). It is stored in a metadata node, and in the
+ * {@code VERSION} file of each directory.
  *
- * <p>Written as stock layout version 5, a version line and protobuf as text; versions 3 and later are read. Format:
- * docs/formats/metadata.md.
+ * <p>Cookies are written in BookKeeper's version 5: a line with the version, followed by protobuf text. Versions 3 and
+ * later can be read. The format is described in docs/formats/metadata.md.
  *
- * @param bookie whose directories they are
- * @param journalDirs one or more, as configured
- * @param ledgerDirs one or more, as configured
- * @param instanceId of the cluster, or null if it has none
- * @param indexDirs null if they are not configured apart from the ledger directories
+ * @param bookie the id of the bookie
+ * @param journalDirs the configured journal directories, at least one
+ * @param ledgerDirs the configured ledger directories, at least one
+ * @param instanceId the instance id of the cluster, or null if it has none
+ * @param indexDirs the index directories, or null if the index is in the ledger directories
  */
 public record Cookie(
         BookieId bookie,
@@ -32,7 +33,8 @@ public record Cookie(
         @Nullable String instanceId,
         @Nullable List<String> indexDirs) {
     private static final int VERSION = 5;
-    private static final int VERSION_LINES = 3; // the last without protobuf
+    // The last version that consists of plain lines instead of protobuf text.
+    private static final int VERSION_LINES = 3;
 
     public Cookie {
         journalDirs = List.copyOf(journalDirs);
@@ -40,7 +42,7 @@ public record Cookie(
         indexDirs = indexDirs == null ? null : List.copyOf(indexDirs);
     }
 
-    /** The bytes of the node and of the file. */
+    /** Returns the content of the node and of the file. */
     public byte[] encode() {
         CookieRecord.Builder record = CookieRecord.newBuilder()
                 .setBookieHost(bookie.value())
@@ -55,7 +57,11 @@ public record Cookie(
         return (VERSION + "\n" + TextFormat.printer().printToString(record.build())).getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Reads a node or file; fails with {@link MalformedMetadataException}. */
+    /**
+     * Parses the content of a node or file.
+     *
+     * @throws MalformedMetadataException if {@code data} is not a valid cookie
+     */
     public static Cookie decode(byte[] data) {
         String text = new String(data, StandardCharsets.UTF_8);
         int end = text.indexOf('\n');
@@ -81,8 +87,10 @@ public record Cookie(
     }
 
     /**
-     * How {@code stored} differs from this cookie, made from the configuration: one sentence per field, none if it is the same bookie of the same cluster.
-     * Where its directories lie does not matter: they may have moved.
+     * Compares this cookie, which was built from the configuration, with a stored one. Directory paths are not
+     * compared, because directories may be moved.
+     *
+     * @return one description per differing field; empty if both cookies belong to the same bookie of the same cluster
      */
     public List<String> differences(Cookie stored) {
         List<String> found = new ArrayList<>();
@@ -121,7 +129,7 @@ public record Cookie(
     private static List<String> uncounted(String text) {
         String[] parts = text.split("\t", -1);
         if (!parts[0].equals(Integer.toString(parts.length - 1))) {
-            throw malformed("'" + text + "' is not a number of directories and as many names", null);
+            throw malformed("'" + text + "' is not a count followed by that many directory names", null);
         }
         return Arrays.asList(parts).subList(1, parts.length);
     }

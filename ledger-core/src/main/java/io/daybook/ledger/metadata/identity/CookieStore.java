@@ -16,10 +16,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cookies of all bookies the cluster ever had, one node each.
+ * Stores the {@link Cookie} of each bookie in a metadata node.
  *
- * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named, and fail with {@link io.daybook.base.seam.MetaException} or {@link
- * MalformedMetadataException}.
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
+ * {@link io.daybook.base.seam.MetaException} or {@link MalformedMetadataException}.
  */
 public final class CookieStore {
     private final MetaStore store;
@@ -32,34 +32,34 @@ public final class CookieStore {
         this.root = layout.root() + "/cookies";
     }
 
-    /** The path of a bookie's cookie, for {@link MetaStore#multi} and messages. */
+    /** Returns the path of a bookie's cookie, for transactions and messages. */
     public String path(BookieId bookie) {
         return root + "/" + bookie;
     }
 
-    /** Makes the node above all cookies, should it be missing. */
+    /** Creates the parent of all cookies if it is missing. */
     public Promise<Void> prepare(Loop loop) {
         return writes.ensure(root, loop);
     }
 
-    /** The cookie as of some moment after the call, or null if the bookie has none. */
+    /** Reads a cookie linearizably. Completes with null if the bookie has none. */
     public Promise<@Nullable Versioned<Cookie>> read(BookieId bookie, Loop loop) {
         return store.getLinearizable(path(bookie), loop).thenApply(node -> node == null ? null : decoded(bookie, node));
     }
 
-    /** Gives a bookie its first cookie; Conflict if it has one. */
+    /** Creates the cookie of a new bookie. Completes with a conflict if the bookie already has one. */
     public Promise<WriteOutcome> create(Cookie cookie, Loop loop) {
         Supplier<Promise<WriteOutcome>> create = () -> writes.create(path(cookie.bookie()), cookie.encode(), loop);
         return MetaFailures.recover(
                 create.get(), Kind.NO_NODE, () -> prepare(loop).thenCompose(done -> create.get()));
     }
 
-    /** Replaces a cookie that still has the version the decision was based on. */
+    /** Replaces a cookie if its node still has {@code expectedVersion}. */
     public Promise<WriteOutcome> update(Cookie cookie, int expectedVersion, Loop loop) {
         return writes.cas(path(cookie.bookie()), cookie.encode(), expectedVersion, loop);
     }
 
-    /** Removes a cookie that still has the version the decision was based on. */
+    /** Deletes a cookie if its node still has {@code expectedVersion}. */
     public Promise<WriteOutcome> delete(BookieId bookie, int expectedVersion, Loop loop) {
         return writes.delete(path(bookie), expectedVersion, loop);
     }

@@ -13,9 +13,10 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@linkplain OperatorCommands orders} of all bookies, a node each, which outlive restarts of the bookie.
+ * Stores the {@link OperatorCommands} of each bookie in a node, so that they survive restarts of the bookie.
  *
- * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named, and fail with {@link MetaException} or {@link MalformedMetadataException}.
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
+ * {@link io.daybook.base.seam.MetaException} or {@link io.daybook.ledger.metadata.MalformedMetadataException}.
  */
 public final class OperatorCommandStore {
 
@@ -29,11 +30,12 @@ public final class OperatorCommandStore {
         this.folder = layout.ownRoot() + "/orders";
     }
 
+    /** Reads the commands for {@code bookie} linearizably. */
     public Promise<OperatorCommands> read(BookieId bookie, Loop loop) {
         return store.getLinearizable(path(bookie), loop).thenApply(OperatorCommandStore::decode);
     }
 
-    /** The bookies that were ever told anything, in the order of their ids. */
+    /** Lists the bookies that have ever received a command, ordered by id. */
     public Promise<List<BookieId>> bookies(Loop loop) {
         return store.children(folder, loop)
                 .thenApply(names -> names == null
@@ -41,14 +43,18 @@ public final class OperatorCommandStore {
                         : names.stream().sorted().map(BookieId::new).toList());
     }
 
-    /** Completes with the orders as changed. */
+    /**
+     * Changes the commands by compare-and-set, and completes with the new value. May call {@code change} repeatedly.
+     */
     public Promise<OperatorCommands> update(BookieId bookie, UnaryOperator<OperatorCommands> change, Loop loop) {
         OperatorCommands[] next = {OperatorCommands.NONE};
         return writes.update(path(bookie), node -> (next[0] = change.apply(decode(node))).encode(), loop)
                 .thenApply(done -> next[0]);
     }
 
-    /** Calls {@code changed} soon after the orders changed; read them again then. */
+    /**
+     * Calls {@code changed} soon after the commands for {@code bookie} have changed. The caller must then read them.
+     */
     public MetaStore.Watch watch(BookieId bookie, Runnable changed, Loop loop) {
         return store.watch(path(bookie), changed, loop);
     }

@@ -6,14 +6,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 /**
- * What operators want of a bookie while it runs. Format: docs/formats/metadata.md, section 2.
+ * The commands that operators have given to one bookie, expressed as its desired state. The format is described in
+ * docs/formats/metadata.md, section 2.
  *
- * @param readOnly whether it should take no new entries
- * @param collectsGarbage whether it should free the room of deleted ledgers
- * @param collections how often it was told to do so at once
- * @param maintenanceUntilMillis until when it may be away without its copies being made anew, as wall-clock time; 0 if that was not said
- * @param rejoinRevision the {@linkplain BookieIdentity#revision revision} of its identity from which it may start without the data that it lost; empty if none. Any later
- *     loss is not meant
+ * @param readOnly whether the bookie should reject new entries
+ * @param collectsGarbage whether the bookie should free the disk space of deleted ledgers
+ * @param collections how many immediate garbage collections have been requested so far
+ * @param maintenanceUntilMillis the wall-clock time until which the bookie may be down without being re-replicated, or
+ *     0 if it is not in maintenance
+ * @param rejoinRevision the {@linkplain BookieIdentity#revision revision} of the identity at which the bookie may start
+ *     although it has lost data, or an empty string. The permission does not cover a later loss.
  */
 public record OperatorCommands(
         boolean readOnly,
@@ -28,15 +30,15 @@ public record OperatorCommands(
     private static final String MAINTENANCE = "maintenance-until";
     private static final String REJOINS = "rejoins";
 
-    /** What a bookie does that nobody has told anything. */
+    /** The state of a bookie that has received no commands. */
     public static final OperatorCommands NONE = new OperatorCommands(false, true, 0, 0, "");
 
-    /** Without maintenance. */
+    /** Creates commands without maintenance and without a permission to rejoin. */
     public OperatorCommands(boolean readOnly, boolean collectsGarbage, long collections) {
         this(readOnly, collectsGarbage, collections, 0);
     }
 
-    /** Without a loss of data. */
+    /** Creates commands without a permission to rejoin. */
     public OperatorCommands(boolean readOnly, boolean collectsGarbage, long collections, long maintenanceUntilMillis) {
         this(readOnly, collectsGarbage, collections, maintenanceUntilMillis, "");
     }
@@ -49,16 +51,17 @@ public record OperatorCommands(
         return new OperatorCommands(readOnly, on, collections, maintenanceUntilMillis, rejoinRevision);
     }
 
+    /** Returns a copy that requests one more immediate garbage collection. */
     public OperatorCommands withCollection() {
         return new OperatorCommands(readOnly, collectsGarbage, collections + 1, maintenanceUntilMillis, rejoinRevision);
     }
 
-    /** @param untilMillis 0 ends it */
+    /** Returns a copy with maintenance until the given wall-clock time. 0 ends the maintenance. */
     public OperatorCommands withMaintenance(long untilMillis) {
         return new OperatorCommands(readOnly, collectsGarbage, collections, untilMillis, rejoinRevision);
     }
 
-    /** @param revision of the bookie's identity now; empty takes it back */
+    /** Returns a copy that permits a rejoin at the given revision. An empty string revokes the permission. */
     public OperatorCommands withRejoin(String revision) {
         return new OperatorCommands(readOnly, collectsGarbage, collections, maintenanceUntilMillis, revision);
     }
@@ -79,7 +82,7 @@ public record OperatorCommands(
                 .getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Reads what {@link #encode} wrote; unknown lines of later versions are left out. */
+    /** Parses the output of {@link #encode}. Ignores unknown keys, which a later release may have written. */
     static OperatorCommands decode(byte[] data) {
         Map<String, String> values = NodeFields.parse(data);
         if (values == null) {
@@ -94,7 +97,7 @@ public record OperatorCommands(
                     Long.parseLong(values.getOrDefault(MAINTENANCE, "0")),
                     values.getOrDefault(REJOINS, ""));
         } catch (NumberFormatException malformed) {
-            throw new MalformedMetadataException("orders with a number that is none", malformed);
+            throw new MalformedMetadataException("the stored commands for a bookie contain an invalid number", malformed);
         }
     }
 }

@@ -8,15 +8,15 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * What auditors know about one bookie. It is stored in metadata, so that a new auditor continues the work of the
+ * The auditor's state for one bookie. It is stored in metadata, so that a new auditor continues the work of the
  * previous one.
  *
- * @param incarnation the incarnation whose data loss has been handled: the bookie's ledgers were marked after it had
- *     registered with this incarnation
+ * @param incarnation the last incarnation whose data loss has been handled: the bookie's ledgers were marked for repair
+ *     after it had registered with this incarnation
  * @param downFor how long auditors have seen the bookie down, measured with their monotonic clocks
  * @param delayVersion the version of the cluster's lost-after delay when the bookie was first seen down, or -1 if it is
  *     up
- * @param lost whether the bookie counts as lost, so that ledgers may be marked because of it
+ * @param lost whether the bookie is considered lost, so that its ledgers may be marked for repair
  */
 public record AuditState(long incarnation, Duration downFor, int delayVersion, boolean lost) {
     /** The incarnation of a bookie that has never lost data. */

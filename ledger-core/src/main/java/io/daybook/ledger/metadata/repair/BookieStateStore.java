@@ -19,11 +19,11 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores one small value per bookie, as {@code key=value} lines in a node of its own. A missing node is read as a node
- * without keys. Format: docs/formats/metadata.md, section 10.
+ * Stores one small value per bookie, as {@code key=value} lines in a separate node. A missing node is read as a node
+ * without keys. The format is described in docs/formats/metadata.md, section 10.
  *
  * <p>Thread safety: all methods may be called from any thread. Promises complete on the given loop, and fail with
- * {@link MetaException} or {@link MalformedMetadataException}.
+ * {@link io.daybook.base.seam.MetaException} or {@link MalformedMetadataException}.
  *
  * @param <T> the type of the value
  */

@@ -19,29 +19,29 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reasons why copies may be missing although no ledger is marked. They follow from the bookie registry and from the
- * bookies' own reports, so they do not depend on an auditor or on the lost-after delay.
+ * The reasons why ledgers may be under-replicated although none is marked for repair. They are derived from the bookie
+ * registry and from the bookies' own reports, so they do not depend on an auditor or on the lost-after delay.
  *
- * @param bookies the bookies whose copies cannot be counted on, ordered by id
+ * @param bookies the bookies whose copies may be missing or unavailable, ordered by id
  * @param hintedLedgers the number of ledgers for which a writer, reader or bookie has reported missing copies
  */
 public record CopyRisks(List<Risk> bookies, int hintedLedgers) {
     private static final int PARALLELISM = 64;
 
-    /** Why a bookie's copies cannot be counted on. */
+    /** Why a bookie's copies may be missing or unavailable. */
     public enum Kind {
         /** The bookie is not registered. */
         DOWN,
-        /** The bookie has lost data, and its ledgers have been neither counted nor marked. */
+        /** The bookie has lost data, and the affected ledgers have not yet been counted or marked for repair. */
         WIPED,
         /** The bookie has ledgers with lost or damaged entries. */
         SUSPECT
     }
 
     /**
-     * One bookie whose copies cannot be counted on.
+     * One bookie whose copies may be missing or unavailable.
      *
-     * @param problem the end of a sentence that starts with the bookie
+     * @param problem a phrase that follows the bookie's name in a message, such as "is down"
      */
     public record Risk(BookieId bookie, Kind kind, String problem) {
         /** Returns the risk of a bookie that is not registered. */
@@ -66,7 +66,7 @@ public record CopyRisks(List<Risk> bookies, int hintedLedgers) {
         return found;
     }
 
-    /** Returns these risks without the bookies that are down and not among {@code inUse}. */
+    /** Returns a copy that omits the bookies that are down and are not in {@code inUse}. */
     public CopyRisks withDownOnly(Set<BookieId> inUse) {
         return new CopyRisks(
                 bookies.stream()
@@ -76,10 +76,10 @@ public record CopyRisks(List<Risk> bookies, int hintedLedgers) {
     }
 
     /**
-     * Reads the risks. A bookie that is down is included until it is decommissioned, even if no ledger names it. May be
-     * called from any thread.
+     * Reads the current risks. A bookie that is down is included until it is decommissioned, even if no ledger lists
+     * it. May be called from any thread.
      *
-     * @param registry must be following the cluster
+     * @param registry a registry on which {@link BookieRegistry#follow} has completed
      */
     public static Promise<CopyRisks> read(MetaStore store, ClusterLayout cluster, BookieRegistry registry, Loop loop) {
         return Async.on(loop, () -> registry.all(loop)).thenCompose(known -> {

@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * The incarnations of bookies as the metadata store has them, each with the version of its node: while that is the same, a bookie has what it had (R2). Stock bookies
- * have none and are left out.
+ * Reads the incarnations of bookies together with the versions of their identity nodes. As long as its incarnation is
+ * unchanged, a bookie has not lost data (R2). BookKeeper bookies have no identity node and are omitted.
  */
 final class Incarnations {
     private final MetaStore store;

@@ -6,9 +6,14 @@ import java.util.TreeMap;
 import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
 
-/** Ids of many ledgers in little memory: a bit for each where they are close together, as they mostly are. Belongs to one loop. */
+/**
+ * A compact set of ledger ids. It uses about one bit per id when the ids are close together, as they usually are.
+ *
+ * <p>Thread safety: not thread-safe; an instance belongs to one loop.
+ */
 public final class LedgerSet {
-    private static final int BITS = 10; // of an id, within a block
+    // The number of low bits of an id that select its position within a block.
+    private static final int BITS = 10;
 
     private final TreeMap<Long, BitSet> blocks = new TreeMap<>();
 
@@ -31,7 +36,7 @@ public final class LedgerSet {
         return block != null && block.get(bit(ledger));
     }
 
-    /** The smallest id; there must be one. */
+    /** Returns the smallest id. The set must not be empty. */
     public long first() {
         Map.Entry<Long, BitSet> block = blocks.firstEntry();
         return (block.getKey() << BITS) + block.getValue().nextSetBit(0);
@@ -47,12 +52,12 @@ public final class LedgerSet {
         return blocks.isEmpty();
     }
 
-    /** Removes the ids that are not {@code wanted}. */
+    /** Removes the ids that do not match {@code wanted}. */
     public void retain(LongPredicate wanted) {
         stream().filter(wanted.negate()).forEach(this::remove);
     }
 
-    /** All ids, ascending, as of now. */
+    /** Returns a snapshot of all ids in ascending order. */
     public LongStream stream() {
         return LongStream.of(blocks.entrySet().stream()
                 .flatMapToLong(block -> block.getValue().stream().mapToLong(bit -> (block.getKey() << BITS) + bit))

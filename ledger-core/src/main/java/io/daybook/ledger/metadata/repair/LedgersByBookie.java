@@ -23,7 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which ledgers name which bookies. Read once from all records; later only what is new, was not closed, or may have been repaired since is read again. Belongs to its loop.
+ * An in-memory index from each bookie to the ledgers whose ensembles include it. The first {@link #refresh} reads the
+ * metadata of all ledgers. Later ones read only the ledgers that are new, were not closed, or were marked as stale.
+ *
+ * <p>Thread safety: not thread-safe; an instance belongs to its loop.
  */
 public final class LedgersByBookie {
     private static final Logger LOG = LoggerFactory.getLogger(LedgersByBookie.class);
@@ -33,29 +36,32 @@ public final class LedgersByBookie {
     private final Loop loop;
     private final Map<BookieId, LedgerSet> ledgers = new TreeMap<>();
     private final LedgerSet unreadable = new LedgerSet();
-    private LedgerSet settled = new LedgerSet(); // closed, and read since their last repair
+    // The closed ledgers whose indexed ensembles are current, so that a refresh can skip them.
+    private LedgerSet settled = new LedgerSet();
 
     public LedgersByBookie(LedgerMetadataStore records, Loop loop) {
         this.records = records;
         this.loop = loop;
     }
 
-    /** Bookies that are named by a ledger, or were. */
+    /** Returns the bookies in the index. This can include bookies that ledgers no longer list. */
     public Set<BookieId> bookies() {
         return Collections.unmodifiableSet(ledgers.keySet());
     }
 
-    /** Whether there are records that cannot be read: nobody knows which bookies those name. */
+    /** Returns whether any ledger has malformed metadata, so that its bookies are unknown. */
     public boolean hasUnreadable() {
         return !unreadable.isEmpty();
     }
 
-    /** The record of {@code ledger} may change though it is closed. */
+    /**
+     * Makes the next {@link #refresh} read {@code ledger} again, because a repair may change it although it is closed.
+     */
     public void markStale(LedgerId ledger) {
         settled.remove(ledger.value());
     }
 
-    /** The next {@link #refresh} reads everything, as the first one. */
+    /** Makes the next {@link #refresh} read all ledgers again. */
     public void markAllStale() {
         settled = new LedgerSet();
     }
@@ -95,6 +101,7 @@ public final class LedgersByBookie {
                 proceed);
     }
 
+    /** Returns whether any ensemble of the ledger includes {@code bookie}. */
     public static boolean listsBookie(LedgerMetadata record, BookieId bookie) {
         return record.fragments().stream()
                 .anyMatch(fragment -> fragment.bookies().contains(bookie));

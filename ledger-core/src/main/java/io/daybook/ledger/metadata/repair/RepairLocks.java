@@ -28,11 +28,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may repair a ledger: one at a time, stock software included. A lock ends with the session that took it, and a ledger's record is changed only
- * together with a look at the lock, in the same session (R74): who slept and lost it changes nothing any more.
+ * The locks that allow only one process, Daybook or BookKeeper, to repair a ledger at a time. A lock is an ephemeral
+ * node. A repair changes the ledger's metadata only in a transaction that checks the lock, within the lock's session
+ * (R74). A process that has lost its lock during a pause therefore cannot change the ledger.
  *
- * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named, and fail with {@link MetaException} or {@link
- * MalformedMetadataException}.
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
+ * {@link MetaException} or {@link io.daybook.ledger.metadata.MalformedMetadataException}.
  */
 public final class RepairLocks {
 
@@ -42,7 +43,11 @@ public final class RepairLocks {
     private final Incarnations incarnations;
     private final byte[] holder;
 
-    /** @param holder who takes the locks, for people who look at them */
+    /**
+     * Creates the locks of one bookie.
+     *
+     * @param holder the bookie id that is written into the lock nodes, as information for operators
+     */
     public RepairLocks(MetaStore store, ClusterLayout layout, BookieId holder) {
         this.store = store;
         this.layout = layout;
@@ -53,13 +58,13 @@ public final class RepairLocks {
     }
 
     /**
-     * A lock that was taken.
+     * An acquired lock.
      *
-     * @param session whose end is the lock's
+     * @param session the session that owns the lock node; the lock is lost when that session ends
      */
     public record Lock(LedgerId ledger, long session) {}
 
-    /** Takes the lock of {@code ledger}; null if somebody has it. */
+    /** Tries to acquire the lock of {@code ledger}. Completes with null if the lock is already held. */
     public Promise<@Nullable Lock> take(LedgerId ledger, Loop loop) {
         long session = store.sessionId();
         String path = tree.lock(ledger);
@@ -76,7 +81,10 @@ public final class RepairLocks {
                 });
     }
 
-    /** Gives a lock back, however long that takes: it would stay as long as the session. One that is lost is left alone. */
+    /**
+     * Releases a lock, unless it has been lost. Retries without a deadline, because the lock would otherwise remain
+     * until the session ends.
+     */
     public Promise<Void> release(Lock lock, Loop loop) {
         String path = tree.lock(lock.ledger());
         return MetaFailures.untilAnswered(
@@ -97,7 +105,10 @@ public final class RepairLocks {
         return MetaFailures.untilAnswered(loop, () -> store.getLinearizable(path, loop));
     }
 
-    /** The incarnations of {@code bookies}, to be read before anything is copied there; a stock bookie has none. */
+    /**
+     * Reads the incarnations of {@code bookies}, which must happen before any entry is copied to them. BookKeeper
+     * bookies have no incarnation and are omitted.
+     */
     public Promise<SortedMap<BookieId, Long>> incarnations(Collection<BookieId> bookies, Loop loop) {
         return Async.on(loop, () -> incarnations.of(bookies, loop).thenApply(RepairLocks::numbers));
     }
@@ -109,12 +120,14 @@ public final class RepairLocks {
     }
 
     /**
-     * Replaces the record of the locked ledger if it still has the version that {@code next} was derived from, the lock is still held, and the bookies that got copies have
-     * lost nothing since: one write. Its outcome is known (R7).
+     * Replaces the metadata of the locked ledger in one transaction, provided that its node still has
+     * {@code expectedVersion}, the lock is still held, and no target bookie has lost data. A lost response is resolved
+     * by reading the node back (R7).
      *
-     * <p>Fails, with nothing written, with NO_NODE if the lock is lost, and with BAD_VERSION if a bookie has lost data.
+     * <p>Fails without writing anything with NO_NODE if the lock is lost, and with BAD_VERSION if a target has lost
+     * data.
      *
-     * @param targets what {@link #incarnations} said of the bookies that got copies
+     * @param targets the result of {@link #incarnations} for the bookies that have received copies
      */
     public Promise<CasOutcome> compareAndSet(
             Lock lock, LedgerMetadata next, int expectedVersion, SortedMap<BookieId, Long> targets, Loop loop) {

@@ -8,13 +8,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A ledger that lacks copies.
+ * The mark of an under-replicated ledger.
  *
- * @param ledger which one
- * @param missing the bookies whose copies are missing, each with what is known of the reasons: nothing if other software made the mark
- * @param sinceMillis when it was marked first, ms since the epoch; 0 if nobody told
- * @param version of the node: grows when something is added
- * @param obstacle why it could not be repaired when that was tried last, empty if nobody told
+ * @param ledger the id of the ledger
+ * @param missing the bookies whose copies are missing, with the reasons; there are no reasons if BookKeeper wrote the
+ *     mark
+ * @param sinceMillis when the ledger was first marked, in milliseconds since the epoch; 0 if unknown
+ * @param version the version of the node, which increases when the mark is changed
+ * @param obstacle why the last repair attempt has failed, or an empty string
  */
 public record RepairMark(
         LedgerId ledger,
@@ -27,7 +28,7 @@ public record RepairMark(
         missing = Collections.unmodifiableSortedMap(new TreeMap<>(missing));
     }
 
-    /** One of which nobody told why it could not be repaired. */
+    /** Creates a mark without a recorded repair failure. */
     public RepairMark(LedgerId ledger, SortedMap<BookieId, Set<RepairReason>> missing, long sinceMillis, int version) {
         this(ledger, missing, sinceMillis, version, "");
     }

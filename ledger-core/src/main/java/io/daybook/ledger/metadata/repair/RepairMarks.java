@@ -23,13 +23,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ledgers that lack copies, as stock software marks them, so that ours and stock auto-recovery can work beside each other. Why a bookie is named in a
- * mark stands in a note of our own, since stock software refuses a mark with fields that it does not know. Format: docs/formats/metadata.md, section 10.
+ * Stores the marks of under-replicated ledgers in BookKeeper's format, so that Daybook's and BookKeeper's auto-recovery
+ * can run together. The reasons for a mark are stored in a separate note, because BookKeeper rejects a mark with
+ * unknown fields. The format is described in docs/formats/metadata.md, section 10.
  *
- * <p>Every change is conditional on what was read, and several at once lose nothing (R6).
+ * <p>Every change is a compare-and-set, so concurrent changes are not lost (R6).
  *
- * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named, and fail with {@link MetaException} or {@link
- * MalformedMetadataException}.
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
+ * {@link io.daybook.base.seam.MetaException} or {@link io.daybook.ledger.metadata.MalformedMetadataException}.
  */
 public final class RepairMarks {
 
@@ -45,12 +46,17 @@ public final class RepairMarks {
         this.reasons = new LedgerNotes(store, layout, "marks");
     }
 
-    /** Makes the tree of marks if there is none; before anything else. Fails with REFUSED if there is one that we do not know. */
+    /**
+     * Creates the directories for repair if they are missing, and must be called first. Fails with REFUSED if they
+     * exist with an unknown layout.
+     */
     public Promise<Void> prepare(Loop loop) {
         return tree.prepare(store, loop);
     }
 
-    /** Marks {@code ledger} as lacking the copies of {@code bookies}. Nothing is written if the mark already says so. */
+    /**
+     * Marks {@code ledger} as lacking the copies on {@code bookies}. Writes nothing if the mark already covers that.
+     */
     public Promise<Void> add(
             LedgerId ledger, Collection<BookieId> bookies, RepairReason reason, long nowMillis, Loop loop) {
         return add(ledger, List.copyOf(bookies), reason, nowMillis, false, loop);
@@ -68,7 +74,7 @@ public final class RepairMarks {
 
     private Promise<Void> add(
             LedgerId ledger, List<BookieId> bookies, RepairReason reason, long nowMillis, boolean renew, Loop loop) {
-        // A repair in flight has not seen a new reason either.
+        // A new reason also changes the version of the mark, because a repair in flight has not seen that reason.
         boolean[] rewrite = {renew};
         return reasons.update(
                         ledger,
@@ -98,7 +104,7 @@ public final class RepairMarks {
                 loop);
     }
 
-    /** The mark of {@code ledger}, null if it has none. */
+    /** Reads the mark of {@code ledger}. Completes with null if there is none. */
     public Promise<@Nullable RepairMark> read(LedgerId ledger, Loop loop) {
         String path = tree.mark(ledger);
         return Async.on(
@@ -121,7 +127,10 @@ public final class RepairMarks {
         return new RepairMark(ledger, missing, record.getCtime(), node.version(), obstacle);
     }
 
-    /** Notes for people why the ledger of {@code mark} could not be repaired; nothing is written if that is known, or the mark is gone. */
+    /**
+     * Records for operators why the repair of a ledger has failed. Writes nothing if the same text is already recorded
+     * or the mark has been removed.
+     */
     public Promise<Void> recordFailure(RepairMark mark, String obstacle, Loop loop) {
         String line = RepairNoteFormat.line(obstacle);
         if (line.equals(mark.obstacle())) {
@@ -137,8 +146,11 @@ public final class RepairMarks {
     }
 
     /**
-     * The marked ledgers, ascending; marks made or removed meanwhile may be among them. Complete or failed. It goes by the folders, whose names are the id, so that
-     * many marks cost few reads; a folder may be empty.
+     * Lists the marked ledgers in ascending order, and fails rather than return an incomplete list. Marks that are
+     * created or removed during the call may or may not be included.
+     *
+     * <p>The ids are taken from the directory names, which saves one read per mark. The result can therefore include a
+     * ledger whose directory is empty.
      */
     public Promise<List<LedgerId>> list(Loop loop) {
         return Async.on(
@@ -153,7 +165,7 @@ public final class RepairMarks {
                                 .toList()));
     }
 
-    /** Folders that hold marks, as the digits that their paths have, below that of {@code digits}. */
+    /** Lists the innermost directories below the one for the id prefix {@code digits}, as hexadecimal ledger ids. */
     private Promise<List<String>> folders(String digits, Loop loop) {
         return store.children(tree.folder(digits), loop).thenCompose(names -> {
             List<String> below = (names == null ? List.<String>of() : names)
@@ -166,17 +178,20 @@ public final class RepairMarks {
         });
     }
 
-    /** Removes the folders of a ledger that has no mark, which {@link #list} would go on naming. */
+    /** Deletes the empty directories of a ledger that has no mark, so that {@link #list} no longer returns it. */
     public Promise<Void> removeEmptyDirectories(LedgerId ledger, Loop loop) {
         return writes.deleteEmptyParents(tree.mark(ledger), tree.marks(), loop);
     }
 
-    /** Calls {@code changed} soon after the first mark was made or the last one removed, and now and then between. */
+    /** Calls {@code changed} soon after the first mark is created or the last one is removed, and after some others. */
     public MetaStore.Watch watch(Runnable changed, Loop loop) {
         return store.watch(tree.marks(), changed, loop);
     }
 
-    /** Takes {@code bookie} out of the mark of {@code ledger}, if it is there only because it had left the register; what is known to be missing stays. */
+    /**
+     * Removes {@code bookie} from the mark of {@code ledger} if its only reason is {@link RepairReason#GONE}. A bookie
+     * that is known to lack entries stays in the mark.
+     */
     public Promise<Void> withdraw(LedgerId ledger, BookieId bookie, Loop loop) {
         return read(ledger, loop).thenCompose(mark -> {
             if (mark == null || !Set.of(RepairReason.GONE).equals(mark.missing().get(bookie))) {
@@ -190,17 +205,18 @@ public final class RepairMarks {
                     .filter(other -> !other.equals(bookie))
                     .forEach(other -> record.addReplica(other.value()));
             record.setCtime(mark.sinceMillis());
+            // After a concurrent change, the mark stays as it is. The repair will find that the copies exist.
             return writes.cas(tree.mark(ledger), RepairPaths.encode(record.build()), mark.version(), loop)
                     .thenCompose(outcome -> outcome instanceof WriteOutcome.Applied
                             ? reasons.update(ledger, note -> RepairNoteFormat.without(note, bookie), loop)
-                            : loop.<Void>completed(null)); // somebody has changed it: who repairs it finds the copies
+                            : loop.<Void>completed(null));
         });
     }
 
     /**
-     * Removes a mark whose ledger has its copies again.
+     * Removes the mark of a ledger that is fully replicated again.
      *
-     * @return false if something was added since it was read, which is still to be done
+     * @return a promise of false if the mark has changed since it was read, so that the ledger must be repaired again
      */
     public Promise<Boolean> remove(RepairMark mark, Loop loop) {
         return writes.delete(tree.mark(mark.ledger()), mark.version(), loop)

@@ -10,8 +10,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The note beside a mark: why each bookie is named there, and why the ledger could not be repaired. A line per bookie and reason, and one for the obstacle; lines that cannot be read say nothing, since
- * nothing depends on them.
+ * Encodes and decodes the note that accompanies a repair mark. It has one line per bookie and reason, and optionally
+ * one {@code obstacle} line that says why the last repair has failed. Malformed lines are ignored.
  */
 final class RepairNoteFormat {
     private static final String OBSTACLE = "obstacle\t";
@@ -43,7 +43,7 @@ final class RepairNoteFormat {
         return encode(reasons, obstacle(data));
     }
 
-    /** Why the ledger could not be repaired, empty if nobody told. */
+    /** Returns why the last repair has failed, or an empty string if no failure is recorded. */
     static String obstacle(byte[] data) {
         return new String(data, StandardCharsets.UTF_8)
                 .lines()
@@ -57,7 +57,7 @@ final class RepairNoteFormat {
         return encode(decode(data), obstacle);
     }
 
-    /** {@code obstacle} as it can be noted: one line of bounded length. */
+    /** Converts {@code obstacle} to a single line of limited length. */
     static String line(String obstacle) {
         String line = obstacle.replaceAll("\\s+", " ");
         return line.length() <= OBSTACLE_CHARS_MAX ? line : line.substring(0, OBSTACLE_CHARS_MAX) + "…";

@@ -19,16 +19,18 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
 /**
- * Where stock software keeps what is to be repaired, who repairs it and who is the auditor; and the form of the texts there, protobuf text. Format:
+ * The paths below BookKeeper's {@code underreplication} node, which hold the marks, the repair locks and the auditor
+ * election. Also encodes and decodes the protobuf text in those nodes. The format is described in
  * docs/formats/metadata.md, section 10.
  */
 final class RepairPaths {
     private static final MarkLayoutRecord LAYOUT =
             MarkLayoutRecord.newBuilder().setType("BASIC").setVersion(1).build();
-    /** Hexadecimal digits of an id. */
+    /** The number of hexadecimal digits in a ledger id. */
     static final int DIGITS = 16;
 
-    private static final int LEVEL = 4; // digits in the name of a folder
+    // The number of digits in the name of a directory.
+    private static final int LEVEL = 4;
 
     private final String root;
 
@@ -36,7 +38,7 @@ final class RepairPaths {
         this.root = layout.root() + "/underreplication";
     }
 
-    /** Parent of the marks: four levels of four hexadecimal digits, then one node per ledger. */
+    /** Returns the root of the marks. Below it are four levels of directories, and then one node per ledger. */
     String marks() {
         return root + "/ledgers";
     }
@@ -45,7 +47,7 @@ final class RepairPaths {
         return folder(HexFormat.of().toHexDigits(ledger.value())) + "/" + name(ledger);
     }
 
-    /** The folder of the ids that begin with {@code digits}, a multiple of four. */
+    /** Returns the directory for the ids that start with {@code digits}, whose length must be a multiple of four. */
     String folder(String digits) {
         StringBuilder path = new StringBuilder(marks());
         for (int i = 0; i < digits.length(); i += LEVEL) {
@@ -54,7 +56,7 @@ final class RepairPaths {
         return path.toString();
     }
 
-    /** Whether {@code name} is that of such a folder. */
+    /** Returns whether {@code name} is a valid name for a directory of marks. */
     static boolean isFolder(String name) {
         return name.length() == LEVEL && name.chars().allMatch(c -> c >= '0' && c <= '9' || c >= 'a' && c <= 'f');
     }
@@ -67,7 +69,7 @@ final class RepairPaths {
         return root + "/auditorelection";
     }
 
-    /** There while repair is switched off. */
+    /** Returns the path of the node that exists while repair is disabled. */
     String disabled() {
         return root + "/disable";
     }
@@ -80,7 +82,7 @@ final class RepairPaths {
         return "urL" + LedgerTree.padded(ledger.value(), 10);
     }
 
-    /** Makes the tree if it is missing. Fails with REFUSED if software that we do not know has made another one. */
+    /** Creates the directories and LAYOUT if they are missing. Fails with REFUSED if LAYOUT has unknown content. */
     Promise<Void> prepare(MetaStore store, Loop loop) {
         ConditionalWrites writes = new ConditionalWrites(store);
         String path = root + "/LAYOUT";
@@ -98,7 +100,7 @@ final class RepairPaths {
                                             .equals(LAYOUT)) {
                                 throw new MetaException(
                                         Kind.REFUSED,
-                                        "the marks of ledgers to be repaired at %s have a layout that is not known here; repair them with the software that made them"
+                                        "the marks of under-replicated ledgers at %s have an unknown layout; repair the ledgers with the software that wrote the marks"
                                                 .formatted(root));
                             }
                         }));
@@ -108,7 +110,11 @@ final class RepairPaths {
         return TextFormat.printer().printToString(record).getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Reads the text at {@code path} into {@code record}; fails with {@link MalformedMetadataException}. */
+    /**
+     * Parses the content of the node at {@code path} into a builder, and returns that builder.
+     *
+     * @throws MalformedMetadataException if the text is invalid or lacks a required field
+     */
     static <B extends Message.Builder> B decode(String path, byte[] data, B record) {
         try {
             TextFormat.merge(new String(data, StandardCharsets.UTF_8), record);

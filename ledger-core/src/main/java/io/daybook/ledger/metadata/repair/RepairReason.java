@@ -3,17 +3,17 @@ package io.daybook.ledger.metadata.repair;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Why a ledger is marked as lacking the copies of a bookie (R77a). */
+/** The reason why a bookie is listed in the mark of an under-replicated ledger (R77a). */
 public enum RepairReason {
-    /** The bookie is not registered any more. */
+    /** The bookie is no longer registered. */
     GONE("left the register"),
-    /** The bookie may be well, but lacks some entries: a writer went on without it, or a reader missed them. */
+    /** The bookie lacks some entries, because a writer continued without it or a reader did not find them there. */
     INCOMPLETE("lacks entries"),
-    /** The bookie lists entries that it cannot read, or whose checksums are wrong. */
+    /** The bookie has entries that it cannot read, or whose checksums are wrong. */
     DAMAGED("has unreadable entries"),
-    /** The bookie is well, but stands in the same zone or rack as other copies although there are others. */
+    /** The bookie is in the same zone or rack as other copies, although a better placement is available. */
     CROWDED("stands too close to other copies"),
-    /** The bookie is well, but an operator wants its copies to be elsewhere. */
+    /** An operator is draining the bookie. */
     LEAVING("is being emptied");
 
     private final String description;
@@ -22,18 +22,18 @@ public enum RepairReason {
         this.description = description;
     }
 
-    /** For people, with the bookie as the subject. */
+    /** Returns a phrase that follows the bookie's name in a message. */
     public String description() {
         return description;
     }
 
-    /** As it is written. */
+    /** Returns the name that is stored in metadata. */
     @Override
     public String toString() {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** The reason written as {@code word}, null if there is none such. */
+    /** Returns the reason with the given stored name, or null if there is none. */
     static @Nullable RepairReason of(String word) {
         for (RepairReason reason : values()) {
             if (reason.toString().equals(word)) {

@@ -17,11 +17,12 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
 /**
- * What operators tell all auto-recovery of a cluster, ours and stock: whether it is on, and how long a bookie may be away before its ledgers are repaired.
- * Writing the delay anew, also the same one, has the auditor look at once.
+ * The cluster-wide settings of auto-recovery, which Daybook and BookKeeper share: whether repair is enabled, and the
+ * lost-after delay for which a bookie may be down before its ledgers are re-replicated. Every write of the delay, even
+ * with the same value, triggers an immediate audit.
  *
- * <p><b>Threads.</b> Safe from any thread; promises complete on the loop named, and fail with {@link MetaException} or {@link
- * MalformedMetadataException}.
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
+ * {@link io.daybook.base.seam.MetaException} or {@link MalformedMetadataException}.
  */
 public final class RepairSettings {
     private static final byte[] EMPTY = {};
@@ -37,31 +38,35 @@ public final class RepairSettings {
         this.tree = new RepairPaths(layout);
     }
 
-    /** Whether repair is on. */
+    /** Reads whether repair is enabled. */
     public Promise<Boolean> isEnabled(Loop loop) {
         return Async.on(loop, () -> store.getLinearizable(tree.disabled(), loop).thenApply(node -> node == null));
     }
 
-    /** Switches repair on or off, for all bookies. */
-    public Promise<Void> setEnabled(boolean isEnabled, Loop loop) {
+    /** Enables or disables repair on all bookies. */
+    public Promise<Void> setEnabled(boolean enabled, Loop loop) {
         String path = tree.disabled();
         return Async.on(
                 loop,
                 () -> tree.prepare(store, loop)
                         .thenCompose(ready -> store.getLinearizable(path, loop))
                         .thenCompose(node -> {
-                            if ((node == null) == isEnabled) {
+                            if ((node == null) == enabled) {
                                 return loop.completed(null);
                             }
                             Promise<WriteOutcome> write = node == null
                                     ? writes.create(
                                             path, EMPTY, Mode.PERSISTENT, ConditionalWrites.OwnWriteCheck.NEVER, loop)
                                     : writes.delete(path, node.version(), loop);
-                            return write.thenAccept(done -> {}); // of two who want the same, both are right
+                            // A conflict means that another process has made the same change.
+                            return write.thenAccept(done -> {});
                         }));
     }
 
-    /** How long a bookie may be away; the version grows with each write, whatever was written. {@code initial} is written if nothing was before. */
+    /**
+     * Reads the lost-after delay, and stores {@code initial} if none is set. The version increases with every write,
+     * even if the value stays the same.
+     */
     public Promise<Versioned<Duration>> delay(Duration initial, Loop loop) {
         String path = tree.delay();
         byte[] data = text(initial);
@@ -76,20 +81,23 @@ public final class RepairSettings {
                                                 : new Versioned<>(initial, 0))));
     }
 
-    /** Sets how long a bookie may be away, to the second, whatever was there, and has the auditor look at once, for all bookies that are away now. */
+    /**
+     * Sets the lost-after delay, in whole seconds. This also triggers an immediate audit of the bookies that are down.
+     */
     public Promise<Void> setDelay(Duration delay, Loop loop) {
         String path = tree.delay();
         byte[] data = text(delay);
         return Async.on(
                 loop,
+                // A conflict is ignored: the competing write triggers the audit too.
                 () -> store.getLinearizable(path, loop)
                         .thenCompose(node -> node == null
                                 ? writes.create(path, data, loop)
                                 : writes.cas(path, data, node.version(), loop))
-                        .thenAccept(done -> {})); // if somebody else was first, the auditor looks too
+                        .thenAccept(done -> {}));
     }
 
-    /** Calls {@code changed} soon after either was written. */
+    /** Calls {@code changed} soon after either setting has been written. */
     public MetaStore.Watch watch(Runnable changed, Loop loop) {
         MetaStore.Watch disabled = store.watch(tree.disabled(), changed, loop);
         MetaStore.Watch delay = store.watch(tree.delay(), changed, loop);
@@ -107,7 +115,7 @@ public final class RepairSettings {
         String text = new String(node.data(), StandardCharsets.UTF_8);
         if (text.isEmpty() || text.length() > SECONDS_DIGITS_MAX || !LedgerTree.digits(text, text.length())) {
             throw new MalformedMetadataException(
-                    "the delay of repairs at %s is '%s', not a number of seconds".formatted(tree.delay(), text), null);
+                    "the repair delay at %s is '%s', which is not a number of seconds".formatted(tree.delay(), text), null);
         }
         return new Versioned<>(Duration.ofSeconds(Long.parseLong(text)), node.version());
     }

@@ -56,19 +56,19 @@ public record ScrubState(
         failure = RepairNoteFormat.line(failure);
     }
 
-    /** Returns the store of these values. */
+    /** Returns the store that holds this state for each bookie. */
     public static BookieStateStore<ScrubState> in(MetaStore store, ClusterLayout layout) {
         return new BookieStateStore<>(store, layout.ownRoot() + "/scrubs", ScrubState::decode, ScrubState::encode);
     }
 
-    /** Returns the state that requests a scrub. A scrub that is pending is not restarted. */
+    /** Returns the state after a scrub has been requested. A scrub that is already pending is not restarted. */
     public ScrubState requested() {
         return phase == Phase.PENDING ? this : new ScrubState(run + 1, Phase.PENDING, 0, 0, 0, 0, 0, List.of(), "");
     }
 
     /**
-     * Returns the state that requests a scrub and reports damage that is already known. A bookie that starts makes these
-     * ledgers suspect before it serves any request.
+     * Returns the state after a scrub has been requested for a bookie with known damage. On its next start, the bookie
+     * marks these ledgers as suspect before it serves any request.
      */
     public ScrubState requested(Collection<LedgerId> knownDamage) {
         SortedSet<LedgerId> all = new TreeSet<>(knownDamage);

@@ -5,17 +5,17 @@ import io.daybook.ledger.metadata.ClusterLayout;
 import java.util.Map;
 
 /**
- * A bookie's own report of the ledgers of which it may lack entries. A bookie that has not reported for its current
- * incarnation has lost data and has not yet counted the ledgers.
+ * A bookie's own count of its suspect ledgers, which are those of which it may have lost entries. If there is no report
+ * for the bookie's current incarnation, the bookie has lost data and has not yet counted them.
  *
- * @param incarnation of the bookie when it counted
- * @param ledgers the number of suspect ledgers whose metadata names the bookie
+ * @param incarnation the incarnation of the bookie when it counted
+ * @param ledgers the number of suspect ledgers whose metadata lists the bookie
  */
 public record SuspectReport(long incarnation, long ledgers) {
     /** The feature in the registration of a bookie that writes this report. */
     public static final String FEATURE = "suspect-report";
 
-    /** Returns the store of these values. */
+    /** Returns the store that holds this report for each bookie. */
     public static BookieStateStore<SuspectReport> in(MetaStore store, ClusterLayout layout) {
         return new BookieStateStore<>(
                 store,

@@ -15,24 +15,33 @@ import java.util.concurrent.locks.LockSupport;
 import org.apache.zookeeper.client.HostProvider;
 
 /**
- * Where one of ZooKeeper's clients looks for a server: every address that the servers' names have, in turn. The names are looked up again for each
- * round, so that servers may move.
+ * Supplies a ZooKeeper client with the addresses to connect to. It cycles through all addresses of all servers, and
+ * resolves the host names again for each round, so that servers can move.
  *
- * <p><b>Threads.</b> {@link #next} belongs to the client's sending thread, which it may block.
+ * <p>Thread safety: {@link #next} runs on the client's send thread, which it may block.
  */
 final class ServerAddresses implements HostProvider {
     private final List<HostPort> servers;
-    private final Deque<InetSocketAddress> left; // of this round
-    private final int size; // each address gets this part of the session's time to answer
+    // The addresses that remain in this round.
+    private final Deque<InetSocketAddress> left;
+    // ZooKeeper divides the session timeout by this number to get the connect timeout for one address.
+    private final int size;
 
-    /** @param first the addresses of the first round, in their order */
+    /**
+     * Creates a provider for one client.
+     *
+     * @param first the addresses of the first round, in order
+     */
     ServerAddresses(List<HostPort> servers, List<InetSocketAddress> first) {
         this.servers = servers;
         this.left = new ArrayDeque<>(first);
         this.size = first.size();
     }
 
-    /** All addresses of {@code servers}, in random order, so that clients spread; a name without any stands for itself. */
+    /**
+     * Resolves all addresses of {@code servers}, and shuffles them to spread the clients over the servers. An unknown
+     * host name yields an unresolved address.
+     */
     static List<InetSocketAddress> lookUp(List<HostPort> servers) {
         List<InetSocketAddress> found = new ArrayList<>();
         for (HostPort server : servers) {
@@ -64,11 +73,11 @@ final class ServerAddresses implements HostProvider {
 
     @Override
     public void onConnected() {
-        // the round goes on with the next address when this connection is lost
+        // Nothing to do: when this connection is lost, the round continues with the next address.
     }
 
     @Override
     public boolean updateServerList(Collection<InetSocketAddress> changed, InetSocketAddress current) {
-        throw new UnsupportedOperationException("the servers are those of the metadata URI");
+        throw new UnsupportedOperationException("the servers are fixed by the metadata URI");
     }
 }

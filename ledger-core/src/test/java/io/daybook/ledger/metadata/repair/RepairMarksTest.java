@@ -199,7 +199,7 @@ final class RepairMarksTest {
 
         assertThatThrownBy(() -> world.await(marks.prepare(loop)))
                 .isInstanceOf(MetaException.class)
-                .hasMessageContaining("layout that is not known here");
+                .hasMessageContaining("have an unknown layout");
     }
 
     @Test
