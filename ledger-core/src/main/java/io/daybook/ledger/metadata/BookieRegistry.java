@@ -30,7 +30,7 @@ public final class BookieRegistry implements AutoCloseable {
     private final String cookies;
     private final String root;
 
-    private volatile @Nullable LiveMembership live;
+    private volatile @Nullable LiveMembership liveMembership;
 
     public BookieRegistry(MetaStore store, ClusterLayout layout) {
         this.store = store;
@@ -47,24 +47,24 @@ public final class BookieRegistry implements AutoCloseable {
      * @return a promise of the first list. It fails if the first read fails, but the registry keeps retrying.
      */
     public Promise<Membership> follow(Loop loop) {
-        LiveMembership begun = new LiveMembership(store, root, loop);
-        live = begun;
-        return begun.start();
+        LiveMembership started = new LiveMembership(store, root, loop);
+        liveMembership = started;
+        return started.start();
     }
 
     /** Returns the list from the last read, or {@link Membership#UNKNOWN} until {@link #follow} has completed. */
     public Membership members() {
-        LiveMembership kept = live;
-        return kept == null ? Membership.UNKNOWN : kept.members();
+        LiveMembership tracker = liveMembership;
+        return tracker == null ? Membership.UNKNOWN : tracker.members();
     }
 
     /** Calls {@code changed} on {@code loop} after each change of {@link #members}. Requires {@link #follow}. */
     public MetaStore.Watch watch(Runnable changed, Loop loop) {
-        LiveMembership kept = live;
-        if (kept == null) {
+        LiveMembership tracker = liveMembership;
+        if (tracker == null) {
             throw new IllegalStateException("cannot watch the bookie registry before follow() has been called");
         }
-        return kept.watch(changed, loop);
+        return tracker.watch(changed, loop);
     }
 
     /**
@@ -100,8 +100,8 @@ public final class BookieRegistry implements AutoCloseable {
                         .thenCompose(node -> node != null
                                 ? loop.<@Nullable RegisteredBookie>completed(decoded(bookie, false, node))
                                 : store.get(path(bookie, true), loop)
-                                        .thenApply(
-                                                retired -> retired == null ? null : decoded(bookie, true, retired))));
+                                        .thenApply(readOnlyNode ->
+                                                readOnlyNode == null ? null : decoded(bookie, true, readOnlyNode))));
     }
 
     /** Lists the bookies that have a cookie, ordered by id: all that have joined and were not decommissioned. */
@@ -126,16 +126,17 @@ public final class BookieRegistry implements AutoCloseable {
     public Promise<Boolean> register(BookieId bookie, BookieServiceInfo info, boolean readOnly, Loop loop) {
         byte[] data = info.encode();
         String path = path(bookie, readOnly);
-        ConditionalWrites.OwnWriteCheck claim = (node, replyLost) -> own(node) && Arrays.equals(node.data(), data);
+        ConditionalWrites.OwnWriteCheck ownWriteCheck =
+                (node, replyLost) -> isOwnedByThisSession(node) && Arrays.equals(node.data(), data);
         return Async.on(
                 loop,
                 () -> (readOnly ? writes.ensure(root + "/readonly", loop) : loop.<Void>completed(null))
-                        .thenCompose(ready -> writes.create(path, data, Mode.EPHEMERAL, claim, loop))
+                        .thenCompose(ready -> writes.create(path, data, Mode.EPHEMERAL, ownWriteCheck, loop))
                         .thenCompose(outcome -> {
                             if (!(outcome instanceof WriteOutcome.Conflict other)) {
                                 return loop.completed(true);
                             }
-                            return own(other.current())
+                            return isOwnedByThisSession(other.current())
                                     ? writes.cas(path, data, other.current().version(), loop)
                                             .thenApply(updated -> updated instanceof WriteOutcome.Applied)
                                     : loop.completed(false);
@@ -151,7 +152,7 @@ public final class BookieRegistry implements AutoCloseable {
      */
     public Promise<Boolean> move(BookieId bookie, BookieServiceInfo info, boolean readOnly, Loop loop) {
         return register(bookie, info, readOnly, loop)
-                .thenCompose(entered -> entered ? remove(bookie, !readOnly, loop) : loop.completed(false));
+                .thenCompose(registered -> registered ? remove(bookie, !readOnly, loop) : loop.completed(false));
     }
 
     /** Removes the nodes that the current session has created for {@code bookie} from both lists. */
@@ -169,9 +170,9 @@ public final class BookieRegistry implements AutoCloseable {
     /** Stops following the registry. Does not close the metadata store. */
     @Override
     public void close() {
-        LiveMembership kept = live;
-        if (kept != null) {
-            kept.close();
+        LiveMembership tracker = liveMembership;
+        if (tracker != null) {
+            tracker.close();
         }
     }
 
@@ -181,12 +182,12 @@ public final class BookieRegistry implements AutoCloseable {
         return Async.on(
                 loop,
                 () -> store.getLinearizable(path, loop)
-                        .thenCompose(node -> node == null || !own(node)
+                        .thenCompose(node -> node == null || !isOwnedByThisSession(node)
                                 ? loop.completed(node == null)
                                 : writes.delete(path, node.version(), loop).thenApply(removed -> true)));
     }
 
-    private boolean own(Node node) {
+    private boolean isOwnedByThisSession(Node node) {
         return node.ephemeralOwner() == store.sessionId();
     }
 

@@ -28,7 +28,7 @@ public record BookieServiceInfo(List<Endpoint> endpoints, SortedMap<String, Stri
     public static final String FEATURES = "daybook.features";
 
     /** The id of the admin endpoint, which is the same as in BookKeeper. */
-    private static final String ADMIN = "httpserver";
+    private static final String ADMIN_ENDPOINT_ID = "httpserver";
 
     /** The feature of a bookie that writes a fence to disk before it responds to the fencing request (R24). */
     public static final String DURABLE_FENCE = "durable-fence";
@@ -97,7 +97,7 @@ public record BookieServiceInfo(List<Endpoint> endpoints, SortedMap<String, Stri
     /** Returns a copy with an additional admin endpoint at {@code address}. */
     public BookieServiceInfo withAdmin(HostPort address) {
         List<Endpoint> all = new ArrayList<>(endpoints);
-        all.add(new Endpoint(ADMIN, address.host(), address.port(), "http", List.of(), List.of()));
+        all.add(new Endpoint(ADMIN_ENDPOINT_ID, address.host(), address.port(), "http", List.of(), List.of()));
         return new BookieServiceInfo(all, properties);
     }
 
@@ -154,13 +154,13 @@ public record BookieServiceInfo(List<Endpoint> endpoints, SortedMap<String, Stri
 
     /** Returns the address of the admin server, or null if there is none. */
     public @Nullable HostPort admin() {
-        return address(endpoint -> endpoint.id().equals(ADMIN));
+        return address(endpoint -> endpoint.id().equals(ADMIN_ENDPOINT_ID));
     }
 
     /** Returns the address of the first matching endpoint, or null if there is none or its address is invalid. */
-    private @Nullable HostPort address(Predicate<Endpoint> those) {
+    private @Nullable HostPort address(Predicate<Endpoint> filter) {
         for (Endpoint endpoint : endpoints) {
-            if (those.test(endpoint)) {
+            if (filter.test(endpoint)) {
                 boolean usable = !endpoint.host().isEmpty() && endpoint.port() > 0 && endpoint.port() <= 65_535;
                 return usable ? new HostPort(endpoint.host(), endpoint.port()) : null;
             }

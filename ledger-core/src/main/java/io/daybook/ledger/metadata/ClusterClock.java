@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterClock implements CheckedClock, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterClock.class);
-    private static final Duration INTERVAL = Duration.ofMinutes(1);
+    private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
     private static final long TOLERANCE_MILLIS = TOLERANCE.toMillis();
     private static final String VOTER_PREFIX = "bookie-";
     private static final int VOTERS_MAX = 9;
@@ -74,7 +74,7 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     private final PeriodicTask checks;
 
     private volatile @Nullable Estimate estimate;
-    private volatile @Nullable Estimate stale;
+    private volatile @Nullable Estimate estimateBeforeJump;
     private volatile MetaStore.@Nullable Watch sessionWatch;
     private boolean skewed;
 
@@ -93,8 +93,8 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
         this.loop = loop;
         this.local = local;
         this.skewSeconds = metrics.gauge("daybook.clock.skew.seconds", "role", role);
-        this.checks =
-                new PeriodicTask(loop, "comparison with the clock of the metadata store", INTERVAL, this::runCheck);
+        this.checks = new PeriodicTask(
+                loop, "comparison with the clock of the metadata store", CHECK_INTERVAL, this::runCheck);
     }
 
     /**
@@ -149,7 +149,7 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
         if (last == null) {
             return now;
         }
-        checkIfStepped(last, now);
+        checkIfJumped(last, now);
         long expected = last.bestMillis() + last.elapsedMillis(local);
         return Math.abs(now - expected) <= TOLERANCE_MILLIS ? now : expected;
     }
@@ -168,7 +168,7 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
             return now;
         }
         long latest = Math.max(millis(), last.latestMillis() + last.elapsedMillis(local));
-        return checkIfStepped(last, now) ? Math.max(latest, now) : latest;
+        return checkIfJumped(last, now) ? Math.max(latest, now) : latest;
     }
 
     /** Returns the time of the unchecked local clock. */
@@ -180,13 +180,13 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
      * Returns whether the local wall clock has jumped since {@code last}, and if so requests one early check. The jump
      * may be correct, because the monotonic clock stops while a machine is suspended.
      */
-    private boolean checkIfStepped(Estimate last, long nowMillis) {
-        boolean stepped = Math.abs(nowMillis - last.localMillis() - last.elapsedMillis(local)) > TOLERANCE_MILLIS;
-        if (stepped && !last.equals(stale)) {
-            stale = last;
+    private boolean checkIfJumped(Estimate last, long nowMillis) {
+        boolean jumped = Math.abs(nowMillis - last.localMillis() - last.elapsedMillis(local)) > TOLERANCE_MILLIS;
+        if (jumped && !last.equals(estimateBeforeJump)) {
+            estimateBeforeJump = last;
             checks.trigger();
         }
-        return stepped;
+        return jumped;
     }
 
     /** Completes with the creation time of a ledger by the store's clock, or with null if that is unknown. */
@@ -218,18 +218,21 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
     }
 
     private Promise<Estimate> decide(Sample sample) {
-        long own = sample.localMillis();
-        long theirs = sample.storeMillisMin();
+        long localTime = sample.localMillis();
+        long storeTime = sample.storeMillisMin();
         if (Math.abs(sample.skewMillis()) <= TOLERANCE_MILLIS) {
-            return loop.completed(new Estimate(sample.nanos(), own, theirs, own, Math.max(own, theirs), true));
+            return loop.completed(new Estimate(
+                    sample.nanos(), localTime, storeTime, localTime, Math.max(localTime, storeTime), true));
         }
         return readVotes(sample).thenApply(votes -> {
-            long lead = votes.stream()
-                    .mapToLong(vote -> Long.signum(Math.abs(vote - theirs) - Math.abs(vote - own)))
+            long localVoteLead = votes.stream()
+                    .mapToLong(vote -> Long.signum(Math.abs(vote - storeTime) - Math.abs(vote - localTime)))
                     .sum();
-            long best = lead == 0 ? Math.min(own, theirs) : lead > 0 ? own : theirs;
-            long latest = lead == 0 ? Math.max(own, sample.storeMillisMax()) : lead > 0 ? own : sample.storeMillisMax();
-            return new Estimate(sample.nanos(), own, theirs, best, latest, lead != 0);
+            long best = localVoteLead == 0 ? Math.min(localTime, storeTime) : localVoteLead > 0 ? localTime : storeTime;
+            long latest = localVoteLead == 0
+                    ? Math.max(localTime, sample.storeMillisMax())
+                    : localVoteLead > 0 ? localTime : sample.storeMillisMax();
+            return new Estimate(sample.nanos(), localTime, storeTime, best, latest, localVoteLead != 0);
         });
     }
 
@@ -346,6 +349,6 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
      * negative age means that the store's clock has jumped.
      */
     private static long ageMillis(Node vote, Sample sample) {
-        return Math.max(0, Math.min(INTERVAL.toMillis(), sample.storeMillisMin() - vote.createdMillis()));
+        return Math.max(0, Math.min(CHECK_INTERVAL.toMillis(), sample.storeMillisMin() - vote.createdMillis()));
     }
 }

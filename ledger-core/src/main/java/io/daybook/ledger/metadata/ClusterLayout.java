@@ -35,7 +35,7 @@ public record ClusterLayout(
 
     /** Creates the layout of a cluster that keeps Daybook's own nodes below its ledgers root. */
     public ClusterLayout(String root, LedgerTree tree, @Nullable String instanceId) {
-        this(root, tree, instanceId, ExtensionRoot.below(root));
+        this(root, tree, instanceId, ExtensionRoot.legacyPath(root));
     }
 
     /**
@@ -51,9 +51,9 @@ public record ClusterLayout(
         return Async.on(
                 loop,
                 () -> ensureParent(store, root, loop)
-                        .thenCompose(made -> skeleton(store, root, instance, loop))
-                        .thenCompose(made -> recordTree(store, root, tree, loop))
-                        .thenCompose(recorded -> open(store, uri, loop)));
+                        .thenCompose(done -> createBaseNodes(store, root, instance, loop))
+                        .thenCompose(done -> writeLayout(store, root, tree, loop))
+                        .thenCompose(written -> open(store, uri, loop)));
     }
 
     /**
@@ -79,7 +79,7 @@ public record ClusterLayout(
                         String instance = node == null ? null : instanceId(root, node.data());
                         return new ExtensionRoot(store, root, loop)
                                 .find(instance)
-                                .thenApply(own -> new ClusterLayout(root, tree, instance, own));
+                                .thenApply(extensionRoot -> new ClusterLayout(root, tree, instance, extensionRoot));
                     });
         });
     }
@@ -97,7 +97,7 @@ public record ClusterLayout(
                 })
                 .thenCompose(layout -> layout != null
                         ? loop.completed(LayoutFormat.decode(layout.data()))
-                        : recordTree(
+                        : writeLayout(
                                 store, uri.root(), uri.tree() == null ? LedgerTree.HIERARCHICAL : uri.tree(), loop));
     }
 
@@ -125,7 +125,7 @@ public record ClusterLayout(
                 : new ConditionalWrites(store).ensure(root.substring(0, end), loop);
     }
 
-    private static Promise<Void> skeleton(MetaStore store, String root, byte[] instance, Loop loop) {
+    private static Promise<Void> createBaseNodes(MetaStore store, String root, byte[] instance, Loop loop) {
         List<Op> nodes = List.of(
                 new Op.Create(root, EMPTY, Mode.PERSISTENT),
                 new Op.Create(root + "/available", EMPTY, Mode.PERSISTENT),
@@ -135,7 +135,7 @@ public record ClusterLayout(
                 .multi(nodes, root + "/INSTANCEID", node -> node != null && Arrays.equals(node.data(), instance), loop);
     }
 
-    private static Promise<LedgerTree> recordTree(MetaStore store, String root, LedgerTree tree, Loop loop) {
+    private static Promise<LedgerTree> writeLayout(MetaStore store, String root, LedgerTree tree, Loop loop) {
         byte[] data = LayoutFormat.encode(tree);
         // If another process has written LAYOUT first, the caller checks that layout against the URI.
         return new ConditionalWrites(store)

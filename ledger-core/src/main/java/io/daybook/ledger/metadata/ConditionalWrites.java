@@ -38,22 +38,23 @@ public final class ConditionalWrites {
     }
 
     /**
-     * Creates a node. Completes with a conflict if the node exists, unless {@code claim} attributes it to this call.
+     * Creates a node. Completes with a conflict if the node exists, unless {@code ownWriteCheck} attributes it to this call.
      * Fails with NO_NODE if the parent is missing.
      */
-    public Promise<WriteOutcome> create(String path, byte[] data, Mode mode, OwnWriteCheck claim, Loop loop) {
-        Check.argument(mode != Mode.EPHEMERAL_SEQUENTIAL, "a sequential node cannot be identified after a lost response");
+    public Promise<WriteOutcome> create(String path, byte[] data, Mode mode, OwnWriteCheck ownWriteCheck, Loop loop) {
+        Check.argument(
+                mode != Mode.EPHEMERAL_SEQUENTIAL, "a sequential node cannot be identified after a lost response");
         return start(
                 path,
                 loop,
                 () -> store.create(path, data, mode, loop)
-                        .thenApply(made -> (WriteOutcome) new WriteOutcome.Applied(0)),
+                        .thenApply(created -> (WriteOutcome) new WriteOutcome.Applied(0)),
                 Kind.NODE_EXISTS,
                 (node, responseLost) -> {
                     if (node == null) {
                         return null;
                     }
-                    return claim.ours(node, responseLost)
+                    return ownWriteCheck.isOwnWrite(node, responseLost)
                             ? new WriteOutcome.Applied(node.version())
                             : new WriteOutcome.Conflict(node);
                 });
@@ -169,15 +170,15 @@ public final class ConditionalWrites {
      * Applies {@code operations} atomically. Fails with the kind of the first operation that is rejected.
      *
      * @param witness a node that the operations change in a way that no other process does
-     * @param happened decides from that node, after a lost response, whether the operations were applied
+     * @param wasApplied decides from that node, after a lost response, whether the operations were applied
      */
-    public Promise<Void> multi(List<Op> operations, String witness, Predicate<@Nullable Node> happened, Loop loop) {
+    public Promise<Void> multi(List<Op> operations, String witness, Predicate<@Nullable Node> wasApplied, Loop loop) {
         Promise<WriteOutcome> write = start(
                 witness,
                 loop,
                 () -> store.multi(operations, loop).thenApply(done -> (WriteOutcome) new WriteOutcome.Applied(0)),
                 null,
-                (node, responseLost) -> happened.test(node) ? new WriteOutcome.Applied(0) : null);
+                (node, responseLost) -> wasApplied.test(node) ? new WriteOutcome.Applied(0) : null);
         return write.thenAccept(done -> {});
     }
 
@@ -194,7 +195,7 @@ public final class ConditionalWrites {
          * @param responseLost whether an attempt of this call has lost its response. If none has, only unique content
          *     such as a random token proves that the node is this call's.
          */
-        boolean ours(Node node, boolean responseLost);
+        boolean isOwnWrite(Node node, boolean responseLost);
 
         /** Attributes a node with the same bytes to this call, but only after a lost response. */
         static OwnWriteCheck sameBytes(byte[] data) {

@@ -18,21 +18,21 @@ public final class DamagedEntries {
 
     private static final int RANGES_MAX = 256;
     private static final int FIRST_FORMAT_WITH_CUSTOM = 2;
-    private static final byte[] NOTHING = {};
+    private static final byte[] EMPTY = {};
 
     private DamagedEntries() {}
 
     /** Returns the recorded ranges as a map from first to last entry id. Malformed lines are ignored. */
-    public static SortedMap<Long, Long> of(LedgerMetadata record) {
+    public static SortedMap<Long, Long> of(LedgerMetadata metadata) {
         SortedMap<Long, Long> ranges = new TreeMap<>();
-        String text = new String(record.custom().getOrDefault(KEY, NOTHING), StandardCharsets.UTF_8);
+        String text = new String(metadata.custom().getOrDefault(KEY, EMPTY), StandardCharsets.UTF_8);
         for (String line : text.split("\n")) {
             int tab = line.indexOf('\t');
             try {
                 if (tab > 0) {
                     ranges.put(Long.parseLong(line.substring(0, tab)), Long.parseLong(line.substring(tab + 1)));
                 }
-            } catch (NumberFormatException notOurs) {
+            } catch (NumberFormatException malformed) {
                 // A malformed line is skipped, because the ranges are only informational.
             }
         }
@@ -58,39 +58,39 @@ public final class DamagedEntries {
      *
      * @param lost the ranges as a map from first to last entry id
      */
-    public static LedgerMetadata withLostEntries(LedgerMetadata record, SortedMap<Long, Long> lost) {
-        if (lost.isEmpty() || record.formatVersion() < FIRST_FORMAT_WITH_CUSTOM) {
-            return record;
+    public static LedgerMetadata withLostEntries(LedgerMetadata metadata, SortedMap<Long, Long> lost) {
+        if (lost.isEmpty() || metadata.formatVersion() < FIRST_FORMAT_WITH_CUSTOM) {
+            return metadata;
         }
-        SortedMap<Long, Long> all = of(record);
+        SortedMap<Long, Long> all = of(metadata);
         lost.forEach((first, last) -> all.merge(first, last, Math::max));
         byte[] text = encode(all);
-        if (Arrays.equals(text, record.custom().get(KEY))) {
-            return record;
+        if (Arrays.equals(text, metadata.custom().get(KEY))) {
+            return metadata;
         }
-        Map<String, byte[]> custom = new TreeMap<>(record.custom());
+        Map<String, byte[]> custom = new TreeMap<>(metadata.custom());
         custom.put(KEY, text);
-        return record.withCustom(custom);
+        return metadata.withCustom(custom);
     }
 
     /** Returns the metadata without any recorded ranges. */
-    public static LedgerMetadata cleared(LedgerMetadata record) {
-        Map<String, byte[]> custom = new TreeMap<>(record.custom());
-        return custom.remove(KEY) == null ? record : record.withCustom(custom);
+    public static LedgerMetadata cleared(LedgerMetadata metadata) {
+        Map<String, byte[]> custom = new TreeMap<>(metadata.custom());
+        return custom.remove(KEY) == null ? metadata : metadata.withCustom(custom);
     }
 
     private static byte[] encode(SortedMap<Long, Long> ranges) {
-        TreeMap<Long, Long> joined = new TreeMap<>();
+        TreeMap<Long, Long> merged = new TreeMap<>();
         ranges.forEach((first, last) -> {
-            Map.Entry<Long, Long> before = joined.lastEntry();
-            if (before != null && (before.getValue() >= first - 1 || joined.size() == RANGES_MAX)) {
-                joined.put(before.getKey(), Math.max(before.getValue(), last));
+            Map.Entry<Long, Long> previous = merged.lastEntry();
+            if (previous != null && (previous.getValue() >= first - 1 || merged.size() == RANGES_MAX)) {
+                merged.put(previous.getKey(), Math.max(previous.getValue(), last));
             } else {
-                joined.put(first, last);
+                merged.put(first, last);
             }
         });
         StringBuilder text = new StringBuilder();
-        joined.forEach(
+        merged.forEach(
                 (first, last) -> text.append(first).append('\t').append(last).append('\n'));
         return text.toString().getBytes(StandardCharsets.UTF_8);
     }

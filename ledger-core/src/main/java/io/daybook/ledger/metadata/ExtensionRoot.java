@@ -37,7 +37,7 @@ final class ExtensionRoot {
     }
 
     /** Returns the legacy path below the ledgers root. */
-    static String below(String root) {
+    static String legacyPath(String root) {
         return root + "/daybook";
     }
 
@@ -47,25 +47,25 @@ final class ExtensionRoot {
      */
     Promise<String> find(@Nullable String instance) {
         if (instance == null) {
-            return loop.completed(below(root));
+            return loop.completed(legacyPath(root));
         }
-        String beside = root + "-daybook/" + instance;
-        return store.get(beside, loop).thenCompose(node -> {
+        String path = root + "-daybook/" + instance;
+        return store.get(path, loop).thenCompose(node -> {
             if (node != null) {
-                return loop.completed(beside);
+                return loop.completed(path);
             }
-            return isInUseBelow(instance)
+            return usesLegacyPath(instance)
                     .thenCompose(used -> used
-                            ? loop.completed(below(root))
-                            : writes.ensure(beside, loop).thenApply(made -> beside));
+                            ? loop.completed(legacyPath(root))
+                            : writes.ensure(path, loop).thenApply(done -> path));
         });
     }
 
-    private Promise<Boolean> isInUseBelow(String instance) {
-        return store.get(below(root), loop)
+    private Promise<Boolean> usesLegacyPath(String instance) {
+        return store.get(legacyPath(root), loop)
                 .thenCompose(node -> node == null
                         ? loop.completed(false)
-                        : store.children(below(root) + "/bookies", loop)
+                        : store.children(legacyPath(root) + "/bookies", loop)
                                 .thenCompose(bookies -> bookies == null || bookies.isEmpty()
                                         ? loop.completed(true)
                                         : hasBookieOf(instance, bookies)));
@@ -73,13 +73,13 @@ final class ExtensionRoot {
 
     private Promise<Boolean> hasBookieOf(String instance, List<String> bookies) {
         boolean[] found = {false};
-        Function<String, Promise<Void>> check = bookie -> store.get(below(root) + "/bookies/" + bookie, loop)
-                .thenAccept(node -> found[0] = node != null && isOf(instance, node.data()));
+        Function<String, Promise<Void>> check = bookie -> store.get(legacyPath(root) + "/bookies/" + bookie, loop)
+                .thenAccept(node -> found[0] = node != null && belongsTo(instance, node.data()));
         return Async.forEachWhile(loop, bookies, 1, () -> !found[0], check).thenApply(done -> found[0]);
     }
 
     /** An unreadable identity counts as a match: it may belong to this cluster, and identities must not be lost. */
-    private static boolean isOf(String instance, byte[] identity) {
+    private static boolean belongsTo(String instance, byte[] identity) {
         String text = new String(identity, StandardCharsets.UTF_8);
         try {
             return !text.startsWith("1\n")

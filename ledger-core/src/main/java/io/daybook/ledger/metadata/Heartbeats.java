@@ -26,7 +26,7 @@ public final class Heartbeats {
     private static final Duration WAIT_MAX = Duration.ofSeconds(8);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-    private static final int AWAITED_MAX = 16;
+    private static final int AWAITED_BOOKIES_MAX = 16;
     private static final String LINEAGE = "lineage";
     private static final String SEQUENCE = "sequence";
     private static final String HIGHEST_LEDGER = "highest-ledger";
@@ -93,13 +93,13 @@ public final class Heartbeats {
         return store.children(registry, loop).thenCompose(names -> {
             List<String> paths = (names == null ? List.<String>of() : names)
                     .stream()
-                            .limit(AWAITED_MAX)
+                            .limit(AWAITED_BOOKIES_MAX)
                             .map(name -> parent + "/" + name)
                             .toList();
             return Async.forEach(
                     loop,
                     paths,
-                    AWAITED_MAX,
+                    AWAITED_BOOKIES_MAX,
                     path -> store.get(path, loop)
                             .thenCompose(node -> node == null
                                     ? loop.<Void>completed(null)

@@ -29,7 +29,7 @@ public record Labels(SortedMap<String, String> byKey) {
     public static final Labels NONE = new Labels(Collections.emptySortedMap());
 
     private static final int LABELS_MAX = 16;
-    private static final int WORD_MAX = 63;
+    private static final int LENGTH_MAX = 63;
 
     public Labels {
         byKey = Collections.unmodifiableSortedMap(new TreeMap<>(byKey));
@@ -50,14 +50,14 @@ public record Labels(SortedMap<String, String> byKey) {
         if (text.isBlank()) {
             return NONE;
         }
-        for (String word : text.split(",", -1)) {
-            int equals = word.indexOf('=');
-            String key = (equals < 0 ? word : word.substring(0, equals)).strip();
-            String value = equals < 0 ? "" : word.substring(equals + 1).strip();
+        for (String item : text.split(",", -1)) {
+            int equals = item.indexOf('=');
+            String key = (equals < 0 ? item : item.substring(0, equals)).strip();
+            String value = equals < 0 ? "" : item.substring(equals + 1).strip();
             require(
                     consistsOf(key, "-") && key.equals(key.toLowerCase(Locale.ROOT)) && !key.isEmpty(),
                     "'%s' is not a valid label: write key=value with a key of lower-case letters, digits and '-', such as zone=a, rack=r1",
-                    word.strip());
+                    item.strip());
             require(
                     consistsOf(value, "-_.:/") && (equals < 0 || !value.isEmpty()),
                     "the value of label '%s' must consist of at most 63 letters, digits and - _ . : /",
@@ -87,11 +87,11 @@ public record Labels(SortedMap<String, String> byKey) {
     /** Parses the labels in a bookie's registration without validating them. Labels without a key are skipped. */
     static Labels published(String text) {
         TreeMap<String, String> labels = new TreeMap<>();
-        for (String word : text.split(",", -1)) {
-            int equals = word.indexOf('=');
-            String key = (equals < 0 ? word : word.substring(0, equals)).strip();
+        for (String item : text.split(",", -1)) {
+            int equals = item.indexOf('=');
+            String key = (equals < 0 ? item : item.substring(0, equals)).strip();
             if (!key.isEmpty()) {
-                labels.put(key, equals < 0 ? "" : word.substring(equals + 1).strip());
+                labels.put(key, equals < 0 ? "" : item.substring(equals + 1).strip());
             }
         }
         return labels.isEmpty() ? NONE : new Labels(labels);
@@ -133,18 +133,18 @@ public record Labels(SortedMap<String, String> byKey) {
                 .collect(Collectors.joining(","));
     }
 
-    private static boolean consistsOf(String text, String marks) {
-        return text.length() <= WORD_MAX
+    private static boolean consistsOf(String text, String punctuation) {
+        return text.length() <= LENGTH_MAX
                 && text.chars()
                         .allMatch(c -> c >= 'a' && c <= 'z'
                                 || c >= 'A' && c <= 'Z'
                                 || c >= '0' && c <= '9'
-                                || marks.indexOf(c) >= 0);
+                                || punctuation.indexOf(c) >= 0);
     }
 
-    private static void require(boolean holds, String sentence, Object... parts) {
-        if (!holds) {
-            throw new IllegalArgumentException(sentence.formatted(parts));
+    private static void require(boolean condition, String message, Object... arguments) {
+        if (!condition) {
+            throw new IllegalArgumentException(message.formatted(arguments));
         }
     }
 }

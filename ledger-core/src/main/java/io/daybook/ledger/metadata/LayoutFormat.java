@@ -29,19 +29,19 @@ final class LayoutFormat {
         }
         for (LedgerTree tree : LedgerTree.values()) {
             // Shaded builds of BookKeeper write the class name with a package prefix.
-            boolean named = lines[0].equals("1")
+            boolean matches = lines[0].equals("1")
                     ? parts[0].equals(tree.uriName())
-                    : parts[0].equals(tree.factoryClass())
-                            || parts[0].endsWith("." + tree.factoryClass());
-            if (named) {
+                    : parts[0].equals(tree.factoryClass()) || parts[0].endsWith("." + tree.factoryClass());
+            if (matches) {
                 return tree;
             }
         }
         throw malformed(text, "it names an unknown ledger layout");
     }
 
-    private static MalformedMetadataException malformed(String text, String why) {
+    private static MalformedMetadataException malformed(String text, String reason) {
         return new MalformedMetadataException(
-                "the LAYOUT node holds '%s', which cannot be read: %s".formatted(text.replace("\n", "\\n"), why), null);
+                "the LAYOUT node holds '%s', which cannot be read: %s".formatted(text.replace("\n", "\\n"), reason),
+                null);
     }
 }

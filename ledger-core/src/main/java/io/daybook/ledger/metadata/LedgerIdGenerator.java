@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
 public final class LedgerIdGenerator {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerIdGenerator.class);
     private static final byte[] EMPTY = {};
-    private static final String HIGH = "HOB-";
-    private static final int HIGH_NODES_KEPT = 3;
+    private static final String BLOCK_PREFIX = "HOB-";
+    private static final int BLOCKS_KEPT = 3;
     // The number of consecutive lost responses after which the call fails.
     private static final int ATTEMPTS_MAX = 16;
     private static final int SHORT_IDS_PER_CHECK = 100;
@@ -50,7 +50,7 @@ public final class LedgerIdGenerator {
 
     private final Heartbeats heartbeats;
     private volatile long trustedSession;
-    private volatile boolean beyondShort;
+    private volatile boolean usesLongIds;
 
     /** The first short id drawn after the last check that found no {@code idgen-long}; -1 before the first check. */
     private volatile long shortCheckedAt = -1;
@@ -84,12 +84,12 @@ public final class LedgerIdGenerator {
      * @return a promise of the lowest id that may be issued from now on
      */
     public Promise<Long> advancePast(long highest, Loop loop) {
-        if (!canBeLong()) {
+        if (!supportsLongIds()) {
             return skipShort(highest, SKIPPED_WITHOUT_LONG_IDS, loop);
         }
         long high = (Math.max(0, highest) >> 32) + 1;
         // Clients that have already found idgen-long missing continue with short ids, so those are skipped as well.
-        return writes.ensure(highPath(high), loop)
+        return writes.ensure(blockPath(high), loop)
                 .thenCompose(created -> skipShort(highest, SKIPPED_BESIDE_LONG_IDS, loop))
                 .thenApply(skipped -> high << 32);
     }
@@ -109,7 +109,7 @@ public final class LedgerIdGenerator {
     }
 
     private Promise<Long> skipShort(long highest, long margin, Loop loop) {
-        return sequence(shortRoot(), ATTEMPTS_MAX, loop).thenCompose(current -> {
+        return drawSequenceNumber(shortRoot(), ATTEMPTS_MAX, loop).thenCompose(current -> {
             // An id that is far ahead of the counter is a long id, or was chosen by an application.
             long from = highest - current <= SKIPPED_MAX ? highest : current;
             return skipShortTo(Math.min(from + margin, Integer.MAX_VALUE), current, loop);
@@ -127,15 +127,15 @@ public final class LedgerIdGenerator {
             operations.add(new Op.Delete(shortRoot() + "/ID-skipped", MetaStore.ANY_VERSION));
         }
         return store.multi(operations, loop)
-                .thenCompose(skipped -> sequence(shortRoot(), ATTEMPTS_MAX, loop))
+                .thenCompose(skipped -> drawSequenceNumber(shortRoot(), ATTEMPTS_MAX, loop))
                 .thenCompose(next -> skipShortTo(target, next, loop));
     }
 
     private Promise<LedgerId> draw(Loop loop) {
-        if (beyondShort) {
+        if (usesLongIds) {
             return nextLong(loop);
         }
-        if (!canBeLong()) {
+        if (!supportsLongIds()) {
             return nextShort(loop);
         }
         long checkedAt = shortCheckedAt;
@@ -144,41 +144,42 @@ public final class LedgerIdGenerator {
         }
         // Skipped ids appear as a jump in the sequence, so advancePast always causes a new check for long ids.
         return nextShort(loop)
-                .thenCompose(id -> beyondShort || id.value() - checkedAt < SHORT_IDS_PER_CHECK
+                .thenCompose(id -> usesLongIds || id.value() - checkedAt < SHORT_IDS_PER_CHECK
                         ? loop.completed(id)
-                        : hasLongIds(loop).thenCompose(found -> found ? nextLong(loop) : checked(id, loop)));
+                        : hasLongIds(loop).thenCompose(found -> found ? nextLong(loop) : recordCheck(id, loop)));
     }
 
     private Promise<LedgerId> drawUncached(Loop loop) {
         return hasLongIds(loop)
-                .thenCompose(found -> found ? nextLong(loop) : nextShort(loop).thenCompose(id -> checked(id, loop)));
+                .thenCompose(
+                        found -> found ? nextLong(loop) : nextShort(loop).thenCompose(id -> recordCheck(id, loop)));
     }
 
     private Promise<Boolean> hasLongIds(Loop loop) {
         return store.get(longRoot(), loop).thenApply(node -> {
-            beyondShort = node != null && canBeLong();
-            return beyondShort;
+            usesLongIds = node != null && supportsLongIds();
+            return usesLongIds;
         });
     }
 
-    private Promise<LedgerId> checked(LedgerId id, Loop loop) {
+    private Promise<LedgerId> recordCheck(LedgerId id, Loop loop) {
         shortCheckedAt = id.value();
         return loop.completed(id);
     }
 
     private Promise<LedgerId> nextShort(Loop loop) {
-        return sequence(shortRoot(), ATTEMPTS_MAX, loop).thenCompose(number -> {
+        return drawSequenceNumber(shortRoot(), ATTEMPTS_MAX, loop).thenCompose(number -> {
             if (number >= 0 && number < Integer.MAX_VALUE) {
                 return loop.completed(new LedgerId(number));
             }
-            if (!canBeLong()) {
+            if (!supportsLongIds()) {
                 throw new MetaException(
                         Kind.REFUSED,
                         "no ledger ids are left below %s: the %s layout ends at 2147483646"
                                 .formatted(layout.root(), layout.tree().uriName()));
             }
-            return writes.ensure(longRoot(), loop).thenCompose(made -> {
-                beyondShort = true;
+            return writes.ensure(longRoot(), loop).thenCompose(done -> {
+                usesLongIds = true;
                 return nextLong(loop);
             });
         });
@@ -186,54 +187,54 @@ public final class LedgerIdGenerator {
 
     private Promise<LedgerId> nextLong(Loop loop) {
         return store.children(longRoot(), loop).thenCompose(names -> {
-            List<String> highs = names == null ? List.of() : highNodes(names);
-            long last = highs.isEmpty() ? 0 : highOf(highs.get(highs.size() - 1));
+            List<String> blocks = names == null ? List.of() : blockNodes(names);
+            long last = blocks.isEmpty() ? 0 : blockNumber(blocks.get(blocks.size() - 1));
             // The last node may be named in non-ASCII digits by a client with another locale. Its ids may be in use, so
             // the next block is opened.
-            return highs.contains(HIGH + LedgerTree.padded(last, 10))
-                    ? nextIn(last, loop)
-                    : openHigh(last + 1, loop).thenCompose(made -> nextIn(last + 1, loop));
+            return blocks.contains(BLOCK_PREFIX + LedgerTree.padded(last, 10))
+                    ? nextInBlock(last, loop)
+                    : openBlock(last + 1, loop).thenCompose(done -> nextInBlock(last + 1, loop));
         });
     }
 
-    private Promise<LedgerId> nextIn(long high, Loop loop) {
-        return sequence(highPath(high), ATTEMPTS_MAX, loop).thenCompose(low -> {
+    private Promise<LedgerId> nextInBlock(long high, Loop loop) {
+        return drawSequenceNumber(blockPath(high), ATTEMPTS_MAX, loop).thenCompose(low -> {
             if (low >= 0 && low <= Integer.MAX_VALUE) {
                 return loop.completed(new LedgerId(high << 32 | low));
             }
             if (high + 1 > Integer.MAX_VALUE) {
                 throw new MetaException(Kind.REFUSED, "all ledger ids below %s are used up".formatted(layout.root()));
             }
-            return openHigh(high + 1, loop).thenCompose(made -> nextIn(high + 1, loop));
+            return openBlock(high + 1, loop).thenCompose(done -> nextInBlock(high + 1, loop));
         });
     }
 
-    private Promise<Void> openHigh(long high, Loop loop) {
-        return writes.ensure(highPath(high), loop)
-                .thenCompose(made -> store.children(longRoot(), loop))
+    private Promise<Void> openBlock(long high, Loop loop) {
+        return writes.ensure(blockPath(high), loop)
+                .thenCompose(done -> store.children(longRoot(), loop))
                 .thenAccept(names -> {
-                    List<String> highs = names == null ? List.of() : highNodes(names);
-                    for (String old : highs.subList(0, Math.max(0, highs.size() - HIGH_NODES_KEPT))) {
-                        drop(longRoot() + "/" + old, loop);
+                    List<String> blocks = names == null ? List.of() : blockNodes(names);
+                    for (String old : blocks.subList(0, Math.max(0, blocks.size() - BLOCKS_KEPT))) {
+                        deleteInBackground(longRoot() + "/" + old, loop);
                     }
                 });
     }
 
     /** Creates a sequential node below {@code parent}, deletes it again, and completes with its number. */
-    private Promise<Long> sequence(String parent, int attemptsLeft, Loop loop) {
+    private Promise<Long> drawSequenceNumber(String parent, int attemptsLeft, Loop loop) {
         return store.create(parent + "/ID-", EMPTY, Mode.EPHEMERAL_SEQUENTIAL, loop)
                 .thenApply(path -> {
-                    drop(path, loop);
+                    deleteInBackground(path, loop);
                     return number(path);
                 })
                 .recoverWith(MetaException.class, failure -> {
                     if (attemptsLeft > 1 && failure.kind() == Kind.NO_NODE) {
                         return writes.ensure(parent, loop)
-                                .thenCompose(done -> sequence(parent, attemptsLeft - 1, loop));
+                                .thenCompose(done -> drawSequenceNumber(parent, attemptsLeft - 1, loop));
                     }
                     // After a lost response, the number of that attempt is never used.
                     return attemptsLeft > 1 && failure.kind() == Kind.AMBIGUOUS
-                            ? sequence(parent, attemptsLeft - 1, loop)
+                            ? drawSequenceNumber(parent, attemptsLeft - 1, loop)
                             : loop.failed(failure);
                 });
     }
@@ -241,37 +242,35 @@ public final class LedgerIdGenerator {
     private long number(String path) {
         try {
             // The number is negative once the store's 32-bit counter has overflowed.
-            return Long.parseLong(
-                    path.substring(path.lastIndexOf("/ID-") + 4));
+            return Long.parseLong(path.substring(path.lastIndexOf("/ID-") + 4));
         } catch (NumberFormatException notANumber) {
             throw new MalformedMetadataException(
-                    "the name of the sequential node %s does not end in a number".formatted(path),
-                    notANumber);
+                    "the name of the sequential node %s does not end in a number".formatted(path), notANumber);
         }
     }
 
     /** Deletes a node in the background. A node that remains does no harm. */
-    private void drop(String path, Loop loop) {
+    private void deleteInBackground(String path, Loop loop) {
         store.delete(path, 0, loop)
                 .onComplete(
                         deleted -> {}, failure -> LOG.debug("cannot delete node {}: {}", path, failure.getMessage()));
     }
 
-    private static List<String> highNodes(List<String> names) {
+    private static List<String> blockNodes(List<String> names) {
         return names.stream()
-                .filter(name -> name.startsWith(HIGH)
-                        && name.substring(HIGH.length()).codePoints().allMatch(Character::isDigit)
-                        && name.length() == HIGH.length() + 10)
-                .sorted(Comparator.comparingLong(LedgerIdGenerator::highOf))
+                .filter(name -> name.startsWith(BLOCK_PREFIX)
+                        && name.substring(BLOCK_PREFIX.length()).codePoints().allMatch(Character::isDigit)
+                        && name.length() == BLOCK_PREFIX.length() + 10)
+                .sorted(Comparator.comparingLong(LedgerIdGenerator::blockNumber))
                 .toList();
     }
 
-    private static long highOf(String name) {
-        return Long.parseLong(name.substring(HIGH.length()));
+    private static long blockNumber(String name) {
+        return Long.parseLong(name.substring(BLOCK_PREFIX.length()));
     }
 
-    private String highPath(long high) {
-        return longRoot() + "/" + HIGH + LedgerTree.padded(high, 10);
+    private String blockPath(long high) {
+        return longRoot() + "/" + BLOCK_PREFIX + LedgerTree.padded(high, 10);
     }
 
     private String shortRoot() {
@@ -282,7 +281,7 @@ public final class LedgerIdGenerator {
         return layout.root() + "/idgen-long";
     }
 
-    private boolean canBeLong() {
+    private boolean supportsLongIds() {
         return layout.tree() == LedgerTree.HIERARCHICAL || layout.tree() == LedgerTree.LONG_HIERARCHICAL;
     }
 }

@@ -73,9 +73,9 @@ final class LedgerListing {
     }
 
     private void addChildOfRoot(String name) {
-        if (layout.tree().top(name)) {
+        if (layout.tree().isTopDirectory(name)) {
             nextLevel.add(
-                    new Directory(layout.root() + "/" + name, layout.tree().shape(name)));
+                    new Directory(layout.root() + "/" + name, layout.tree().levelsBelow(name)));
         } else {
             addIfLedger(layout.root() + "/" + name);
         }

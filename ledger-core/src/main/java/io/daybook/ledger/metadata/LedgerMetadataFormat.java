@@ -45,11 +45,11 @@ public final class LedgerMetadataFormat {
             case 1 -> out.writeBytes(LedgerMetadataLines.print(metadata).getBytes(StandardCharsets.UTF_8));
             case 2 ->
                 out.writeBytes(TextFormat.printer()
-                        .printToString(record(metadata).clearCToken().build())
+                        .printToString(message(metadata).clearCToken().build())
                         .getBytes(StandardCharsets.UTF_8));
             case 3 -> {
                 try {
-                    withUnknown(record(metadata), metadata.unknown()).build().writeDelimitedTo(out);
+                    withUnknown(message(metadata), metadata.unknown()).build().writeDelimitedTo(out);
                 } catch (IOException impossible) {
                     // Writing to a byte array cannot fail.
                     throw new UncheckedIOException(impossible);
@@ -75,15 +75,15 @@ public final class LedgerMetadataFormat {
             return switch (version) {
                 case 1 -> LedgerMetadataLines.parse(new String(body, StandardCharsets.UTF_8));
                 case 2 -> {
-                    LedgerRecord.Builder record = LedgerRecord.newBuilder();
-                    TextFormat.merge(new String(body, StandardCharsets.UTF_8), record);
-                    yield metadata(record.build(), 2, nodeCreatedMillis);
+                    LedgerRecord.Builder message = LedgerRecord.newBuilder();
+                    TextFormat.merge(new String(body, StandardCharsets.UTF_8), message);
+                    yield metadata(message.build(), 2, nodeCreatedMillis);
                 }
                 case 3 -> {
                     CodedInputStream in = CodedInputStream.newInstance(body);
                     // parseDelimitedFrom would accept a message that is truncated between two fields.
-                    byte[] record = in.readRawBytes(in.readRawVarint32());
-                    yield metadata(LedgerRecord.parseFrom(record), 3, nodeCreatedMillis);
+                    byte[] message = in.readRawBytes(in.readRawVarint32());
+                    yield metadata(LedgerRecord.parseFrom(message), 3, nodeCreatedMillis);
                 }
                 default -> throw malformed("its format version " + version + " is not 1, 2 or 3", null);
             };
@@ -94,8 +94,8 @@ public final class LedgerMetadataFormat {
         } catch (IOException impossible) {
             // Reading from a byte array cannot fail.
             throw new UncheckedIOException(impossible);
-        } catch (IllegalArgumentException contradictory) {
-            throw malformed(contradictory.getMessage(), contradictory);
+        } catch (IllegalArgumentException invalid) {
+            throw malformed(invalid.getMessage(), invalid);
         }
     }
 
@@ -121,8 +121,8 @@ public final class LedgerMetadataFormat {
         return Integer.parseInt(digits);
     }
 
-    private static LedgerRecord.Builder record(LedgerMetadata metadata) {
-        LedgerRecord.Builder record = LedgerRecord.newBuilder()
+    private static LedgerRecord.Builder message(LedgerMetadata metadata) {
+        LedgerRecord.Builder message = LedgerRecord.newBuilder()
                 .setQuorumSize(metadata.replication().writeQuorum())
                 .setEnsembleSize(metadata.replication().ensemble())
                 .setLength(metadata.closed() ? metadata.length() : 0)
@@ -131,57 +131,57 @@ public final class LedgerMetadataFormat {
                 .setAckQuorumSize(metadata.replication().ackQuorum())
                 .setCToken(metadata.creationToken());
         for (Fragment fragment : metadata.fragments()) {
-            LedgerRecord.Segment.Builder segment = record.addSegmentBuilder().setFirstEntryId(fragment.firstEntry());
+            LedgerRecord.Segment.Builder segment = message.addSegmentBuilder().setFirstEntryId(fragment.firstEntry());
             fragment.bookies().forEach(bookie -> segment.addEnsembleMember(bookie.value()));
         }
         if (metadata.hasPassword()) {
-            record.setDigestType(LedgerRecord.DigestType.forNumber(
+            message.setDigestType(LedgerRecord.DigestType.forNumber(
                             metadata.digestType().number()))
                     .setPassword(ByteString.copyFrom(metadata.password().bytes()));
         }
         if (metadata.createdMillisStored()) {
-            record.setCtime(metadata.createdMillis());
+            message.setCtime(metadata.createdMillis());
         }
         metadata.custom()
                 .forEach((key, value) ->
-                        record.addCustomMetadataBuilder().setKey(key).setValue(ByteString.copyFrom(value)));
-        return record;
+                        message.addCustomMetadataBuilder().setKey(key).setValue(ByteString.copyFrom(value)));
+        return message;
     }
 
-    private static LedgerMetadata metadata(LedgerRecord record, int version, long nodeCreatedMillis) {
-        if (record.getUnknownFields().hasField(LedgerRecord.DIGESTTYPE_FIELD_NUMBER)) {
+    private static LedgerMetadata metadata(LedgerRecord message, int version, long nodeCreatedMillis) {
+        if (message.getUnknownFields().hasField(LedgerRecord.DIGESTTYPE_FIELD_NUMBER)) {
             throw malformed("its digest type is unknown", null);
         }
-        boolean closed = record.getState() == LedgerRecord.State.CLOSED;
-        if (closed && !record.hasLastEntryId()) {
+        boolean closed = message.getState() == LedgerRecord.State.CLOSED;
+        if (closed && !message.hasLastEntryId()) {
             throw malformed("it is closed without a last entry", null);
         }
         TreeMap<String, byte[]> custom = new TreeMap<>();
-        record.getCustomMetadataList()
+        message.getCustomMetadataList()
                 .forEach(pair -> custom.put(pair.getKey(), pair.getValue().toByteArray()));
         return new LedgerMetadata(
                 new Replication(
-                        record.getEnsembleSize(),
-                        record.getQuorumSize(),
-                        record.hasAckQuorumSize() ? record.getAckQuorumSize() : record.getQuorumSize()),
-                digestType(record),
-                record.hasPassword() ? Password.of(record.getPassword().toByteArray()) : Password.EMPTY,
-                state(record.getState()),
-                fragments(record),
-                closed ? record.getLastEntryId() : -1,
-                closed ? record.getLength() : 0,
-                record.hasCtime() ? record.getCtime() : nodeCreatedMillis,
-                record.hasCtime(),
-                record.hasPassword(),
+                        message.getEnsembleSize(),
+                        message.getQuorumSize(),
+                        message.hasAckQuorumSize() ? message.getAckQuorumSize() : message.getQuorumSize()),
+                digestType(message),
+                message.hasPassword() ? Password.of(message.getPassword().toByteArray()) : Password.EMPTY,
+                state(message.getState()),
+                fragments(message),
+                closed ? message.getLastEntryId() : -1,
+                closed ? message.getLength() : 0,
+                message.hasCtime() ? message.getCtime() : nodeCreatedMillis,
+                message.hasCtime(),
+                message.hasPassword(),
                 version,
-                record.getCToken(),
+                message.getCToken(),
                 custom,
-                unknown(record));
+                unknown(message));
     }
 
-    private static List<Fragment> fragments(LedgerRecord record) {
+    private static List<Fragment> fragments(LedgerRecord message) {
         TreeMap<Long, Fragment> fragments = new TreeMap<>();
-        for (LedgerRecord.Segment segment : record.getSegmentList()) {
+        for (LedgerRecord.Segment segment : message.getSegmentList()) {
             List<BookieId> bookies =
                     segment.getEnsembleMemberList().stream().map(BookieId::new).toList();
             if (fragments.put(segment.getFirstEntryId(), new Fragment(segment.getFirstEntryId(), bookies)) != null) {
@@ -199,8 +199,8 @@ public final class LedgerMetadataFormat {
         };
     }
 
-    private static DigestType digestType(LedgerRecord record) {
-        return switch (record.getDigestType()) {
+    private static DigestType digestType(LedgerRecord message) {
+        return switch (message.getDigestType()) {
             case CRC32 -> DigestType.CRC32;
             case HMAC -> DigestType.HMAC;
             case CRC32C -> DigestType.CRC32C;
@@ -209,41 +209,42 @@ public final class LedgerMetadataFormat {
     }
 
     /** Extracts the fields that the schema does not define, as a serialized partial message. */
-    private static byte[] unknown(LedgerRecord record) {
-        LedgerRecord.Builder rest = LedgerRecord.newBuilder().setUnknownFields(record.getUnknownFields());
-        for (LedgerRecord.Segment segment : record.getSegmentList()) {
+    private static byte[] unknown(LedgerRecord message) {
+        LedgerRecord.Builder unknownFields = LedgerRecord.newBuilder().setUnknownFields(message.getUnknownFields());
+        for (LedgerRecord.Segment segment : message.getSegmentList()) {
             if (segment.getUnknownFields().getSerializedSize() > 0) {
-                rest.addSegment(LedgerRecord.Segment.newBuilder()
+                unknownFields.addSegment(LedgerRecord.Segment.newBuilder()
                         .setFirstEntryId(segment.getFirstEntryId())
                         .setUnknownFields(segment.getUnknownFields()));
             }
         }
-        return rest.buildPartial().toByteArray();
+        return unknownFields.buildPartial().toByteArray();
     }
 
-    private static LedgerRecord.Builder withUnknown(LedgerRecord.Builder record, byte[] unknown) {
+    private static LedgerRecord.Builder withUnknown(LedgerRecord.Builder message, byte[] unknown) {
         if (unknown.length == 0) {
-            return record;
+            return message;
         }
-        LedgerRecord.Builder rest = LedgerRecord.newBuilder();
+        LedgerRecord.Builder unknownFields = LedgerRecord.newBuilder();
         try {
-            rest.mergeFrom(unknown);
-        } catch (InvalidProtocolBufferException notOurs) {
-            throw new IllegalArgumentException("the preserved unknown fields of the ledger metadata cannot be parsed", notOurs);
+            unknownFields.mergeFrom(unknown);
+        } catch (InvalidProtocolBufferException unparsable) {
+            throw new IllegalArgumentException(
+                    "the preserved unknown fields of the ledger metadata cannot be parsed", unparsable);
         }
-        record.setUnknownFields(rest.getUnknownFields());
-        Map<Long, LedgerRecord.Segment> kept = new TreeMap<>();
-        rest.getSegmentList().forEach(segment -> kept.put(segment.getFirstEntryId(), segment));
-        for (LedgerRecord.Segment.Builder segment : record.getSegmentBuilderList()) {
-            LedgerRecord.Segment same = kept.get(segment.getFirstEntryId());
-            if (same != null) {
-                segment.setUnknownFields(same.getUnknownFields());
+        message.setUnknownFields(unknownFields.getUnknownFields());
+        Map<Long, LedgerRecord.Segment> segmentsByFirstEntry = new TreeMap<>();
+        unknownFields.getSegmentList().forEach(segment -> segmentsByFirstEntry.put(segment.getFirstEntryId(), segment));
+        for (LedgerRecord.Segment.Builder segment : message.getSegmentBuilderList()) {
+            LedgerRecord.Segment preserved = segmentsByFirstEntry.get(segment.getFirstEntryId());
+            if (preserved != null) {
+                segment.setUnknownFields(preserved.getUnknownFields());
             }
         }
-        return record;
+        return message;
     }
 
-    static MalformedMetadataException malformed(@Nullable String why, @Nullable Throwable cause) {
-        return new MalformedMetadataException("this is not ledger metadata: " + why, cause);
+    static MalformedMetadataException malformed(@Nullable String reason, @Nullable Throwable cause) {
+        return new MalformedMetadataException("this is not ledger metadata: " + reason, cause);
     }
 }

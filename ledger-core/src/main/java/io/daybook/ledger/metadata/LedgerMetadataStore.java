@@ -9,7 +9,6 @@ import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Node;
-import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerException.MetadataFailed;
 import io.daybook.ledger.LedgerException.Outcome;
 import io.daybook.ledger.LedgerId;
@@ -68,7 +67,7 @@ public final class LedgerMetadataStore {
 
     /** Creates the metadata of a new ledger, with a creation token and an id that has never been used (R3). */
     public Promise<NewLedger> create(LedgerMetadata metadata, Loop loop) {
-        return Async.on(loop, () -> createUnderNextId(metadata, ID_ATTEMPTS_MAX, loop));
+        return Async.on(loop, () -> createWithNextId(metadata, ID_ATTEMPTS_MAX, loop));
     }
 
     /**
@@ -76,31 +75,33 @@ public final class LedgerMetadataStore {
      * has been deleted (R3, R65).
      */
     public Promise<@Nullable NewLedger> create(LedgerId id, LedgerMetadata metadata, Loop loop) {
-        Promise<Boolean> deleted = Async.on(loop, () -> translated(id, loop, "create", tombstones.stands(id, loop)));
-        return deleted.thenCompose(
-                before -> before ? loop.<@Nullable NewLedger>completed(null) : createUnder(id, metadata, loop));
+        Promise<Boolean> deleted =
+                Async.on(loop, () -> translateFailure(id, loop, "create", tombstones.exists(id, loop)));
+        return deleted.thenCompose(wasDeleted ->
+                wasDeleted ? loop.<@Nullable NewLedger>completed(null) : createWithId(id, metadata, loop));
     }
 
-    private Promise<@Nullable NewLedger> createUnder(LedgerId id, LedgerMetadata metadata, Loop loop) {
-        LedgerMetadata marked =
+    private Promise<@Nullable NewLedger> createWithId(LedgerId id, LedgerMetadata metadata, Loop loop) {
+        LedgerMetadata withToken =
                 metadata.creationToken() == 0 ? metadata.withCreationToken(entropy.nextLong() >>> 1) : metadata;
         return Async.on(
                 loop,
-                () -> translated(
+                () -> translateFailure(
                         id,
                         loop,
                         "create",
-                        createWithParents(id, marked, LedgerMetadataFormat.encode(marked), 1, loop)));
+                        createWithParents(id, withToken, LedgerMetadataFormat.encode(withToken), 1, loop)));
     }
 
     /** Reads the metadata, which may be stale. Completes with null if there is no such ledger. */
     public Promise<@Nullable Versioned<LedgerMetadata>> read(LedgerId id, Loop loop) {
-        return Async.on(loop, () -> translated(id, loop, "read", decoded(id, store.get(path(id), loop))));
+        return Async.on(loop, () -> translateFailure(id, loop, "read", decoded(id, store.get(path(id), loop))));
     }
 
     /** Reads the metadata linearizably. Completes with null if there is no such ledger. */
     public Promise<@Nullable Versioned<LedgerMetadata>> readLinearizable(LedgerId id, Loop loop) {
-        return Async.on(loop, () -> translated(id, loop, "read", decoded(id, store.getLinearizable(path(id), loop))));
+        return Async.on(
+                loop, () -> translateFailure(id, loop, "read", decoded(id, store.getLinearizable(path(id), loop))));
     }
 
     /**
@@ -144,7 +145,7 @@ public final class LedgerMetadataStore {
         byte[] data = LedgerMetadataFormat.encode(next);
         return Async.on(
                 loop,
-                () -> translated(
+                () -> translateFailure(
                         id,
                         loop,
                         "change",
@@ -152,7 +153,7 @@ public final class LedgerMetadataStore {
                             if (outcome instanceof WriteOutcome.Applied applied) {
                                 return new CasOutcome.Applied(new Versioned<>(next, applied.version()));
                             }
-                            return lost(id, outcome);
+                            return toFailedOutcome(id, outcome);
                         })));
     }
 
@@ -164,16 +165,19 @@ public final class LedgerMetadataStore {
      *     {@link CasOutcome.Conflict}
      */
     public Promise<CasOutcome> delete(LedgerId id, int expectedVersion, Loop loop) {
-        return Async.on(loop, () -> translated(id, loop, "delete", bury(id, expectedVersion, false, loop)));
+        return Async.on(
+                loop,
+                () -> translateFailure(id, loop, "delete", deleteWithTombstone(id, expectedVersion, false, loop)));
     }
 
-    private Promise<CasOutcome> bury(LedgerId id, int expectedVersion, boolean again, Loop loop) {
+    private Promise<CasOutcome> deleteWithTombstone(
+            LedgerId id, int expectedVersion, boolean replaceTombstone, Loop loop) {
         return tombstones
-                .replace(path(id), expectedVersion, id, again, loop)
-                .thenCompose(done -> gone(id, loop))
+                .replace(path(id), expectedVersion, id, replaceTombstone, loop)
+                .thenCompose(done -> finishDeletion(id, loop))
                 .recoverWith(MetaException.class, failure -> switch (failure.kind()) {
                     // An earlier ledger with this id has left a tombstone.
-                    case NODE_EXISTS -> bury(id, expectedVersion, true, loop);
+                    case NODE_EXISTS -> deleteWithTombstone(id, expectedVersion, true, loop);
                     case BAD_VERSION, NO_NODE -> readAfterConflict(id, loop);
                     default -> loop.failed(failure);
                 });
@@ -182,11 +186,12 @@ public final class LedgerMetadataStore {
     /** Finds out whether a conditional delete has failed because the ledger was changed or was already deleted. */
     private Promise<CasOutcome> readAfterConflict(LedgerId id, Loop loop) {
         return store.getLinearizable(path(id), loop)
-                .thenCompose(node ->
-                        node == null ? gone(id, loop) : loop.completed(lost(id, new WriteOutcome.Conflict(node))));
+                .thenCompose(node -> node == null
+                        ? finishDeletion(id, loop)
+                        : loop.completed(toFailedOutcome(id, new WriteOutcome.Conflict(node))));
     }
 
-    private Promise<CasOutcome> gone(LedgerId id, Loop loop) {
+    private Promise<CasOutcome> finishDeletion(LedgerId id, Loop loop) {
         Promise<Void> cleanup = layout.tree().removesEmptyParents()
                 ? writes.deleteEmptyParents(path(id), layout.root(), loop)
                 : loop.completed(null);
@@ -195,7 +200,7 @@ public final class LedgerMetadataStore {
 
     /** Checks linearizably whether the ledger has a tombstone, which means that it was deleted (R65). */
     public Promise<Boolean> deleted(LedgerId id, Loop loop) {
-        return Async.on(loop, () -> translated(id, loop, "read", tombstones.stands(id, loop)));
+        return Async.on(loop, () -> translateFailure(id, loop, "read", tombstones.exists(id, loop)));
     }
 
     /**
@@ -224,16 +229,16 @@ public final class LedgerMetadataStore {
         return store.watch(path(id), changed, loop);
     }
 
-    private Promise<NewLedger> createUnderNextId(LedgerMetadata metadata, int attemptsLeft, Loop loop) {
+    private Promise<NewLedger> createWithNextId(LedgerMetadata metadata, int attemptsLeft, Loop loop) {
         // A generated id has never been used, so there is no need to look for a tombstone.
         return ids.next(loop)
-                .thenCompose(id -> createUnder(id, metadata, loop))
-                .thenCompose(made -> {
-                    if (made != null) {
-                        return loop.completed(made);
+                .thenCompose(id -> createWithId(id, metadata, loop))
+                .thenCompose(created -> {
+                    if (created != null) {
+                        return loop.completed(created);
                     }
                     return attemptsLeft > 1
-                            ? createUnderNextId(metadata, attemptsLeft - 1, loop)
+                            ? createWithNextId(metadata, attemptsLeft - 1, loop)
                             : loop.failed(new MetadataFailed(
                                     Outcome.NOT_APPLIED,
                                     "no ledger was created below %s: %d ids in a row were taken; try again"
@@ -246,7 +251,7 @@ public final class LedgerMetadataStore {
             LedgerId id, LedgerMetadata metadata, byte[] data, int attempt, Loop loop) {
         String path = path(id);
         Promise<@Nullable NewLedger> created = writes.create(
-                        path, data, Mode.PERSISTENT, (node, responseLost) -> madeBy(metadata, node), loop)
+                        path, data, Mode.PERSISTENT, (node, responseLost) -> hasTokenOf(metadata, node), loop)
                 .<@Nullable NewLedger>thenApply(outcome -> outcome instanceof WriteOutcome.Applied applied
                         ? new NewLedger(id, new Versioned<>(metadata, applied.version()))
                         : null);
@@ -263,7 +268,7 @@ public final class LedgerMetadataStore {
      * Returns whether {@code node} has the creation token of {@code metadata}. Format versions 1 and 2 have no token,
      * so an existing node is always attributed to another process.
      */
-    private boolean madeBy(LedgerMetadata metadata, Node node) {
+    private boolean hasTokenOf(LedgerMetadata metadata, Node node) {
         if (metadata.formatVersion() < LedgerMetadata.NEWEST_FORMAT || node.version() > 0) {
             return false;
         }
@@ -271,12 +276,12 @@ public final class LedgerMetadataStore {
             return LedgerMetadataFormat.decode(node.data(), node.createdMillis())
                             .creationToken()
                     == metadata.creationToken();
-        } catch (MalformedMetadataException notOurs) {
+        } catch (MalformedMetadataException malformed) {
             return false;
         }
     }
 
-    private CasOutcome lost(LedgerId id, WriteOutcome outcome) {
+    private CasOutcome toFailedOutcome(LedgerId id, WriteOutcome outcome) {
         return outcome instanceof WriteOutcome.Conflict conflict
                 ? new CasOutcome.Conflict(decoded(id, conflict.current()))
                 : new CasOutcome.Gone();
@@ -297,7 +302,7 @@ public final class LedgerMetadataStore {
         }
     }
 
-    private static <T extends @Nullable Object> Promise<T> translated(
+    private static <T extends @Nullable Object> Promise<T> translateFailure(
             LedgerId id, Loop loop, String verb, Promise<T> step) {
         return step.recoverWith(Exception.class, failure -> {
             if (failure instanceof MetaException || failure instanceof MalformedMetadataException) {

@@ -3,7 +3,6 @@ package io.daybook.ledger.metadata;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.LedgerId;
 import java.util.Arrays;
@@ -25,12 +24,12 @@ public final class LedgerNotes {
 
     private final MetaStore store;
     private final ConditionalWrites writes;
-    private final String folder;
+    private final String directory;
 
     public LedgerNotes(MetaStore store, ClusterLayout layout, String kind) {
         this.store = store;
         this.writes = new ConditionalWrites(store);
-        this.folder = layout.ownRoot() + "/" + kind;
+        this.directory = layout.ownRoot() + "/" + kind;
     }
 
     /** Reads the note of {@code ledger}, or null if there is none. The caller must not modify the array. */
@@ -77,8 +76,8 @@ public final class LedgerNotes {
     Promise<List<LedgerId>> ledgers(Loop loop) {
         return Async.on(
                 loop,
-                () -> store.getLinearizable(folder, loop)
-                        .thenCompose(node -> store.children(folder, loop))
+                () -> store.getLinearizable(directory, loop)
+                        .thenCompose(node -> store.children(directory, loop))
                         .thenApply(names -> names == null
                                 ? List.<LedgerId>of()
                                 : names.stream()
@@ -90,10 +89,10 @@ public final class LedgerNotes {
 
     /** Calls {@code changed} soon after a note has been created or deleted. */
     MetaStore.Watch watch(Runnable changed, Loop loop) {
-        return store.watch(folder, changed, loop);
+        return store.watch(directory, changed, loop);
     }
 
     private String path(LedgerId ledger) {
-        return folder + "/" + ledger.value();
+        return directory + "/" + ledger.value();
     }
 }

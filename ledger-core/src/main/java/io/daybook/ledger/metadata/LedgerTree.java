@@ -24,12 +24,12 @@ public enum LedgerTree {
         }
 
         @Override
-        boolean top(String name) {
+        boolean isTopDirectory(String name) {
             return false;
         }
 
         @Override
-        List<Integer> shape(String top) {
+        List<Integer> levelsBelow(String isTopDirectory) {
             return List.of();
         }
     },
@@ -42,13 +42,13 @@ public enum LedgerTree {
         }
 
         @Override
-        boolean top(String name) {
+        boolean isTopDirectory(String name) {
             return digits(name, 2);
         }
 
         @Override
-        List<Integer> shape(String top) {
-            return SHORT;
+        List<Integer> levelsBelow(String isTopDirectory) {
+            return SHORT_LEVELS;
         }
     },
 
@@ -62,13 +62,13 @@ public enum LedgerTree {
         }
 
         @Override
-        boolean top(String name) {
+        boolean isTopDirectory(String name) {
             return digits(name, 2) || digits(name, 3);
         }
 
         @Override
-        List<Integer> shape(String top) {
-            return top.length() == 2 ? SHORT : LONG;
+        List<Integer> levelsBelow(String isTopDirectory) {
+            return isTopDirectory.length() == 2 ? SHORT_LEVELS : LONG_LEVELS;
         }
     },
 
@@ -80,21 +80,21 @@ public enum LedgerTree {
         }
 
         @Override
-        boolean top(String name) {
+        boolean isTopDirectory(String name) {
             return digits(name, 3);
         }
 
         @Override
-        List<Integer> shape(String top) {
-            return LONG;
+        List<Integer> levelsBelow(String isTopDirectory) {
+            return LONG_LEVELS;
         }
     };
 
     /** The number of digits in each group after the first one. */
-    private static final List<Integer> SHORT = List.of(4, 4);
+    private static final List<Integer> SHORT_LEVELS = List.of(4, 4);
 
-    private static final List<Integer> LONG = List.of(4, 4, 4, 4);
-    private static final String STOCK_PACKAGE = "org.apache.bookkeeper.meta.";
+    private static final List<Integer> LONG_LEVELS = List.of(4, 4, 4, 4);
+    private static final String BOOKKEEPER_PACKAGE = "org.apache.bookkeeper.meta.";
 
     private final String uriName;
     private final String factoryName;
@@ -111,7 +111,7 @@ public enum LedgerTree {
 
     /** Returns the class name that BookKeeper writes to LAYOUT for this layout. */
     public String factoryClass() {
-        return STOCK_PACKAGE + factoryName;
+        return BOOKKEEPER_PACKAGE + factoryName;
     }
 
     /** Returns the path of a ledger's node relative to the ledgers root, starting with a slash. */
@@ -139,7 +139,7 @@ public enum LedgerTree {
         long id;
         try {
             id = Long.parseLong(text, 0, text.length(), 10);
-        } catch (NumberFormatException beyondALong) {
+        } catch (NumberFormatException overflow) {
             return -1;
         }
         // Only the canonical path of an id is accepted.
@@ -147,10 +147,10 @@ public enum LedgerTree {
     }
 
     /** Returns whether {@code name}, a child of the ledgers root, is a directory that contains ledgers. */
-    abstract boolean top(String name);
+    abstract boolean isTopDirectory(String name);
 
     /** Returns the number of digits at each level below the given child of the root. The last level holds ledgers. */
-    abstract List<Integer> shape(String top);
+    abstract List<Integer> levelsBelow(String isTopDirectory);
 
     /** Returns whether {@code text} consists of exactly {@code count} ASCII digits. */
     public static boolean digits(CharSequence text, int count) {

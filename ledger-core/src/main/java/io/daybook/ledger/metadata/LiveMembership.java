@@ -165,7 +165,7 @@ final class LiveMembership {
         }
         // If another cluster has replaced this one, the listed addresses may hold other ledgers under the same ids.
         boolean replaced = store instanceof SameClusterStore same && same.replaced();
-        publish(replaced ? Membership.UNKNOWN : members.frozen());
+        publish(replaced ? Membership.UNKNOWN : members.asStale());
         first.completeExceptionally(failure);
         return loop.completed(null);
     }

@@ -41,11 +41,11 @@ public record Membership(
 
     /** Returns the ids of the bookies that are in this snapshot but not in {@code other}. */
     Set<BookieId> without(Membership other) {
-        Set<BookieId> gone = new TreeSet<>(writable.keySet());
-        gone.addAll(readOnly.keySet());
-        gone.removeAll(other.writable.keySet());
-        gone.removeAll(other.readOnly.keySet());
-        return gone;
+        Set<BookieId> missing = new TreeSet<>(writable.keySet());
+        missing.addAll(readOnly.keySet());
+        missing.removeAll(other.writable.keySet());
+        missing.removeAll(other.readOnly.keySet());
+        return missing;
     }
 
     /** Returns a copy to which the registrations of {@code bookies} are added from {@code other}. */
@@ -59,7 +59,7 @@ public record Membership(
         return new Membership(moreWritable, moreReadOnly, current);
     }
 
-    Membership frozen() {
+    Membership asStale() {
         return current ? new Membership(writable, readOnly, false) : this;
     }
 }

@@ -24,12 +24,12 @@ final class MetadataMetrics {
     private static final Set<MetaException.Kind> FAILURES =
             Set.of(MetaException.Kind.AMBIGUOUS, MetaException.Kind.UNAVAILABLE, MetaException.Kind.REFUSED);
 
-    private final MetersByLoop<Meters> meters;
+    private final MetersByLoop<LoopMetrics> byLoop;
 
     MetadataMetrics(Metrics metrics, MetadataUri uri) {
-        this.meters = new MetersByLoop<>(() -> new Meters(
+        this.byLoop = new MetersByLoop<>(() -> new LoopMetrics(
                 Arrays.stream(Call.values())
-                        .map(call -> metrics.timer("daybook.metadata.seconds", "kind", call.word()))
+                        .map(call -> metrics.timer("daybook.metadata.seconds", "kind", call.label()))
                         .toList(),
                 metrics.counter("daybook.metadata.failures"),
                 new SlowCalls(metrics.gauge("daybook.metadata.slow"), "calls to the metadata store at " + uri)));
@@ -41,7 +41,7 @@ final class MetadataMetrics {
         WRITE,
         LIST;
 
-        private String word() {
+        private String label() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
@@ -51,17 +51,17 @@ final class MetadataMetrics {
      *
      * @param times the timers, indexed by the ordinal of {@link Call}
      */
-    private record Meters(List<Timer> times, Counter failures, SlowCalls slow) {}
+    private record LoopMetrics(List<Timer> times, Counter failures, SlowCalls slow) {}
 
     /**
      * Records a request that has ended after {@code nanos}, with or without a failure. Must be called on {@code loop}.
      */
-    void ended(Call call, Loop loop, long nanos, @Nullable Throwable failure) {
-        Meters its = meters.of(loop);
-        its.times.get(call.ordinal()).record(nanos);
+    void record(Call call, Loop loop, long nanos, @Nullable Throwable failure) {
+        LoopMetrics loopMetrics = byLoop.of(loop);
+        loopMetrics.times.get(call.ordinal()).record(nanos);
         if (failure instanceof MetaException meta && FAILURES.contains(meta.kind())) {
-            its.failures.increment();
+            loopMetrics.failures.increment();
         }
-        its.slow.took(nanos, loop.clock().nanos(), () -> "a " + call.word());
+        loopMetrics.slow.took(nanos, loop.clock().nanos(), () -> "a " + call.label());
     }
 }

@@ -60,12 +60,12 @@ public record MetadataUri(
     public static MetadataUri parse(String text) {
         int hostsAt = text.indexOf("://");
         if (hostsAt < 0) {
-            throw wrong(text, "it is not of the form " + EXAMPLE);
+            throw invalidUri(text, "it is not of the form " + EXAMPLE);
         }
         LedgerTree tree = tree(text, text.substring(0, hostsAt));
         int rootAt = text.indexOf('/', hostsAt + 3);
         if (rootAt < 0) {
-            throw wrong(text, "the ledgers root is missing after the servers; add a path such as /ledgers");
+            throw invalidUri(text, "the ledgers root is missing after the servers; add a path such as /ledgers");
         }
         int credentialsAt = text.indexOf(CREDENTIALS, rootAt);
         String root = credentialsAt < 0 ? text.substring(rootAt) : text.substring(rootAt, credentialsAt);
@@ -98,10 +98,10 @@ public record MetadataUri(
             if (!name.isEmpty()) {
                 return Path.of(name);
             }
-        } catch (InvalidPathException impossible) {
-            throw wrong(text, "'" + name + "' is not a valid file path");
+        } catch (InvalidPathException invalid) {
+            throw invalidUri(text, "'" + name + "' is not a valid file path");
         }
-        throw wrong(text, "the file name is missing after " + CREDENTIALS);
+        throw invalidUri(text, "the file name is missing after " + CREDENTIALS);
     }
 
     private static @Nullable LedgerTree tree(String text, String scheme) {
@@ -110,7 +110,7 @@ public record MetadataUri(
             return null;
         }
         if (!lower.startsWith("zk+")) {
-            throw wrong(text, "the scheme '" + scheme + "' is not zk, the only supported metadata store");
+            throw invalidUri(text, "the scheme '" + scheme + "' is not zk, the only supported metadata store");
         }
         String name = lower.substring(3);
         for (LedgerTree each : LedgerTree.values()) {
@@ -118,7 +118,7 @@ public record MetadataUri(
                 return each;
             }
         }
-        throw wrong(
+        throw invalidUri(
                 text,
                 "'" + name + "' is not a ledger layout; use hierarchical, longhierarchical, flat, or null to accept the"
                         + " cluster's layout");
@@ -134,7 +134,7 @@ public record MetadataUri(
                 }
                 servers.add(server);
             } catch (IllegalArgumentException malformed) {
-                throw wrong(text, "the server '" + host + "' is not of the form host:port");
+                throw invalidUri(text, "the server '" + host + "' is not of the form host:port");
             }
         }
         return servers;
@@ -150,20 +150,20 @@ public record MetadataUri(
 
     private static void checkRoot(String text, String root) {
         if (!root.startsWith("/") || root.length() == 1) {
-            throw wrong(text, "the ledgers root is missing; add a path such as /ledgers");
+            throw invalidUri(text, "the ledgers root is missing; add a path such as /ledgers");
         }
         if (root.endsWith("/")) {
-            throw wrong(text, "the ledgers root must not end with a slash");
+            throw invalidUri(text, "the ledgers root must not end with a slash");
         }
         for (String name : root.substring(1).split("/", -1)) {
             boolean usable = !name.isEmpty() && !name.equals(".") && !name.equals("..") && !name.equals("zookeeper");
             if (!usable || name.chars().anyMatch(c -> c <= ' ' || c == '?' || c == '#' || c >= 0x7f)) {
-                throw wrong(text, "'" + name + "' cannot be part of the ledgers root " + root);
+                throw invalidUri(text, "'" + name + "' cannot be part of the ledgers root " + root);
             }
         }
     }
 
-    private static IllegalArgumentException wrong(String text, String why) {
-        return new IllegalArgumentException("'" + text + "' is not a metadata URI: " + why);
+    private static IllegalArgumentException invalidUri(String text, String reason) {
+        return new IllegalArgumentException("'" + text + "' is not a metadata URI: " + reason);
     }
 }

@@ -45,7 +45,7 @@ public record RegisteredBookie(
 
     /** Returns the bookie's extensions to BookKeeper. The set is empty for a BookKeeper bookie. */
     public Set<String> features() {
-        return words(BookieServiceInfo.FEATURES);
+        return splitProperty(BookieServiceInfo.FEATURES);
     }
 
     /** Returns whether the bookie supports {@code feature}. */
@@ -66,7 +66,7 @@ public record RegisteredBookie(
         try {
             long bytes = Long.parseLong(properties.getOrDefault(BookieServiceInfo.FRAME_SIZE_MAX, ""));
             return bytes > 0 ? bytes : Long.MAX_VALUE;
-        } catch (NumberFormatException notSaid) {
+        } catch (NumberFormatException absent) {
             return Long.MAX_VALUE;
         }
     }
@@ -81,13 +81,13 @@ public record RegisteredBookie(
         return Labels.published(properties.getOrDefault(BookieServiceInfo.LABELS, ""));
     }
 
-    private SortedSet<String> words(String property) {
-        SortedSet<String> words = new TreeSet<>();
-        for (String word : properties.getOrDefault(property, "").split(",", -1)) {
-            if (!word.isBlank()) {
-                words.add(word.strip());
+    private SortedSet<String> splitProperty(String property) {
+        SortedSet<String> splitProperty = new TreeSet<>();
+        for (String item : properties.getOrDefault(property, "").split(",", -1)) {
+            if (!item.isBlank()) {
+                splitProperty.add(item.strip());
             }
         }
-        return words;
+        return splitProperty;
     }
 }

@@ -12,7 +12,7 @@ final class RepairHintFormat {
     /** The maximum number of ranges in one node. */
     static final int HINTS_MAX = 256;
 
-    private static final String HEAD = "DaybookRepairHints\t1";
+    private static final String HEADER = "DaybookRepairHints\t1";
     private static final Comparator<RepairHint> ORDER = Comparator.comparingLong(RepairHint::fragment)
             .thenComparingInt(RepairHint::slot)
             .thenComparing(hint -> hint.bookie().value())
@@ -21,7 +21,7 @@ final class RepairHintFormat {
     private RepairHintFormat() {}
 
     static byte[] encode(List<RepairHint> hints) {
-        StringBuilder text = new StringBuilder(HEAD).append('\n');
+        StringBuilder text = new StringBuilder(HEADER).append('\n');
         for (RepairHint hint : hints) {
             text.append(hint.fragment()).append('\t').append(hint.slot()).append('\t');
             text.append(hint.bookie()).append('\t');
@@ -37,9 +37,9 @@ final class RepairHintFormat {
      */
     static List<RepairHint> decode(byte[] data) {
         String[] lines = new String(data, StandardCharsets.UTF_8).split("\n", -1);
-        if (!lines[0].equals(HEAD) || !lines[lines.length - 1].isEmpty() || lines.length > HINTS_MAX + 2) {
-            throw malformed(
-                    "it does not begin with '%s', is truncated, or has more than %d ranges".formatted(HEAD, HINTS_MAX));
+        if (!lines[0].equals(HEADER) || !lines[lines.length - 1].isEmpty() || lines.length > HINTS_MAX + 2) {
+            throw malformed("it does not begin with '%s', is truncated, or has more than %d ranges"
+                    .formatted(HEADER, HINTS_MAX));
         }
         List<RepairHint> hints = new ArrayList<>();
         for (int i = 1; i < lines.length - 1; i++) {
@@ -51,7 +51,8 @@ final class RepairHintFormat {
     private static RepairHint hint(String line) {
         String[] parts = line.split("\t", -1);
         if (parts.length != 5 || !BookieId.valid(parts[2])) {
-            throw malformed("the line '%s' does not consist of fragment, slot, bookie, first entry and last entry".formatted(line));
+            throw malformed("the line '%s' does not consist of fragment, slot, bookie, first entry and last entry"
+                    .formatted(line));
         }
         try {
             var hint = new RepairHint(
@@ -69,8 +70,8 @@ final class RepairHintFormat {
         }
     }
 
-    private static MalformedMetadataException malformed(String why) {
-        return new MalformedMetadataException(why, null);
+    private static MalformedMetadataException malformed(String reason) {
+        return new MalformedMetadataException(reason, null);
     }
 
     /**
@@ -78,18 +79,18 @@ final class RepairHintFormat {
      * more than {@link #HINTS_MAX} ranges, all ranges of each slot are merged into one, and any remaining excess is
      * dropped from the end.
      */
-    static List<RepairHint> joined(List<RepairHint> some, List<RepairHint> others) {
-        List<RepairHint> all = new ArrayList<>(some);
-        all.addAll(others);
+    static List<RepairHint> merged(List<RepairHint> existing, List<RepairHint> added) {
+        List<RepairHint> all = new ArrayList<>(existing);
+        all.addAll(added);
         all.sort(ORDER);
-        List<RepairHint> joined = joined(all, 1);
-        if (joined.size() > HINTS_MAX) {
-            joined = joined(all, Long.MAX_VALUE);
+        List<RepairHint> merged = merged(all, 1);
+        if (merged.size() > HINTS_MAX) {
+            merged = merged(all, Long.MAX_VALUE);
         }
-        return joined.subList(0, Math.min(joined.size(), HINTS_MAX));
+        return merged.subList(0, Math.min(merged.size(), HINTS_MAX));
     }
 
-    private static List<RepairHint> joined(List<RepairHint> sorted, long gapMax) {
+    private static List<RepairHint> merged(List<RepairHint> sorted, long gapMax) {
         List<RepairHint> result = new ArrayList<>();
         for (RepairHint hint : sorted) {
             RepairHint last = result.isEmpty() ? null : result.get(result.size() - 1);

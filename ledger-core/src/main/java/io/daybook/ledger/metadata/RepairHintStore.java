@@ -18,7 +18,7 @@ import java.util.List;
  * {@link io.daybook.base.seam.MetaException} or {@link MalformedMetadataException}.
  */
 public final class RepairHintStore {
-    private static final byte[] NOTHING = {};
+    private static final byte[] EMPTY = {};
 
     private final LedgerNotes notes;
 
@@ -28,28 +28,28 @@ public final class RepairHintStore {
 
     /** Reads the hints of a ledger, ordered by fragment, slot and entry. The list is empty if there are none. */
     public Promise<List<RepairHint>> read(LedgerId ledger, Loop loop) {
-        return notes.read(ledger, loop).thenApply(data -> decoded(ledger, data == null ? NOTHING : data));
+        return notes.read(ledger, loop).thenApply(data -> decoded(ledger, data == null ? EMPTY : data));
     }
 
     /** Adds hints to a ledger. Writes nothing if the stored hints already cover them. */
     public Promise<Void> add(LedgerId ledger, List<RepairHint> hints, Loop loop) {
         List<RepairHint> added = List.copyOf(hints);
         return notes.update(
-                ledger, data -> RepairHintFormat.encode(RepairHintFormat.joined(decoded(ledger, data), added)), loop);
+                ledger, data -> RepairHintFormat.encode(RepairHintFormat.merged(decoded(ledger, data), added)), loop);
     }
 
     /** Removes exactly the given hints. A hint whose range was extended in the meantime is kept. */
     public Promise<Void> removeHints(LedgerId ledger, Collection<RepairHint> hints, Loop loop) {
         byte[] empty = RepairHintFormat.encode(List.of());
         return notes.read(ledger, loop)
-                .thenCompose(noted -> noted == null
+                .thenCompose(stored -> stored == null
                         ? loop.<Void>completed(null)
                         : notes.update(
                                 ledger,
                                 data -> {
-                                    List<RepairHint> left = new ArrayList<>(decoded(ledger, data));
-                                    left.removeAll(hints);
-                                    return RepairHintFormat.encode(left);
+                                    List<RepairHint> remaining = new ArrayList<>(decoded(ledger, data));
+                                    remaining.removeAll(hints);
+                                    return RepairHintFormat.encode(remaining);
                                 },
                                 loop))
                 .thenCompose(changed -> notes.remove(ledger, empty, loop))

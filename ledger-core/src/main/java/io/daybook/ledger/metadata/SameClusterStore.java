@@ -45,12 +45,12 @@ public final class SameClusterStore implements MetaStore {
 
     private final AtomicLong idChanges = new AtomicLong();
     // The last successful check. It is valid only for its session, and until the id's node changes.
-    private volatile @Nullable Proof proof;
+    private volatile @Nullable Verification verification;
     // Why the last check has failed, or null if it has succeeded.
-    private volatile @Nullable Kind trouble;
+    private volatile @Nullable Kind lastFailure;
 
     /** A successful check of the instance id, with the store that sends requests in the checked session. */
-    private record Proof(long session, long idChanges, MetaStore store) {}
+    private record Verification(long session, long idChanges, MetaStore store) {}
 
     /**
      * Wraps a store.
@@ -90,47 +90,47 @@ public final class SameClusterStore implements MetaStore {
 
     /** Returns whether the last check has found the instance id of a different cluster. */
     public boolean replaced() {
-        return trouble == Kind.REFUSED;
+        return lastFailure == Kind.REFUSED;
     }
 
     @Override
     public Promise<@Nullable Node> get(String path, Loop loop) {
-        return ask(loop, Call.READ, proven -> proven.get(path, loop));
+        return execute(loop, Call.READ, verified -> verified.get(path, loop));
     }
 
     @Override
     public Promise<@Nullable Node> getLinearizable(String path, Loop loop) {
-        return ask(loop, Call.READ, proven -> proven.getLinearizable(path, loop));
+        return execute(loop, Call.READ, verified -> verified.getLinearizable(path, loop));
     }
 
     @Override
     public Promise<String> create(String path, byte[] data, Mode mode, Loop loop) {
-        return ask(loop, Call.WRITE, proven -> proven.create(path, data, mode, loop));
+        return execute(loop, Call.WRITE, verified -> verified.create(path, data, mode, loop));
     }
 
     @Override
     public Promise<Void> ensure(String path, Loop loop) {
-        return ask(loop, Call.WRITE, proven -> proven.ensure(path, loop));
+        return execute(loop, Call.WRITE, verified -> verified.ensure(path, loop));
     }
 
     @Override
     public Promise<Integer> cas(String path, byte[] data, int expectedVersion, Loop loop) {
-        return ask(loop, Call.WRITE, proven -> proven.cas(path, data, expectedVersion, loop));
+        return execute(loop, Call.WRITE, verified -> verified.cas(path, data, expectedVersion, loop));
     }
 
     @Override
     public Promise<Void> delete(String path, int expectedVersion, Loop loop) {
-        return ask(loop, Call.WRITE, proven -> proven.delete(path, expectedVersion, loop));
+        return execute(loop, Call.WRITE, verified -> verified.delete(path, expectedVersion, loop));
     }
 
     @Override
     public Promise<Void> multi(List<Op> operations, Loop loop) {
-        return ask(loop, Call.WRITE, proven -> proven.multi(operations, loop));
+        return execute(loop, Call.WRITE, verified -> verified.multi(operations, loop));
     }
 
     @Override
     public Promise<@Nullable List<String>> children(String path, Loop loop) {
-        return ask(loop, Call.LIST, proven -> proven.children(path, loop));
+        return execute(loop, Call.LIST, verified -> verified.children(path, loop));
     }
 
     @Override
@@ -175,29 +175,30 @@ public final class SameClusterStore implements MetaStore {
 
     // ---- executing one request
 
-    private <T extends @Nullable Object> Promise<T> ask(Loop loop, Call call, Function<MetaStore, Promise<T>> request) {
+    private <T extends @Nullable Object> Promise<T> execute(
+            Loop loop, Call call, Function<MetaStore, Promise<T>> request) {
         long startNanos = loop.clock().nanos();
         Promise<T> response = loop.adopt(send(request, loop));
         response.onComplete(
-                value -> metrics.ended(call, loop, loop.clock().nanos() - startNanos, null),
-                failure -> metrics.ended(call, loop, loop.clock().nanos() - startNanos, failure));
+                value -> metrics.record(call, loop, loop.clock().nanos() - startNanos, null),
+                failure -> metrics.record(call, loop, loop.clock().nanos() - startNanos, failure));
         return response;
     }
 
     /** A request that was not sent because its session has ended is repeated in the next session. */
     private <T extends @Nullable Object> Promise<T> send(Function<MetaStore, Promise<T>> request, Loop loop) {
-        Proof last = proof;
+        Verification last = verification;
         long session = store.sessionId();
         Promise<T> response = last != null && last.idChanges() == idChanges.get() && last.session() == session
                 ? request.apply(last.store())
-                : prove(session, loop).thenCompose(found -> request.apply(found.store()));
+                : verify(session, loop).thenCompose(found -> request.apply(found.store()));
         return MetaFailures.recover(
                 response, Kind.UNAVAILABLE, () -> session == store.sessionId() ? response : send(request, loop));
     }
 
     // ---- verifying the instance id
 
-    private Promise<Proof> prove(long session, Loop loop) {
+    private Promise<Verification> verify(long session, Loop loop) {
         long changes = idChanges.get();
         MetaStore asked = store.inSession(session);
         return asked.getLinearizable(idPath, loop)
@@ -205,44 +206,44 @@ public final class SameClusterStore implements MetaStore {
                         ? loop.<@Nullable Node>completed(id)
                         : asked.get(cluster.root(), loop).thenApply(root -> {
                             if (root == null) {
-                                throw gone();
+                                throw missingCluster();
                             }
                             return null;
                         }))
                 .thenApply(node -> {
                     String id = node == null ? null : new String(node.data(), StandardCharsets.UTF_8);
                     if (!Objects.equals(id, cluster.instanceId())) {
-                        throw id == null ? gone() : another(id);
+                        throw id == null ? missingCluster() : differentCluster(id);
                     }
-                    if (trouble != null) {
-                        trouble = null;
+                    if (lastFailure != null) {
+                        lastFailure = null;
                         LOG.info("the metadata of the cluster at {} is available again", uri);
                     }
-                    Proof found = new Proof(session, changes, asked);
-                    proof = found;
+                    Verification found = new Verification(session, changes, asked);
+                    verification = found;
                     return found;
                 });
     }
 
-    private MetaException gone() {
-        return troubled(
+    private MetaException missingCluster() {
+        return recordFailure(
                 Kind.UNAVAILABLE,
                 "the metadata of the cluster at %s is gone: there is no instance id; restore it from a backup, or from ZooKeeper's original data directory"
                         .formatted(uri));
     }
 
-    private MetaException another(String id) {
-        return troubled(
+    private MetaException differentCluster(String id) {
+        return recordFailure(
                 Kind.REFUSED,
                 "there is another cluster at %s now: its instance id is %s, not %s; restore the old metadata, or restart the processes that should use the new cluster, and give bookies empty directories"
                         .formatted(uri, id, cluster.instanceId()));
     }
 
-    private MetaException troubled(Kind kind, String sentence) {
-        if (trouble != kind) {
-            trouble = kind;
-            LOG.error("{}", sentence);
+    private MetaException recordFailure(Kind kind, String message) {
+        if (lastFailure != kind) {
+            lastFailure = kind;
+            LOG.error("{}", message);
         }
-        return new MetaException(kind, sentence);
+        return new MetaException(kind, message);
     }
 }

@@ -40,7 +40,7 @@ public final class Tombstones {
     }
 
     /** Checks linearizably whether the ledger has a tombstone. */
-    Promise<Boolean> stands(LedgerId id, Loop loop) {
+    Promise<Boolean> exists(LedgerId id, Loop loop) {
         return store.getLinearizable(path(id), loop).thenApply(node -> node != null);
     }
 
@@ -48,21 +48,21 @@ public final class Tombstones {
      * Atomically deletes the ledger's metadata node and creates its tombstone. Fails with the kind of the operation
      * that is rejected.
      *
-     * @param again whether to delete the tombstone of an earlier ledger with this id first. It is recreated instead of
+     * @param replaceExisting whether to delete the tombstone of an earlier ledger with this id first. It is recreated instead of
      *     kept, because bookies only rescan slices whose children have changed.
      */
-    Promise<Void> replace(String record, int expectedVersion, LedgerId id, boolean again, Loop loop) {
+    Promise<Void> replace(String metadataPath, int expectedVersion, LedgerId id, boolean replaceExisting, Loop loop) {
         String path = path(id);
         byte[] data =
                 ("1\n" + Long.toUnsignedString(entropy.nextLong(), 16) + "\n").getBytes(StandardCharsets.US_ASCII);
         List<Op> operations = new ArrayList<>();
-        operations.add(new Op.Delete(record, expectedVersion));
-        if (again) {
+        operations.add(new Op.Delete(metadataPath, expectedVersion));
+        if (replaceExisting) {
             operations.add(new Op.Delete(path, MetaStore.ANY_VERSION));
         }
         operations.add(new Op.Create(path, data, Mode.PERSISTENT));
         return writes.ensure(path.substring(0, path.lastIndexOf('/')), loop)
-                .thenCompose(made ->
+                .thenCompose(done ->
                         writes.multi(operations, path, node -> node != null && Arrays.equals(node.data(), data), loop));
     }
 

@@ -79,7 +79,7 @@ public final class MetadataTargets {
     private static void hints(byte[] input) {
         List<RepairHint> read = RepairHintFormat.decode(input);
         check(RepairHintFormat.decode(RepairHintFormat.encode(read)).equals(read), "hints came back as others");
-        List<RepairHint> joined = RepairHintFormat.joined(read, read);
+        List<RepairHint> joined = RepairHintFormat.merged(read, read);
         check(RepairHintFormat.decode(RepairHintFormat.encode(joined)).equals(joined), "joined hints cannot be read");
     }
 

@@ -32,13 +32,13 @@ public final class BookieAddresses {
     private final MetaStore store;
     private final ConditionalWrites writes;
     private final BookieRegistry registry;
-    private final String folder;
+    private final String directory;
 
     public BookieAddresses(MetaStore store, ClusterLayout layout) {
         this.store = store;
         this.writes = new ConditionalWrites(store);
         this.registry = new BookieRegistry(store, layout);
-        this.folder = layout.ownRoot() + "/addresses";
+        this.directory = layout.ownRoot() + "/addresses";
     }
 
     /** Stores {@code address} as the current address of {@code bookie}. Writes nothing if it is unchanged. */
@@ -85,12 +85,12 @@ public final class BookieAddresses {
     private static @Nullable HostPort parse(String text) {
         try {
             return HostPort.parse(text);
-        } catch (IllegalArgumentException none) {
+        } catch (IllegalArgumentException notAnAddress) {
             return null;
         }
     }
 
     private String path(BookieId bookie) {
-        return folder + "/" + bookie;
+        return directory + "/" + bookie;
     }
 }

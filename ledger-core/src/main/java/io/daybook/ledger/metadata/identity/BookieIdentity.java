@@ -123,7 +123,7 @@ public record BookieIdentity(
         }
     }
 
-    private static MalformedMetadataException malformed(@Nullable String why, @Nullable Throwable cause) {
-        return new MalformedMetadataException("invalid bookie identity: " + why, cause);
+    private static MalformedMetadataException malformed(@Nullable String reason, @Nullable Throwable cause) {
+        return new MalformedMetadataException("invalid bookie identity: " + reason, cause);
     }
 }

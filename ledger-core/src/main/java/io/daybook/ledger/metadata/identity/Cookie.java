@@ -34,7 +34,7 @@ public record Cookie(
         @Nullable List<String> indexDirs) {
     private static final int VERSION = 5;
     // The last version that consists of plain lines instead of protobuf text.
-    private static final int VERSION_LINES = 3;
+    private static final int PLAIN_TEXT_VERSION = 3;
 
     public Cookie {
         journalDirs = List.copyOf(journalDirs);
@@ -47,12 +47,12 @@ public record Cookie(
         CookieRecord.Builder record = CookieRecord.newBuilder()
                 .setBookieHost(bookie.value())
                 .setJournalDir(String.join(",", journalDirs))
-                .setLedgerDirs(counted(ledgerDirs));
+                .setLedgerDirs(encodeDirectories(ledgerDirs));
         if (instanceId != null) {
             record.setInstanceId(instanceId);
         }
         if (indexDirs != null) {
-            record.setIndexDirs(counted(indexDirs));
+            record.setIndexDirs(encodeDirectories(indexDirs));
         }
         return (VERSION + "\n" + TextFormat.printer().printToString(record.build())).getBytes(StandardCharsets.UTF_8);
     }
@@ -70,13 +70,13 @@ public record Cookie(
             throw malformed("its first line must be a version number", null);
         }
         int version = Integer.parseInt(line);
-        if (version < VERSION_LINES) {
+        if (version < PLAIN_TEXT_VERSION) {
             throw malformed("its version " + version + " is older than 3, the oldest that can be read", null);
         }
         String body = text.substring(end + 1);
         try {
-            if (version == VERSION_LINES) {
-                return ofLines(body);
+            if (version == PLAIN_TEXT_VERSION) {
+                return parsePlainText(body);
             }
             CookieRecord.Builder record = CookieRecord.newBuilder();
             TextFormat.merge(body, record);
@@ -99,9 +99,10 @@ public record Cookie(
         return found;
     }
 
-    private static void compare(List<String> found, String what, @Nullable String here, @Nullable String there) {
-        if (!Objects.equals(here, there)) {
-            found.add("the " + what + " is " + here + " here but " + there + " there");
+    private static void compare(
+            List<String> found, String field, @Nullable String configured, @Nullable String stored) {
+        if (!Objects.equals(configured, stored)) {
+            found.add("the " + field + " is " + configured + " here but " + stored + " there");
         }
     }
 
@@ -109,24 +110,25 @@ public record Cookie(
         return new Cookie(
                 new BookieId(record.getBookieHost()),
                 List.of(record.getJournalDir().split(",", -1)),
-                uncounted(record.getLedgerDirs()),
+                decodeDirectories(record.getLedgerDirs()),
                 record.hasInstanceId() ? record.getInstanceId() : null,
-                record.hasIndexDirs() ? uncounted(record.getIndexDirs()) : null);
+                record.hasIndexDirs() ? decodeDirectories(record.getIndexDirs()) : null);
     }
 
-    private static Cookie ofLines(String body) {
+    private static Cookie parsePlainText(String body) {
         String[] lines = body.split("\n");
         if (lines.length != 3) {
             throw malformed("version 3 has three lines after the version, not " + lines.length, null);
         }
-        return new Cookie(new BookieId(lines[0]), List.of(lines[1].split(",", -1)), uncounted(lines[2]), null, null);
+        return new Cookie(
+                new BookieId(lines[0]), List.of(lines[1].split(",", -1)), decodeDirectories(lines[2]), null, null);
     }
 
-    private static String counted(List<String> dirs) {
+    private static String encodeDirectories(List<String> dirs) {
         return dirs.size() + "\t" + String.join("\t", dirs);
     }
 
-    private static List<String> uncounted(String text) {
+    private static List<String> decodeDirectories(String text) {
         String[] parts = text.split("\t", -1);
         if (!parts[0].equals(Integer.toString(parts.length - 1))) {
             throw malformed("'" + text + "' is not a count followed by that many directory names", null);
@@ -134,7 +136,7 @@ public record Cookie(
         return Arrays.asList(parts).subList(1, parts.length);
     }
 
-    private static MalformedMetadataException malformed(@Nullable String why, @Nullable Throwable cause) {
-        return new MalformedMetadataException("this is not a cookie: " + why, cause);
+    private static MalformedMetadataException malformed(@Nullable String reason, @Nullable Throwable cause) {
+        return new MalformedMetadataException("this is not a cookie: " + reason, cause);
     }
 }

@@ -2,7 +2,6 @@ package io.daybook.ledger.metadata.identity;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.ledger.BookieId;
@@ -22,12 +21,12 @@ public final class OperatorCommandStore {
 
     private final MetaStore store;
     private final ConditionalWrites writes;
-    private final String folder;
+    private final String directory;
 
     public OperatorCommandStore(MetaStore store, ClusterLayout layout) {
         this.store = store;
         this.writes = new ConditionalWrites(store);
-        this.folder = layout.ownRoot() + "/orders";
+        this.directory = layout.ownRoot() + "/orders";
     }
 
     /** Reads the commands for {@code bookie} linearizably. */
@@ -37,7 +36,7 @@ public final class OperatorCommandStore {
 
     /** Lists the bookies that have ever received a command, ordered by id. */
     public Promise<List<BookieId>> bookies(Loop loop) {
-        return store.children(folder, loop)
+        return store.children(directory, loop)
                 .thenApply(names -> names == null
                         ? List.of()
                         : names.stream().sorted().map(BookieId::new).toList());
@@ -64,6 +63,6 @@ public final class OperatorCommandStore {
     }
 
     private String path(BookieId bookie) {
-        return folder + "/" + bookie;
+        return directory + "/" + bookie;
     }
 }

@@ -97,7 +97,8 @@ public record OperatorCommands(
                     Long.parseLong(values.getOrDefault(MAINTENANCE, "0")),
                     values.getOrDefault(REJOINS, ""));
         } catch (NumberFormatException malformed) {
-            throw new MalformedMetadataException("the stored commands for a bookie contain an invalid number", malformed);
+            throw new MalformedMetadataException(
+                    "the stored commands for a bookie contain an invalid number", malformed);
         }
     }
 }

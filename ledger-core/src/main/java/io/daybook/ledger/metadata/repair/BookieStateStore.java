@@ -2,7 +2,6 @@ package io.daybook.ledger.metadata.repair;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.ledger.BookieId;

@@ -13,39 +13,39 @@ import java.util.stream.LongStream;
  */
 public final class LedgerSet {
     // The number of low bits of an id that select its position within a block.
-    private static final int BITS = 10;
+    private static final int BLOCK_BITS = 10;
 
     private final TreeMap<Long, BitSet> blocks = new TreeMap<>();
 
     public void add(long ledger) {
-        blocks.computeIfAbsent(ledger >>> BITS, block -> new BitSet()).set(bit(ledger));
+        blocks.computeIfAbsent(ledger >>> BLOCK_BITS, block -> new BitSet()).set(bit(ledger));
     }
 
     public void remove(long ledger) {
-        BitSet block = blocks.get(ledger >>> BITS);
+        BitSet block = blocks.get(ledger >>> BLOCK_BITS);
         if (block != null) {
             block.clear(bit(ledger));
             if (block.isEmpty()) {
-                blocks.remove(ledger >>> BITS);
+                blocks.remove(ledger >>> BLOCK_BITS);
             }
         }
     }
 
     public boolean contains(long ledger) {
-        BitSet block = blocks.get(ledger >>> BITS);
+        BitSet block = blocks.get(ledger >>> BLOCK_BITS);
         return block != null && block.get(bit(ledger));
     }
 
     /** Returns the smallest id. The set must not be empty. */
     public long first() {
         Map.Entry<Long, BitSet> block = blocks.firstEntry();
-        return (block.getKey() << BITS) + block.getValue().nextSetBit(0);
+        return (block.getKey() << BLOCK_BITS) + block.getValue().nextSetBit(0);
     }
 
     /** Returns the largest id. The set must not be empty. */
     public long last() {
         Map.Entry<Long, BitSet> block = blocks.lastEntry();
-        return (block.getKey() << BITS) + block.getValue().length() - 1;
+        return (block.getKey() << BLOCK_BITS) + block.getValue().length() - 1;
     }
 
     public boolean isEmpty() {
@@ -60,11 +60,12 @@ public final class LedgerSet {
     /** Returns a snapshot of all ids in ascending order. */
     public LongStream stream() {
         return LongStream.of(blocks.entrySet().stream()
-                .flatMapToLong(block -> block.getValue().stream().mapToLong(bit -> (block.getKey() << BITS) + bit))
+                .flatMapToLong(
+                        block -> block.getValue().stream().mapToLong(bit -> (block.getKey() << BLOCK_BITS) + bit))
                 .toArray());
     }
 
     private static int bit(long ledger) {
-        return (int) (ledger & ((1 << BITS) - 1));
+        return (int) (ledger & ((1 << BLOCK_BITS) - 1));
     }
 }

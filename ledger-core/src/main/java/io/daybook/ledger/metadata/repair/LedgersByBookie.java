@@ -30,17 +30,17 @@ import org.slf4j.LoggerFactory;
  */
 public final class LedgersByBookie {
     private static final Logger LOG = LoggerFactory.getLogger(LedgersByBookie.class);
-    private static final int READS_MAX = 64;
+    private static final int READ_PARALLELISM = 64;
 
-    private final LedgerMetadataStore records;
+    private final LedgerMetadataStore metadataStore;
     private final Loop loop;
     private final Map<BookieId, LedgerSet> ledgers = new TreeMap<>();
     private final LedgerSet unreadable = new LedgerSet();
     // The closed ledgers whose indexed ensembles are current, so that a refresh can skip them.
-    private LedgerSet settled = new LedgerSet();
+    private LedgerSet upToDate = new LedgerSet();
 
-    public LedgersByBookie(LedgerMetadataStore records, Loop loop) {
-        this.records = records;
+    public LedgersByBookie(LedgerMetadataStore metadataStore, Loop loop) {
+        this.metadataStore = metadataStore;
         this.loop = loop;
     }
 
@@ -58,12 +58,12 @@ public final class LedgersByBookie {
      * Makes the next {@link #refresh} read {@code ledger} again, because a repair may change it although it is closed.
      */
     public void markStale(LedgerId ledger) {
-        settled.remove(ledger.value());
+        upToDate.remove(ledger.value());
     }
 
     /** Makes the next {@link #refresh} read all ledgers again. */
     public void markAllStale() {
-        settled = new LedgerSet();
+        upToDate = new LedgerSet();
     }
 
     /**
@@ -71,13 +71,13 @@ public final class LedgersByBookie {
      * were read until then stay in the index.
      */
     public Promise<Void> refresh(Visitor visitor) {
-        return records.list(loop).thenCompose(all -> {
+        return metadataStore.list(loop).thenCompose(all -> {
             LongPredicate exists = id -> Arrays.binarySearch(all, id) >= 0;
-            settled.retain(exists);
+            upToDate.retain(exists);
             unreadable.retain(exists);
-            ledgers.values().forEach(named -> named.retain(exists));
+            ledgers.values().forEach(ids -> ids.retain(exists));
             ledgers.values().removeIf(LedgerSet::isEmpty);
-            return visit(Arrays.stream(all).filter(id -> !settled.contains(id)), visitor, () -> true);
+            return visit(Arrays.stream(all).filter(id -> !upToDate.contains(id)), visitor, () -> true);
         });
     }
 
@@ -102,25 +102,25 @@ public final class LedgersByBookie {
     }
 
     /** Returns whether any ensemble of the ledger includes {@code bookie}. */
-    public static boolean listsBookie(LedgerMetadata record, BookieId bookie) {
-        return record.fragments().stream()
+    public static boolean listsBookie(LedgerMetadata metadata, BookieId bookie) {
+        return metadata.fragments().stream()
                 .anyMatch(fragment -> fragment.bookies().contains(bookie));
     }
 
-    private void read(long id, @Nullable LedgerMetadata record) {
-        ledgers.values().forEach(named -> named.remove(id));
-        settled.remove(id);
+    private void index(long id, @Nullable LedgerMetadata metadata) {
+        ledgers.values().forEach(ids -> ids.remove(id));
+        upToDate.remove(id);
         unreadable.remove(id);
-        if (record == null) {
+        if (metadata == null) {
             return;
         }
-        for (Fragment fragment : record.fragments()) {
+        for (Fragment fragment : metadata.fragments()) {
             fragment.bookies()
                     .forEach(bookie -> ledgers.computeIfAbsent(bookie, first -> new LedgerSet())
                             .add(id));
         }
-        if (record.closed()) {
-            settled.add(id);
+        if (metadata.closed()) {
+            upToDate.add(id);
         }
     }
 
@@ -129,11 +129,12 @@ public final class LedgersByBookie {
         return Async.forEachWhile(
                 loop,
                 all,
-                READS_MAX,
+                READ_PARALLELISM,
                 proceed,
-                ledger -> records.read(ledger, loop)
+                ledger -> metadataStore
+                        .read(ledger, loop)
                         .thenCompose(found -> {
-                            read(ledger.value(), found == null ? null : found.value());
+                            index(ledger.value(), found == null ? null : found.value());
                             return found == null
                                     ? loop.<Void>completed(null)
                                     : visitor.visit(ledger, found.value()).thenRun(() -> {});
@@ -144,7 +145,7 @@ public final class LedgersByBookie {
                             }
                             // Malformed metadata of one ledger must not prevent the repair of the others.
                             LOG.error("ledger={} is excluded from repairs: {}", ledger, failure.getMessage());
-                            settled.add(ledger.value());
+                            upToDate.add(ledger.value());
                             unreadable.add(ledger.value());
                             return loop.completed(null);
                         }));

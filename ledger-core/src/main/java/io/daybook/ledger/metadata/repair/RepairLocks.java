@@ -15,7 +15,6 @@ import io.daybook.ledger.metadata.CasOutcome;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.ledger.metadata.LedgerMetadataFormat;
-import io.daybook.ledger.metadata.MalformedMetadataException;
 import io.daybook.ledger.metadata.MetaFailures;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.metadata.proto.RepairerRecord;
@@ -39,7 +38,7 @@ public final class RepairLocks {
 
     private final MetaStore store;
     private final ClusterLayout layout;
-    private final RepairPaths tree;
+    private final RepairPaths paths;
     private final Incarnations incarnations;
     private final byte[] holder;
 
@@ -51,7 +50,7 @@ public final class RepairLocks {
     public RepairLocks(MetaStore store, ClusterLayout layout, BookieId holder) {
         this.store = store;
         this.layout = layout;
-        this.tree = new RepairPaths(layout);
+        this.paths = new RepairPaths(layout);
         this.incarnations = new Incarnations(store, layout);
         this.holder = RepairPaths.encode(
                 RepairerRecord.newBuilder().setBookieId(holder.value()).build());
@@ -67,7 +66,7 @@ public final class RepairLocks {
     /** Tries to acquire the lock of {@code ledger}. Completes with null if the lock is already held. */
     public Promise<@Nullable Lock> take(LedgerId ledger, Loop loop) {
         long session = store.sessionId();
-        String path = tree.lock(ledger);
+        String path = paths.lock(ledger);
         Lock lock = new Lock(ledger, session);
         return store.inSession(session)
                 .create(path, holder, Mode.EPHEMERAL, loop)
@@ -86,7 +85,7 @@ public final class RepairLocks {
      * until the session ends.
      */
     public Promise<Void> release(Lock lock, Loop loop) {
-        String path = tree.lock(lock.ledger());
+        String path = paths.lock(lock.ledger());
         return MetaFailures.untilAnswered(
                 loop,
                 () -> store.getLinearizable(path, loop)
@@ -110,13 +109,13 @@ public final class RepairLocks {
      * bookies have no incarnation and are omitted.
      */
     public Promise<SortedMap<BookieId, Long>> incarnations(Collection<BookieId> bookies, Loop loop) {
-        return Async.on(loop, () -> incarnations.of(bookies, loop).thenApply(RepairLocks::numbers));
+        return Async.on(loop, () -> incarnations.of(bookies, loop).thenApply(RepairLocks::withoutVersions));
     }
 
-    private static SortedMap<BookieId, Long> numbers(SortedMap<BookieId, Versioned<Long>> found) {
-        SortedMap<BookieId, Long> numbers = new TreeMap<>();
-        found.forEach((bookie, incarnation) -> numbers.put(bookie, incarnation.value()));
-        return numbers;
+    private static SortedMap<BookieId, Long> withoutVersions(SortedMap<BookieId, Versioned<Long>> found) {
+        SortedMap<BookieId, Long> withoutVersions = new TreeMap<>();
+        found.forEach((bookie, incarnation) -> withoutVersions.put(bookie, incarnation.value()));
+        return withoutVersions;
     }
 
     /**
@@ -163,17 +162,17 @@ public final class RepairLocks {
         }
 
         private Promise<CasOutcome> write(SortedMap<BookieId, Versioned<Long>> identities) {
-            if (!numbers(identities).equals(targets)) {
+            if (!withoutVersions(identities).equals(targets)) {
                 throw new MetaException(
                         Kind.BAD_VERSION,
                         "a bookie has lost data since it received copies of ledger %s: the incarnations were %s and are now %s"
-                                .formatted(lock.ledger(), targets, numbers(identities)));
+                                .formatted(lock.ledger(), targets, withoutVersions(identities)));
             }
             if (store.sessionId() != lock.session()) {
                 return readBack(lockLost());
             }
             List<Op> operations = new ArrayList<>();
-            operations.add(new Op.CheckVersion(tree.lock(lock.ledger()), 0));
+            operations.add(new Op.CheckVersion(paths.lock(lock.ledger()), 0));
             identities.forEach((bookie, identity) ->
                     operations.add(new Op.CheckVersion(incarnations.path(bookie), identity.version())));
             operations.add(new Op.Set(path, data, expectedVersion));
@@ -203,7 +202,7 @@ public final class RepairLocks {
 
         /** The metadata is unchanged, so either the lock is lost or a bookie has merely rewritten its identity node. */
         private Promise<CasOutcome> retryIfLocked(Exception failure) {
-            return readUntilAnswered(tree.lock(lock.ledger()), loop)
+            return readUntilAnswered(paths.lock(lock.ledger()), loop)
                     .thenCompose(node -> holds(lock, node) ? retry(failure) : loop.failed(lockLost()));
         }
 

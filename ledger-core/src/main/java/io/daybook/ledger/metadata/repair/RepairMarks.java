@@ -3,7 +3,6 @@ package io.daybook.ledger.metadata.repair;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.ledger.BookieId;
@@ -36,13 +35,13 @@ public final class RepairMarks {
 
     private final MetaStore store;
     private final ConditionalWrites writes;
-    private final RepairPaths tree;
+    private final RepairPaths paths;
     private final LedgerNotes reasons;
 
     public RepairMarks(MetaStore store, ClusterLayout layout) {
         this.store = store;
         this.writes = new ConditionalWrites(store);
-        this.tree = new RepairPaths(layout);
+        this.paths = new RepairPaths(layout);
         this.reasons = new LedgerNotes(store, layout, "marks");
     }
 
@@ -51,7 +50,7 @@ public final class RepairMarks {
      * exist with an unknown layout.
      */
     public Promise<Void> prepare(Loop loop) {
-        return tree.prepare(store, loop);
+        return paths.prepare(store, loop);
     }
 
     /**
@@ -84,11 +83,11 @@ public final class RepairMarks {
                             return next;
                         },
                         loop)
-                .thenCompose(noted -> write(ledger, bookies, nowMillis, rewrite[0], loop));
+                .thenCompose(updated -> write(ledger, bookies, nowMillis, rewrite[0], loop));
     }
 
     private Promise<Void> write(LedgerId ledger, List<BookieId> bookies, long nowMillis, boolean rewrite, Loop loop) {
-        String path = tree.mark(ledger);
+        String path = paths.mark(ledger);
         return writes.update(
                 path,
                 node -> {
@@ -106,7 +105,7 @@ public final class RepairMarks {
 
     /** Reads the mark of {@code ledger}. Completes with null if there is none. */
     public Promise<@Nullable RepairMark> read(LedgerId ledger, Loop loop) {
-        String path = tree.mark(ledger);
+        String path = paths.mark(ledger);
         return Async.on(
                 loop,
                 () -> store.getLinearizable(path, loop)
@@ -132,13 +131,13 @@ public final class RepairMarks {
      * or the mark has been removed.
      */
     public Promise<Void> recordFailure(RepairMark mark, String obstacle, Loop loop) {
-        String line = RepairNoteFormat.line(obstacle);
+        String line = RepairNoteFormat.toSingleLine(obstacle);
         if (line.equals(mark.obstacle())) {
             return loop.completed(null);
         }
         return Async.on(
                 loop,
-                () -> store.getLinearizable(tree.mark(mark.ledger()), loop)
+                () -> store.getLinearizable(paths.mark(mark.ledger()), loop)
                         .thenCompose(node -> node == null
                                 ? loop.<Void>completed(null)
                                 : reasons.update(
@@ -155,8 +154,8 @@ public final class RepairMarks {
     public Promise<List<LedgerId>> list(Loop loop) {
         return Async.on(
                 loop,
-                () -> store.getLinearizable(tree.marks(), loop)
-                        .thenCompose(root -> folders("", loop))
+                () -> store.getLinearizable(paths.marks(), loop)
+                        .thenCompose(root -> listDirectories("", loop))
                         .thenApply(found -> found.stream()
                                 .map(digits -> Long.parseUnsignedLong(digits, 16))
                                 .filter(id -> id >= 0)
@@ -166,26 +165,29 @@ public final class RepairMarks {
     }
 
     /** Lists the innermost directories below the one for the id prefix {@code digits}, as hexadecimal ledger ids. */
-    private Promise<List<String>> folders(String digits, Loop loop) {
-        return store.children(tree.folder(digits), loop).thenCompose(names -> {
+    private Promise<List<String>> listDirectories(String digits, Loop loop) {
+        return store.children(paths.directory(digits), loop).thenCompose(names -> {
             List<String> below = (names == null ? List.<String>of() : names)
-                    .stream().filter(RepairPaths::isFolder).map(digits::concat).toList();
+                    .stream()
+                            .filter(RepairPaths::isDirectory)
+                            .map(digits::concat)
+                            .toList();
             if (below.isEmpty() || below.get(0).length() == RepairPaths.DIGITS) {
                 return loop.completed(below);
             }
-            return Async.map(loop, below, 1, folder -> folders(folder, loop))
+            return Async.map(loop, below, 1, directory -> listDirectories(directory, loop))
                     .thenApply(found -> found.stream().flatMap(List::stream).toList());
         });
     }
 
     /** Deletes the empty directories of a ledger that has no mark, so that {@link #list} no longer returns it. */
     public Promise<Void> removeEmptyDirectories(LedgerId ledger, Loop loop) {
-        return writes.deleteEmptyParents(tree.mark(ledger), tree.marks(), loop);
+        return writes.deleteEmptyParents(paths.mark(ledger), paths.marks(), loop);
     }
 
     /** Calls {@code changed} soon after the first mark is created or the last one is removed, and after some others. */
     public MetaStore.Watch watch(Runnable changed, Loop loop) {
-        return store.watch(tree.marks(), changed, loop);
+        return store.watch(paths.marks(), changed, loop);
     }
 
     /**
@@ -206,7 +208,7 @@ public final class RepairMarks {
                     .forEach(other -> record.addReplica(other.value()));
             record.setCtime(mark.sinceMillis());
             // After a concurrent change, the mark stays as it is. The repair will find that the copies exist.
-            return writes.cas(tree.mark(ledger), RepairPaths.encode(record.build()), mark.version(), loop)
+            return writes.cas(paths.mark(ledger), RepairPaths.encode(record.build()), mark.version(), loop)
                     .thenCompose(outcome -> outcome instanceof WriteOutcome.Applied
                             ? reasons.update(ledger, note -> RepairNoteFormat.without(note, bookie), loop)
                             : loop.<Void>completed(null));
@@ -219,7 +221,7 @@ public final class RepairMarks {
      * @return a promise of false if the mark has changed since it was read, so that the ledger must be repaired again
      */
     public Promise<Boolean> remove(RepairMark mark, Loop loop) {
-        return writes.delete(tree.mark(mark.ledger()), mark.version(), loop)
+        return writes.delete(paths.mark(mark.ledger()), mark.version(), loop)
                 .thenCompose(outcome -> outcome instanceof WriteOutcome.Conflict
                         ? loop.completed(false)
                         : removeEmptyDirectories(mark.ledger(), loop)

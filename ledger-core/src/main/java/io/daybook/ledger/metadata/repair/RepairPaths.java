@@ -30,7 +30,7 @@ final class RepairPaths {
     static final int DIGITS = 16;
 
     // The number of digits in the name of a directory.
-    private static final int LEVEL = 4;
+    private static final int DIGITS_PER_LEVEL = 4;
 
     private final String root;
 
@@ -44,21 +44,22 @@ final class RepairPaths {
     }
 
     String mark(LedgerId ledger) {
-        return folder(HexFormat.of().toHexDigits(ledger.value())) + "/" + name(ledger);
+        return directory(HexFormat.of().toHexDigits(ledger.value())) + "/" + name(ledger);
     }
 
     /** Returns the directory for the ids that start with {@code digits}, whose length must be a multiple of four. */
-    String folder(String digits) {
+    String directory(String digits) {
         StringBuilder path = new StringBuilder(marks());
-        for (int i = 0; i < digits.length(); i += LEVEL) {
-            path.append('/').append(digits, i, i + LEVEL);
+        for (int i = 0; i < digits.length(); i += DIGITS_PER_LEVEL) {
+            path.append('/').append(digits, i, i + DIGITS_PER_LEVEL);
         }
         return path.toString();
     }
 
     /** Returns whether {@code name} is a valid name for a directory of marks. */
-    static boolean isFolder(String name) {
-        return name.length() == LEVEL && name.chars().allMatch(c -> c >= '0' && c <= '9' || c >= 'a' && c <= 'f');
+    static boolean isDirectory(String name) {
+        return name.length() == DIGITS_PER_LEVEL
+                && name.chars().allMatch(c -> c >= '0' && c <= '9' || c >= 'a' && c <= 'f');
     }
 
     String lock(LedgerId ledger) {
@@ -90,12 +91,12 @@ final class RepairPaths {
         return Async.on(
                 loop,
                 () -> writes.ensure(marks(), loop)
-                        .thenCompose(made -> writes.ensure(root + "/locks", loop))
-                        .thenCompose(made -> writes.ensure(election(), loop))
-                        .thenCompose(made -> writes.create(path, data, loop))
+                        .thenCompose(done -> writes.ensure(root + "/locks", loop))
+                        .thenCompose(done -> writes.ensure(election(), loop))
+                        .thenCompose(done -> writes.create(path, data, loop))
                         .thenAccept(outcome -> {
-                            if (outcome instanceof WriteOutcome.Conflict there
-                                    && !decode(path, there.current().data(), MarkLayoutRecord.newBuilder())
+                            if (outcome instanceof WriteOutcome.Conflict existing
+                                    && !decode(path, existing.current().data(), MarkLayoutRecord.newBuilder())
                                             .build()
                                             .equals(LAYOUT)) {
                                 throw new MetaException(
@@ -106,8 +107,8 @@ final class RepairPaths {
                         }));
     }
 
-    static byte[] encode(Message record) {
-        return TextFormat.printer().printToString(record).getBytes(StandardCharsets.UTF_8);
+    static byte[] encode(Message message) {
+        return TextFormat.printer().printToString(message).getBytes(StandardCharsets.UTF_8);
     }
 
     /**
@@ -115,16 +116,16 @@ final class RepairPaths {
      *
      * @throws MalformedMetadataException if the text is invalid or lacks a required field
      */
-    static <B extends Message.Builder> B decode(String path, byte[] data, B record) {
+    static <B extends Message.Builder> B decode(String path, byte[] data, B message) {
         try {
-            TextFormat.merge(new String(data, StandardCharsets.UTF_8), record);
+            TextFormat.merge(new String(data, StandardCharsets.UTF_8), message);
         } catch (TextFormat.ParseException unreadable) {
             throw new MalformedMetadataException(
                     "the text at %s cannot be read: %s".formatted(path, unreadable.getMessage()), unreadable);
         }
-        if (!record.isInitialized()) {
+        if (!message.isInitialized()) {
             throw new MalformedMetadataException("the text at %s lacks a field".formatted(path), null);
         }
-        return record;
+        return message;
     }
 }

@@ -34,9 +34,9 @@ public enum RepairReason {
     }
 
     /** Returns the reason with the given stored name, or null if there is none. */
-    static @Nullable RepairReason of(String word) {
+    static @Nullable RepairReason of(String storedName) {
         for (RepairReason reason : values()) {
-            if (reason.toString().equals(word)) {
+            if (reason.toString().equals(storedName)) {
                 return reason;
             }
         }

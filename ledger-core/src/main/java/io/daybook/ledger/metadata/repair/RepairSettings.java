@@ -3,7 +3,6 @@ package io.daybook.ledger.metadata.repair;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Node;
@@ -30,25 +29,26 @@ public final class RepairSettings {
 
     private final MetaStore store;
     private final ConditionalWrites writes;
-    private final RepairPaths tree;
+    private final RepairPaths paths;
 
     public RepairSettings(MetaStore store, ClusterLayout layout) {
         this.store = store;
         this.writes = new ConditionalWrites(store);
-        this.tree = new RepairPaths(layout);
+        this.paths = new RepairPaths(layout);
     }
 
     /** Reads whether repair is enabled. */
     public Promise<Boolean> isEnabled(Loop loop) {
-        return Async.on(loop, () -> store.getLinearizable(tree.disabled(), loop).thenApply(node -> node == null));
+        return Async.on(
+                loop, () -> store.getLinearizable(paths.disabled(), loop).thenApply(node -> node == null));
     }
 
     /** Enables or disables repair on all bookies. */
     public Promise<Void> setEnabled(boolean enabled, Loop loop) {
-        String path = tree.disabled();
+        String path = paths.disabled();
         return Async.on(
                 loop,
-                () -> tree.prepare(store, loop)
+                () -> paths.prepare(store, loop)
                         .thenCompose(ready -> store.getLinearizable(path, loop))
                         .thenCompose(node -> {
                             if ((node == null) == enabled) {
@@ -68,7 +68,7 @@ public final class RepairSettings {
      * even if the value stays the same.
      */
     public Promise<Versioned<Duration>> delay(Duration initial, Loop loop) {
-        String path = tree.delay();
+        String path = paths.delay();
         byte[] data = text(initial);
         return Async.on(
                 loop,
@@ -76,7 +76,7 @@ public final class RepairSettings {
                         .thenCompose(node -> node != null
                                 ? loop.completed(decoded(node))
                                 : writes.create(path, data, loop)
-                                        .thenApply(made -> made instanceof WriteOutcome.Conflict first
+                                        .thenApply(outcome -> outcome instanceof WriteOutcome.Conflict first
                                                 ? decoded(first.current())
                                                 : new Versioned<>(initial, 0))));
     }
@@ -85,7 +85,7 @@ public final class RepairSettings {
      * Sets the lost-after delay, in whole seconds. This also triggers an immediate audit of the bookies that are down.
      */
     public Promise<Void> setDelay(Duration delay, Loop loop) {
-        String path = tree.delay();
+        String path = paths.delay();
         byte[] data = text(delay);
         return Async.on(
                 loop,
@@ -99,8 +99,8 @@ public final class RepairSettings {
 
     /** Calls {@code changed} soon after either setting has been written. */
     public MetaStore.Watch watch(Runnable changed, Loop loop) {
-        MetaStore.Watch disabled = store.watch(tree.disabled(), changed, loop);
-        MetaStore.Watch delay = store.watch(tree.delay(), changed, loop);
+        MetaStore.Watch disabled = store.watch(paths.disabled(), changed, loop);
+        MetaStore.Watch delay = store.watch(paths.delay(), changed, loop);
         return () -> {
             disabled.close();
             delay.close();
@@ -115,7 +115,8 @@ public final class RepairSettings {
         String text = new String(node.data(), StandardCharsets.UTF_8);
         if (text.isEmpty() || text.length() > SECONDS_DIGITS_MAX || !LedgerTree.digits(text, text.length())) {
             throw new MalformedMetadataException(
-                    "the repair delay at %s is '%s', which is not a number of seconds".formatted(tree.delay(), text), null);
+                    "the repair delay at %s is '%s', which is not a number of seconds".formatted(paths.delay(), text),
+                    null);
         }
         return new Versioned<>(Duration.ofSeconds(Long.parseLong(text)), node.version());
     }

@@ -53,7 +53,7 @@ public record ScrubState(
 
     public ScrubState {
         damaged = List.copyOf(damaged);
-        failure = RepairNoteFormat.line(failure);
+        failure = RepairNoteFormat.toSingleLine(failure);
     }
 
     /** Returns the store that holds this state for each bookie. */

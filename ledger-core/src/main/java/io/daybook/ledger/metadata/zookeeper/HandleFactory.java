@@ -70,7 +70,7 @@ final class HandleFactory implements ZookeeperFactory {
         Handle next = winner;
         winner = null;
         if (next == null) {
-            List<InetSocketAddress> addresses = ServerAddresses.lookUp(uri.servers());
+            List<InetSocketAddress> addresses = ServerAddresses.resolve(uri.servers());
             nextSpare = loop.schedule(SPARE_DELAY_NANOS, () -> tryServer(addresses, 1));
             next = new Handle(addresses);
         }
@@ -113,7 +113,7 @@ final class HandleFactory implements ZookeeperFactory {
     private void probe() {
         spares.removeIf(spare -> !spare.client.getState().isAlive());
         if (spares.isEmpty()) {
-            openSpare(ServerAddresses.lookUp(uri.servers()));
+            openSpare(ServerAddresses.resolve(uri.servers()));
         }
         nextSpare = loop.schedule(PROBE_INTERVAL_NANOS, this::probe);
     }

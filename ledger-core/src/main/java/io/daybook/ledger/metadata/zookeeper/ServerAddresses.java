@@ -23,7 +23,7 @@ import org.apache.zookeeper.client.HostProvider;
 final class ServerAddresses implements HostProvider {
     private final List<HostPort> servers;
     // The addresses that remain in this round.
-    private final Deque<InetSocketAddress> left;
+    private final Deque<InetSocketAddress> remaining;
     // ZooKeeper divides the session timeout by this number to get the connect timeout for one address.
     private final int size;
 
@@ -34,7 +34,7 @@ final class ServerAddresses implements HostProvider {
      */
     ServerAddresses(List<HostPort> servers, List<InetSocketAddress> first) {
         this.servers = servers;
-        this.left = new ArrayDeque<>(first);
+        this.remaining = new ArrayDeque<>(first);
         this.size = first.size();
     }
 
@@ -42,7 +42,7 @@ final class ServerAddresses implements HostProvider {
      * Resolves all addresses of {@code servers}, and shuffles them to spread the clients over the servers. An unknown
      * host name yields an unresolved address.
      */
-    static List<InetSocketAddress> lookUp(List<HostPort> servers) {
+    static List<InetSocketAddress> resolve(List<HostPort> servers) {
         List<InetSocketAddress> found = new ArrayList<>();
         for (HostPort server : servers) {
             try {
@@ -58,12 +58,12 @@ final class ServerAddresses implements HostProvider {
     }
 
     @Override
-    public InetSocketAddress next(long pauseMillis) {
-        if (left.isEmpty()) {
-            LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(pauseMillis));
-            left.addAll(lookUp(servers));
+    public InetSocketAddress next(long backoffMillis) {
+        if (remaining.isEmpty()) {
+            LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(backoffMillis));
+            remaining.addAll(resolve(servers));
         }
-        return left.remove();
+        return remaining.remove();
     }
 
     @Override
