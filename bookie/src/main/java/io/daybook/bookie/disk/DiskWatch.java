@@ -86,7 +86,7 @@ public final class DiskWatch {
         void onChange(boolean readOnly, String reason);
 
         /** Returns whether the bookie can stay writable although {@code directory} cannot be checked. */
-        default boolean canSpare(Path directory) {
+        default boolean isDispensable(Path directory) {
             return false;
         }
     }
@@ -178,7 +178,7 @@ public final class DiskWatch {
             CheckResult updated = soFar;
             if (failure == null) {
                 updated = soFar.and(directory, space.usable(), limits.of(directory, space.total()));
-            } else if (!listener.canSpare(directory)) {
+            } else if (!listener.isDispensable(directory)) {
                 // For a dispensable directory, the next write to it detects and handles the failure.
                 updated = new CheckResult(
                         "cannot check the free space of %s (%s): new entries are rejected until the check succeeds"

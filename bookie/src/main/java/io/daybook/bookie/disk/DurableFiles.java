@@ -58,11 +58,13 @@ public final class DurableFiles {
     /**
      * Deletes the directories that {@link #createDirectories} created, if they are still empty. Failures are ignored.
      */
-    public CompletionStage<Void> unmake() {
+    public CompletionStage<Void> deleteCreatedDirectories() {
         if (created.isEmpty()) {
             return loop.completed(null);
         }
-        return disk.delete(created.pop(), loop).handle((done, inUse) -> inUse).thenCompose(inUse -> unmake());
+        return disk.delete(created.pop(), loop)
+                .handle((done, inUse) -> inUse)
+                .thenCompose(inUse -> deleteCreatedDirectories());
     }
 
     /**

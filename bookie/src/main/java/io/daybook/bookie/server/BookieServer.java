@@ -157,7 +157,7 @@ public final class BookieServer {
             }
             BookieException.Refused refused = server.refused(failure);
             Futures.whenDone(
-                    server.shutDown(false).thenCompose(ended -> server.directories.unmake()),
+                    server.shutDown(false).thenCompose(ended -> server.directories.deleteCreatedDirectories()),
                     server.control,
                     (ended, ignored) -> started.completeExceptionally(refused));
         }));
@@ -402,9 +402,9 @@ public final class BookieServer {
             }
 
             @Override
-            public boolean canSpare(Path directory) {
+            public boolean isDispensable(Path directory) {
                 TieredEntryStore entries = Objects.requireNonNull(store);
-                entries.tryDisks();
+                entries.probeDisks();
                 return !directory.equals(entries.directories().get(0))
                         && !List.of(directory)
                                 .equals(Objects.requireNonNull(journals).directories());
@@ -453,7 +453,7 @@ public final class BookieServer {
         }
         Objects.requireNonNull(journals).setLowOnSpace(nearlyFull);
         // A disk that has failed also reports no free space, so probe the disks.
-        Objects.requireNonNull(store).tryDisks();
+        Objects.requireNonNull(store).probeDisks();
         Futures.whenDone(readOnly(Reason.DISK_FULL, nearlyFull), control, (moved, failure) -> {
             if (failure != null) {
                 LOG.warn("bookie {}: cannot update its registration: {}", id(), failure.getMessage());

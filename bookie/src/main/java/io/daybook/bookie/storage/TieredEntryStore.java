@@ -457,7 +457,7 @@ public final class TieredEntryStore implements EntryStore {
     }
 
     /** Tests each disk with a small write, to detect failed ones. May be called from any loop. */
-    public void tryDisks() {
+    public void probeDisks() {
         entryLog.probeDisks();
     }
 
