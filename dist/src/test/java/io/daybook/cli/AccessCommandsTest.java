@@ -32,7 +32,7 @@ class AccessCommandsTest {
                 .isEqualTo("rw-------");
         Path old = Files.writeString(folder.resolve("next.key.pub"), "the one that proxies still have");
         String next = folder.resolve("next.key").toString();
-        Ran.daybook("access", "key", next).refused(ExitCode.CONFLICT, old + " exists");
+        Ran.daybook("access", "key", next).refused(ExitCode.CONFLICT, old + " already exists");
         assertThat(Path.of(next)).doesNotExist();
         Ran issued = Ran.daybook("access", "token", "alice", "--key", key, "--for", "10min")
                 .fine(1);

@@ -168,7 +168,8 @@ class ClusterCommandsTest {
         feed("a\n", "ledger", "append").fine(0);
         String bookie = cluster.id(0).value();
 
-        run("bookie", "drain", bookie).refused(ExitCode.REFUSED, bookie, "3 bookies", "2 others");
+        run("bookie", "drain", bookie)
+                .refused(ExitCode.REFUSED, bookie, "3 bookies", "only 2 other bookies are writable");
         run("bookie", "drain", "nosuch").refused(ExitCode.NOT_FOUND, "nosuch");
         assertThat(run("bookie", "list").text()).doesNotContain("READ_ONLY");
     }
@@ -186,7 +187,7 @@ class ClusterCommandsTest {
         assertThat(run("cluster", "audit").fine(0).text()).containsPattern("repair +off");
         run("cluster", "repair", "--on").fine(1);
         run("cluster", "repair", "--lost-after", "10min").fine(1);
-        run("cluster", "repair", "--lost-after", "36500d").refused(ExitCode.USAGE, "after 30d at most");
+        run("cluster", "repair", "--lost-after", "36500d").refused(ExitCode.USAGE, "must be between 0s and 30d");
         run("cluster", "repair").refused(ExitCode.USAGE);
 
         run("ledger", "delete", ledger, "--yes").fine(1);

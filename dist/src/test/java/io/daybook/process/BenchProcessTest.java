@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A load on a throw-away cluster of processes: it starts them, measures them, and leaves neither a process nor a file. {@code --data} is enough to ask for
- * one, though the environment names another cluster.
+ * Runs benchmarks on a temporary cluster of processes, and checks that no process or file is left behind.
+ * {@code --data} selects the temporary cluster even though the environment specifies another one.
  */
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
 @SuppressWarnings("NullAway.Init") // JUnit sets them
@@ -28,9 +28,9 @@ class BenchProcessTest {
     @TempDir
     private Path directory;
 
-    private DaybookProcess bench(String... words) throws IOException {
+    private DaybookProcess bench(String... arguments) throws IOException {
         List<String> all = Stream.concat(
-                        Stream.of("bench"), Stream.concat(Stream.of(words), Stream.of("--data", data().toString())))
+                        Stream.of("bench"), Stream.concat(Stream.of(arguments), Stream.of("--data", data().toString())))
                 .toList();
         Map<String, String> another = Map.of("DAYBOOK_METADATA", "zk+hierarchical://127.0.0.1:1/ledgers");
         return DaybookProcess.start(directory.resolve("bench.log"), another, all);
@@ -46,7 +46,7 @@ class BenchProcessTest {
                 .toList();
     }
 
-    /** All of it, however long the class path in it is. */
+    /** Reads the command line from /proc, because {@link ProcessHandle#info} truncates a long class path. */
     private static String commandLine(ProcessHandle process) {
         try {
             return Files.readString(
@@ -72,7 +72,7 @@ class BenchProcessTest {
     }
 
     @Test
-    void tellsThatABookieDiedWhileItMeasured() throws Exception {
+    void reportsABookieThatDiedDuringTheBenchmark() throws Exception {
         try (DaybookProcess run = bench("write", "--duration", "4s", "--warmup", "0s")) {
             run.awaitError("writing: ");
             servers().stream()
@@ -89,25 +89,26 @@ class BenchProcessTest {
     }
 
     @Test
-    void leavesNothingWhenItIsToldToEndWhileItsServersStart() throws Exception {
-        leavesNothingWhenToldToEndWhileServersStart("write", "--duration", "1h", "--warmup", "0s");
+    void aSignalDuringStartupLeavesNothing() throws Exception {
+        signalDuringStartup("write", "--duration", "1h", "--warmup", "0s");
     }
 
     @Test
-    void aComparisonLeavesNothingWhenItIsToldToEndWhileItsServersStart() throws Exception {
-        Path release = Files.createFile(directory.resolve("bookkeeper-server-4.17.3.jar")); // its turn does not come
+    void aSignalDuringTheStartupOfAComparisonLeavesNothing() throws Exception {
+        // An empty file is enough, because the command is stopped before it runs BookKeeper.
+        Path release = Files.createFile(directory.resolve("bookkeeper-server-4.17.3.jar"));
 
-        leavesNothingWhenToldToEndWhileServersStart(
-                "compare", "--duration", "1h", "--warmup", "0s", "--stock-class-path", release.toString());
+        signalDuringStartup("compare", "--duration", "1h", "--warmup", "0s", "--stock-class-path", release.toString());
     }
 
-    private void leavesNothingWhenToldToEndWhileServersStart(String... words) throws Exception {
+    private void signalDuringStartup(String... arguments) throws Exception {
         try (WatchService watch = data().getFileSystem().newWatchService()) {
             data().register(watch, StandardWatchEventKinds.ENTRY_CREATE);
-            try (DaybookProcess run = bench(words)) {
+            try (DaybookProcess run = bench(arguments)) {
                 awaitTheSecondBookie(run, watch);
 
-                run.process().toHandle().destroy(); // as Ctrl-C, which a process may have been started to ignore
+                // Send SIGTERM instead of SIGINT, which the process may have been started to ignore.
+                run.process().toHandle().destroy();
 
                 assertThat(run.exitCode()).as(run.errors()).isEqualTo(143);
                 assertThat(run.errors()).contains("daybook: interrupted; there is no result");
@@ -120,7 +121,7 @@ class BenchProcessTest {
     }
 
     @Test
-    void whatIsToldToEndWhileItMeasuresClosesItsClientBeforeItsServersAndLeavesNothing() throws Exception {
+    void aSignalDuringTheMeasurementClosesTheClientBeforeTheServers() throws Exception {
         try (DaybookProcess run = bench("write", "--duration", "1h", "--warmup", "0s")) {
             run.awaitError("writing: ");
 
@@ -138,14 +139,13 @@ class BenchProcessTest {
     }
 
     @Test
-    void itsServersEndWithItEvenIfItIsKilled() throws Exception {
+    void theServersExitIfTheBenchmarkIsKilled() throws Exception {
         try (WatchService watch = data().getFileSystem().newWatchService()) {
             data().register(watch, StandardWatchEventKinds.ENTRY_CREATE);
             try (DaybookProcess run = bench("write", "--duration", "1h", "--warmup", "0s")) {
                 awaitTheSecondBookie(run, watch);
-                List<ProcessHandle> running = run.process()
-                        .descendants()
-                        .toList(); // by their ids: while one calls exec its command line is empty
+                // Find the servers as descendants, because the command line of a process is empty while it calls exec.
+                List<ProcessHandle> running = run.process().descendants().toList();
 
                 run.kill();
 
@@ -158,7 +158,7 @@ class BenchProcessTest {
         assertThat(servers()).as("nor did any start after that").isEmpty();
     }
 
-    /** Returns while servers start. */
+    /** Waits until the second bookie is being started, so that the cluster is only partly up. */
     private void awaitTheSecondBookie(DaybookProcess run, WatchService watch) throws Exception {
         Path folder = data().resolve((Path) watch.take().pollEvents().get(0).context());
         folder.register(watch, StandardWatchEventKinds.ENTRY_CREATE);

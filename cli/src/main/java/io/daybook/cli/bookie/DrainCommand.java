@@ -123,7 +123,7 @@ final class DrainCommand extends SingleBookieCommand {
      */
     private static int followProgress(Drain drain, int total, RepairAccess access) {
         try (Progress progress = new Progress("moving", "ledgers", total, SystemClock.INSTANCE)) {
-            // A step marks all ledgers, which can take long. The first ones move in the meantime.
+            // Marking all ledgers for repair can take a long time. The first ledgers already move in the meantime.
             Promise<Drain.Remaining> marking = drain.step(false);
             long movedBefore = drain.moved().join();
             long shown = 0;

@@ -48,7 +48,7 @@ final class RepairCommand extends ConnectedCommand {
         if (time != null && (time.isNegative() || time.compareTo(RepairConfig.LOST_AFTER_MAX) > 0)) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "--lost-after %s exceeds the maximum of %s or is negative; use --off to disable repair"
+                    "--lost-after is %s but must be between 0s and %s; use --off to disable repair"
                             .formatted(Durations.format(time), Durations.format(RepairConfig.LOST_AFTER_MAX)));
         }
     }

@@ -30,7 +30,7 @@ public final class ImportJob implements AutoCloseable {
     private final InFlightAppends inFlight;
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
-    /** The line after the last one that was appended. */
+    /** The number of the input line after the last one that was appended. */
     private long nextLine = 1;
 
     // Guarded by this.

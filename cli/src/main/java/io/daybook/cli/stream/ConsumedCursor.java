@@ -71,7 +71,8 @@ final class ConsumedCursor implements AutoCloseable {
             print.run();
             if (endOffset > printedOffset) {
                 printedOffset = endOffset;
-                // A failure needs no handling here: a loss closes the cursor, and close() repeats the last commit.
+                // A failed commit needs no handling here. If the cursor was lost, the next checkHeld() throws.
+                // Otherwise close() repeats the last commit.
                 cursor.commit(endOffset);
             }
         } finally {

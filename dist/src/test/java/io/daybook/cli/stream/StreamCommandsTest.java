@@ -133,7 +133,7 @@ class StreamCommandsTest {
                         .fine(2)
                         .err())
                 .contains("appended 1 records")
-                .contains("3 were there already");
+                .contains("3 were already stored");
         feed("1\n", "append", "once", "--producer", "file-8").fine(1);
 
         assertThat(run("read", "once").lines()).containsExactly("1", "2", "3", "4", "1");
@@ -216,7 +216,7 @@ class StreamCommandsTest {
                 .contains("head         0");
         assertThat(run("truncate", "old", "--before", "1").fine(0).text()).contains("head         1");
         run("truncate", "old", "--before", "4").refused(ExitCode.NOT_FOUND, "tail is at 3");
-        run("read", "old", "--from", "0").refused(ExitCode.NOT_FOUND, "oldest is 1");
+        run("read", "old", "--from", "0").refused(ExitCode.NOT_FOUND, "the oldest offset is 1");
         assertThat(run("rename", "old", "new").fine(0).text()).contains("name         new");
         assertThat(run("config", "new").fine(0).text()).contains("retention    7d");
         assertThat(run("config", "new", "--retention-size", "10GiB").fine(0).text())
