@@ -3,21 +3,26 @@ package io.daybook.stream.writer;
 import io.daybook.stream.Codec;
 
 /**
- * Whether the next batch is worth an attempt to compress it. While batches shrink, every one is tried; after some that did not, fewer and fewer are, down
- * to one of 64, so that a stream of data which is packed or encrypted already does not pay for a codec on every batch. Belongs to the stream's loop.
+ * Decides whether to try to compress the next batch. Every batch is tried while compression saves space. After failed
+ * attempts it backs off exponentially, down to one batch in 64, so that a stream of compressed or encrypted data does
+ * not waste CPU time.
+ *
+ * <p>Thread safety: confined to the stream's loop.
  */
 final class AdaptiveCompression {
     private static final int SKIP_MAX = 63;
 
     private final Codec codec;
-    private int skip; // batches left out after a vain attempt
-    private int left; // of them
+    // The number of batches to skip after the last failed attempt.
+    private int skip;
+    // How many of those batches are still to be skipped.
+    private int left;
 
     AdaptiveCompression(Codec codec) {
         this.codec = codec;
     }
 
-    /** The codec to try on the next batch; NONE to leave it as it is. */
+    /** Returns the codec to try on the next batch, or NONE to skip the attempt. */
     Codec next() {
         if (left > 0) {
             left--;
@@ -26,7 +31,7 @@ final class AdaptiveCompression {
         return codec;
     }
 
-    /** What became of an attempt. */
+    /** Records whether an attempt made its batch smaller. */
     void tried(boolean shrank) {
         skip = shrank ? 0 : Math.min(SKIP_MAX, 2 * skip + 1);
         left = skip;

@@ -11,35 +11,45 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One append request: the future its caller holds, and the only object kept for it. Records are dropped as soon as they are encoded. Without records
- * it is a flush or a note, which completes when all before it have, with the offset that comes next as its first.
+ * One request to a {@link BatchingWriter}. The request is itself the future that the caller holds, so an append
+ * allocates only one object. It drops its records as soon as they are encoded into a batch.
+ *
+ * <p>A request without records is a flush, barrier or fence. It completes after all earlier requests, and the first
+ * offset of its result is the stream's next offset.
  */
 final class AppendRequest extends LoopFuture<AppendResult> {
-    /** The value of {@link #firstOffset} while the request waits for room in the queue. */
+    /** The value of {@link #firstOffset} while the request waits for free space in the queue. */
     static final long WAITS_FOR_ROOM = -2;
 
     final AppendOptions options;
-    final int size; // bound of what it adds to a batch
+    // An upper bound on the bytes that this request adds to a batch.
+    final int size;
 
     @Nullable
-    LogRecord single; // one record needs no list
+    // The record of a single-record append, which saves allocating a list.
+    LogRecord single;
 
     @Nullable
     List<LogRecord> several;
 
     @Nullable
-    AppendRequest next; // in its batch
+    // The next request that completes with the same batch.
+    AppendRequest next;
 
     @Nullable
-    StreamException refusal; // decided; the caller learns it when all before it are known
+    // Why the request was rejected. It is reported after all earlier requests have completed.
+    StreamException refusal;
 
     @Nullable
-    AppendResult known; // where the same append went before; nothing is added for this one
+    // If the request is a producer's duplicate, the result of the original append. Nothing is written then.
+    AppendResult known;
 
     @Nullable
-    ControlRecord note; // to be committed instead of records
+    // The control record of a barrier or fence.
+    ControlRecord note;
 
-    long firstOffset; // once its records are encoded
+    // Set when the records are encoded.
+    long firstOffset;
     final int count;
 
     AppendRequest(@Nullable LogRecord single, @Nullable List<LogRecord> several, AppendOptions options, int size) {
@@ -50,7 +60,10 @@ final class AppendRequest extends LoopFuture<AppendResult> {
         this.count = single != null ? 1 : several == null ? 0 : several.size();
     }
 
-    /** Completes when all before it have and {@code note}, if there is one, is committed; its first offset is the next one. */
+    /**
+     * Creates a request without records. It completes after all earlier requests, and after {@code control} is
+     * committed if that is not null.
+     */
     static AppendRequest flush(@Nullable ControlRecord note, AppendOptions options) {
         AppendRequest flush = new AppendRequest(null, null, options, 0);
         flush.note = note;
@@ -64,18 +77,18 @@ final class AppendRequest extends LoopFuture<AppendResult> {
         }
         List<LogRecord> list = several;
         if (list == null) {
-            throw new IllegalStateException("the records of this request are encoded already");
+            throw new IllegalStateException("the records of this request have already been encoded");
         }
         return list.get(i);
     }
 
-    /** Its records, if they came encoded. */
+    /** Returns the records if the caller passed them in encoded form, and otherwise null. */
     @Nullable
     EncodedRecords encodedRecords() {
         return several instanceof EncodedRecords encoded ? encoded : null;
     }
 
-    /** Whether it adds records of its own. */
+    /** Returns whether this request has records that must be written. */
     boolean stores() {
         return count > 0 && refusal == null && known == null;
     }

@@ -8,18 +8,25 @@ import io.daybook.stream.metadata.StreamMetadata;
 import java.util.Optional;
 
 /**
- * Tells whether an append of an earlier owner is in the stream, from the stream's record alone: an epoch gives each offset to one append, and all records of a
- * segment are of one epoch.
+ * Determines from the stream's metadata alone whether an append with an unknown outcome was stored. Within one
+ * ownership epoch each offset is assigned to only one append, and all records of a segment were written in one epoch.
+ * An append was therefore stored exactly if the segment that contains its offset has the append's epoch.
  */
 final class AttemptLookup {
     private AttemptLookup() {}
 
-    /** Where the append is, or nothing if it is not in the stream and never will be. Fails with OffsetTruncated or DataLost if nobody can tell any more. */
+    /**
+     * Returns the offsets of the append, or an empty value if it was not stored and never will be. Throws
+     * OffsetTruncated or DataLost if the segment with that offset no longer exists.
+     *
+     * @param firstOffset the offset at which the current owner started to append
+     */
     static Optional<AppendResult> find(
             AppendAttempt attempt, StreamMetadata record, WriterEnvironment env, long firstOffset) {
         long offset = attempt.firstOffset();
         boolean in = attempt.epoch() == env.mutations().epoch();
-        if (offset < firstOffset) { // of this ownership
+        if (offset < firstOffset) {
+            // The offset belongs to a segment of an earlier owner.
             in = holder(offset, record, env).epoch() == attempt.epoch();
         }
         return in ? Optional.of(new AppendResult(offset, offset + attempt.count() - 1, 0, true)) : Optional.empty();
@@ -30,7 +37,7 @@ final class AttemptLookup {
             if (segment.ended() && segment.startOffset() <= offset && offset < segment.endOffset()) {
                 if (segment.state() == SegmentInfo.State.LOST) {
                     throw new StreamException.DataLost(
-                            "nobody can tell whether an append at offset %d was in stream %s: that part is lost"
+                            "cannot determine whether the append at offset %d of stream %s was stored: that part of the stream is lost"
                                     .formatted(offset, env.name()));
                 }
                 return segment;
@@ -38,7 +45,7 @@ final class AttemptLookup {
         }
         throw new StreamException.OffsetTruncated(
                 record.head(),
-                "nobody can tell any more what became of an append at offset %d of stream %s: its oldest record has offset %d"
+                "cannot determine whether the append at offset %d of stream %s was stored: the stream has been truncated to offset %d"
                         .formatted(offset, env.name(), record.head()));
     }
 }

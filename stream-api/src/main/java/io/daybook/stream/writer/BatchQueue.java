@@ -12,13 +12,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Batches that are yet to be sent: decides which requests share one. The last may still grow, those before it are full. Belongs to the stream's loop.
+ * The batches that have not been sent yet. This class decides which requests share a batch. Only the newest batch is
+ * open for more records.
  *
- * <p>No batch has records of before and after the application's fence rose, since its header names one fence.
+ * <p>A batch header has one fencing token, so a new batch starts whenever the application raises the token.
+ *
+ * <p>Thread safety: confined to the stream's loop.
  */
 final class BatchQueue {
     private static final int SIZE_HINT_MAX = 1 << 18;
-    private static final int ROOM = 256; // for what surrounds the records
+    // Extra buffer capacity for the header and framing of a batch.
+    private static final int ROOM = 256;
     private static final int WHOLE_BYTES_MIN = 16 << 10;
 
     private final WriterEnvironment env;
@@ -28,13 +32,17 @@ final class BatchQueue {
     /** Retention cannot split a batch, so appends are not merged beyond what a size limit allows for a segment. */
     private final long mergedBytesMax;
 
-    private @Nullable PendingBatch open; // being filled
-    private @Nullable ArrayDeque<PendingBatch> full; // older than the open one; null until there is any
-    private @Nullable PendingBatch newest; // with the highest offsets, sent or not
-    private int sizeHint = 1 << 10; // as the batch before: a stream's batches resemble each other
+    // The batch that is being filled.
+    private @Nullable PendingBatch open;
+    // The closed batches, oldest first. Allocated on first use.
+    private @Nullable ArrayDeque<PendingBatch> full;
+    // The most recently created batch, even if it has been sent.
+    private @Nullable PendingBatch newest;
+    // The initial buffer size for the next batch. The batches of a stream tend to have similar sizes.
+    private int sizeHint = 1 << 10;
     private long fence;
 
-    /** Continues from a stream with {@code fence}. */
+    /** Creates a queue for a stream whose current fencing token is {@code fence}. */
     BatchQueue(WriterEnvironment env, long fence) {
         this.env = env;
         this.ownTxids = env.config().txidMode() == TxidMode.APPLICATION;
@@ -45,7 +53,7 @@ final class BatchQueue {
         this.fence = fence;
     }
 
-    /** The application's fence after all that was put here. */
+    /** Returns the fencing token that the stream will have when all queued batches are stored. */
     long fence() {
         return fence;
     }
@@ -54,12 +62,15 @@ final class BatchQueue {
         return open == null && (full == null || full.isEmpty());
     }
 
-    /** Whether the last batch need not grow any more. */
+    /** Returns whether the open batch has reached the target size. */
     boolean isLarge() {
         return open != null && open.size() >= targetBytes;
     }
 
-    /** Puts the records of {@code request} into a batch, with offsets from {@code offset} on; true if that is a new one. */
+    /**
+     * Adds the records of {@code request} to a batch, starting at {@code offset}. Returns true if that starts a new
+     * batch.
+     */
     boolean add(AppendRequest request, long offset) {
         long next = Math.max(fence, request.options.fence());
         if (open != null
@@ -91,13 +102,20 @@ final class BatchQueue {
         return first;
     }
 
-    /** Whether records that came encoded make a batch of their own. Few would make many small entries, and the stream's codec is not the client's to choose. */
+    /**
+     * Returns whether pre-encoded records can be stored as a batch of their own, without re-encoding. Small ones would
+     * create many small entries, and a client must not override the stream's codec.
+     */
     private boolean isStoredAsItIs(EncodedBody body) {
         return body.plainLength() >= WHOLE_BYTES_MIN
                 && body.codec() == env.config().codec();
     }
 
-    /** Has {@code request} answered when a batch is committed that is yet to be sent; one with {@code note} if none waits, or if it raises the fence. */
+    /**
+     * Queues a barrier or fence, which completes when a batch that is sent after this call is committed. It shares the
+     * newest unsent batch if possible. A control batch with {@code control} is added if there is no unsent batch, or if
+     * the request raises the fencing token.
+     */
     void add(AppendRequest request, ControlRecord note, long offset) {
         boolean raises = request.options.fence() > fence;
         PendingBatch last = newest;
@@ -111,7 +129,7 @@ final class BatchQueue {
         last.follow(request);
     }
 
-    /** Has {@code request} answered behind everything before it; false if all of that is answered. */
+    /** Makes {@code request} complete after all earlier requests. Returns false if those have all completed already. */
     boolean follow(AppendRequest request) {
         PendingBatch before = newest;
         if (before == null || before.answered()) {
@@ -121,7 +139,10 @@ final class BatchQueue {
         return true;
     }
 
-    /** Takes the next batch that is full, or the last one if {@code notFull}; null if there is none. */
+    /**
+     * Removes and returns the oldest batch that is ready to send, or null. An open batch that is below the target size
+     * is returned only if {@code allowPartial} is true.
+     */
     @Nullable
     PendingBatch next(boolean notFull) {
         PendingBatch batch = full == null ? null : full.poll();
@@ -132,7 +153,7 @@ final class BatchQueue {
         return batch;
     }
 
-    /** Takes everything. */
+    /** Removes and returns all batches. */
     List<PendingBatch> takeAll() {
         List<PendingBatch> all = new ArrayList<>();
         for (PendingBatch batch = next(true); batch != null; batch = next(true)) {
@@ -141,7 +162,7 @@ final class BatchQueue {
         return all;
     }
 
-    /** The open batch takes no more. */
+    /** Closes the open batch, if there is one, so that it accepts no more records. */
     private void shelve() {
         PendingBatch batch = open;
         if (batch != null) {

@@ -30,15 +30,18 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writer that applications hold: gives requests their offsets in the order in which they come, fills batches with them, and sends these to the {@link
- * SegmentChain}. While few batches are in flight, whatever is there goes at once; with more, batches grow until one comes back. So a lone append never waits,
- * and many at once share entries.
+ * The {@link StreamWriter} of the direct client. It assigns offsets to requests in arrival order, combines the requests
+ * into batches, and sends the batches to the {@link SegmentChain}.
  *
- * <p><b>Threads.</b> Public methods are safe from any thread; a request reaches the stream's loop with one hand-over, shared by all that arrive
- * meanwhile. All other state belongs to that loop, which is also the loop of the ledgers written to.
+ * <p>While few batches are in flight, records are sent immediately. Otherwise the open batch grows until it reaches the
+ * target size or an earlier batch is acknowledged. A single append therefore never waits, and concurrent appends share
+ * ledger entries.
  *
- * <p><b>Order.</b> Offsets given to requests are never taken back while this ownership lasts, and a request is answered, be it with a refusal, when all before it
- * are.
+ * <p>An assigned offset is never reassigned by the same writer. Requests complete in order, including those that fail a
+ * condition.
+ *
+ * <p>Thread safety: the public methods may be called from any thread, and pass requests to the stream's loop through
+ * the {@link RequestQueue}. All other state is confined to that loop, which also runs the ledger writers.
  */
 final class BatchingWriter implements StreamWriter {
     private static final Duration ANSWER_PATIENCE = Duration.ofSeconds(30);
@@ -52,26 +55,37 @@ final class BatchingWriter implements StreamWriter {
     private final boolean ownTxids;
     private final boolean stopOnRefusal;
     private final boolean ordered;
-    private final long firstOffset; // of this ownership
+    // The offset at which this writer started to append.
+    private final long firstOffset;
     private final int inflightMin;
-    private final Promise<Void> ended; // given to nobody: a caller may complete or cancel what is given out
-    private final Promise<Void> closed; // given to everybody who closes
+    // Completes when the writer has stopped. Callers get only copies, because they could complete or cancel it.
+    private final Promise<Void> ended;
+    // The result of close(), of which each caller gets a copy.
+    private final Promise<Void> closed;
 
     private long assignedTxid;
-    private boolean flushing; // until all that is there has gone
-    private boolean lingered; // the open batch has waited for others as long as was asked for
+    // Whether partial batches are sent without waiting, until the batch queue is empty.
+    private boolean flushing;
+    // Whether the open batch has waited for the configured linger time.
+    private boolean lingered;
     private Loop.@Nullable Timer lingering;
     private boolean closing;
-    private boolean sealing; // while closing
-    private @Nullable Function<Outcome, StreamException> refusal; // of what is accepted from now on
+    // Whether the close in progress also seals the stream.
+    private boolean sealing;
+    // Creates the failure for new requests once the writer is closing or has stopped; null until then.
+    private @Nullable Function<Outcome, StreamException> refusal;
 
     /** In ordered mode, the failure of the first append whose conditions did not hold. */
     private @Nullable StreamException firstRejection;
 
-    private final AtomicLong assignedOffset; // written by the loop
-    private volatile @Nullable Function<Outcome, StreamException> leaving; // close or abort was called
-    private volatile @Nullable StreamException stoppedBy; // the first refusal, with stopOnRefusal
-    private volatile @Nullable CompletableFuture<Void> told; // given out last by closed()
+    // The offset for the next record. Written only by the loop.
+    private final AtomicLong assignedOffset;
+    // Creates the failure for new requests after a call of close, seal or abort. Set by the calling thread.
+    private volatile @Nullable Function<Outcome, StreamException> leaving;
+    // With stopOnRefusal, the first failure of an append that was refused before it was queued.
+    private volatile @Nullable StreamException stoppedBy;
+    // The future that closed() returned last.
+    private volatile @Nullable CompletableFuture<Void> told;
 
     BatchingWriter(WriterEnvironment env, StreamMetadata record, TailState tail, WriterOptions options) {
         this.env = env;
@@ -89,16 +103,15 @@ final class BatchingWriter implements StreamWriter {
         this.assignedTxid = tail.txid();
         this.firstOffset = tail.nextOffset();
         this.assignedOffset = new AtomicLong(tail.nextOffset());
-        ended.whenComplete(
-                (done, loopEnded) -> // unless it has
-                chain.end(env::closedFailure, env.closedFailure(Outcome.UNKNOWN), false));
+        // The promise also fails when the loop shuts down, and the chain must then stop too.
+ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closedFailure(Outcome.UNKNOWN), false));
     }
 
-    // ---- any thread
+    // ---- methods for any thread
 
     @Override
     public CompletableFuture<AppendResult> append(LogRecord record) {
-        Objects.requireNonNull(record, "an append needs a record");
+        Objects.requireNonNull(record, "the record must not be null");
         int size;
         try {
             size = limits.size(record);
@@ -110,7 +123,7 @@ final class BatchingWriter implements StreamWriter {
 
     @Override
     public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
-        Objects.requireNonNull(options, "an append needs options; AppendOptions.DEFAULT has no conditions");
+        Objects.requireNonNull(options, "the append options must not be null");
         List<LogRecord> all = records instanceof EncodedRecords ? records : List.copyOf(records);
         if (all.isEmpty()) {
             return CompletableFuture.failedFuture(noteRefusal(
@@ -169,7 +182,7 @@ final class BatchingWriter implements StreamWriter {
 
     @Override
     public CompletableFuture<Optional<AppendResult>> resolve(AppendAttempt attempt) {
-        Objects.requireNonNull(attempt, "which append? The attempt is null");
+        Objects.requireNonNull(attempt, "the attempt must not be null");
         Promise<Optional<AppendResult>> resolved = loop.promise();
         if (!attempt.stream().equals(env.stream()) || attempt.epoch() > epoch()) {
             resolved.completeExceptionally(new StreamException.Invalid(
@@ -188,7 +201,10 @@ final class BatchingWriter implements StreamWriter {
         return resolved;
     }
 
-    /** Runs {@code then} on the loop after a barrier, so that a writer that was fenced reports no stale state. */
+    /**
+     * Runs {@code then} on the loop after a barrier, so that a fenced writer does not report stale state. Fails
+     * {@code result} if the barrier fails.
+     */
     private void behindAll(Promise<?> answer, Runnable then) {
         Futures.whenDone(offer(barrierRequest()), loop, (known, failure) -> {
             if (failure == null) {
@@ -204,7 +220,7 @@ final class BatchingWriter implements StreamWriter {
         if (value != null) {
             promise.complete(result.apply(value));
         } else {
-            promise.completeExceptionally(failure == null ? new IllegalStateException("no answer") : failure);
+            promise.completeExceptionally(failure == null ? new IllegalStateException("no result") : failure);
         }
     }
 
@@ -216,7 +232,8 @@ final class BatchingWriter implements StreamWriter {
             if (refusal != null) {
                 rolled.completeExceptionally(refusal.apply(Outcome.NOT_APPLIED));
             } else {
-                flushing = true; // what was handed in before belongs to the old segment
+                // Earlier appends belong in the old segment.
+                flushing = true;
                 pump();
                 chain.roll(rolled);
             }
@@ -267,7 +284,8 @@ final class BatchingWriter implements StreamWriter {
                         sealed.completeExceptionally(failure);
                     }
                 });
-            } else { // closed before, or lost
+            } else {
+                // The writer was already closed, or has lost the stream.
                 Function<Outcome, StreamException> why = refusal == null ? env::closedFailure : refusal;
                 sealed.completeExceptionally(why.apply(Outcome.NOT_APPLIED));
             }
@@ -299,7 +317,8 @@ final class BatchingWriter implements StreamWriter {
     @Override
     public CompletableFuture<Void> closed() {
         CompletableFuture<Void> last = told;
-        // who waits has one of his own, which he may cancel; who only looks gets the same again and again
+        // A caller that waits needs its own future, which it may cancel. Callers that only poll share one, so that they
+        // do not accumulate.
         if (last == null || last.isDone() || last.getNumberOfDependents() > 0) {
             last = outcomeOf(ended);
             told = last;
@@ -307,7 +326,7 @@ final class BatchingWriter implements StreamWriter {
         return last;
     }
 
-    /** Requests handed in from now on are refused, in their turn. */
+    /** Makes all later requests fail. They still complete after the earlier requests. */
     private void refuseLater(Function<Outcome, StreamException> why) {
         if (leaving == null) {
             leaving = why;
@@ -344,7 +363,8 @@ final class BatchingWriter implements StreamWriter {
                         "an append to stream %s was refused: the queue is full (%s per writer, a quarter of the heap for all writers); wait for writable() before each append"
                                 .formatted(env.name(), env.settings().queueSizeMax()))));
             }
-        } catch (RejectedExecutionException loopEnded) { // nobody else will look into the queue
+        } catch (RejectedExecutionException loopEnded) {
+            // The loop has shut down, so this thread must fail the queued requests.
             for (var left = queue.take(); left != null; left = left.next()) {
                 left.item().completeExceptionally(env.closedFailure(Outcome.NOT_APPLIED));
             }
@@ -357,7 +377,7 @@ final class BatchingWriter implements StreamWriter {
         return queue.roomy() || (!loop.inLoop() && OrderedMode.awaitSpace(queue.writable()));
     }
 
-    /** Has the loop run {@code task}; false if the loop has ended, and with it this writer. */
+    /** Submits {@code task} to the loop. Returns false if the loop has shut down, which also stops this writer. */
     private boolean post(Runnable task) {
         try {
             loop.execute(task);
@@ -367,7 +387,7 @@ final class BatchingWriter implements StreamWriter {
         }
     }
 
-    /** A future of the caller's own that ends as {@code shared} does, with the same failure. */
+    /** Returns a new future that completes like {@code shared}, without wrapping its failure. */
     private CompletableFuture<Void> outcomeOf(CompletableFuture<?> shared) {
         CompletableFuture<Void> own = shared.isDone() ? new CompletableFuture<>() : loop.promise();
         shared.whenComplete((value, failure) -> {
@@ -380,7 +400,7 @@ final class BatchingWriter implements StreamWriter {
         return own;
     }
 
-    // ---- the loop: requests to batches
+    // ---- on the loop: from requests to batches
 
     private void drain() {
         for (var arrived = queue.take(); arrived != null; arrived = arrived.next()) {
@@ -391,7 +411,7 @@ final class BatchingWriter implements StreamWriter {
         pump();
     }
 
-    /** Ends this writer after an unexpected exception on its loop. */
+    /** Stops this writer after an unexpected exception on its loop. */
     void onBroken(RuntimeException bug) {
         chain.onBroken(bug);
     }
@@ -400,7 +420,7 @@ final class BatchingWriter implements StreamWriter {
         try {
             place(request, why);
         } catch (RuntimeException bug) {
-            // The request may be in neither the queue nor a batch, where ending the writer would find it.
+            // The request may be in neither the queue nor a batch, so stopping the writer would not fail it.
             onBroken(bug);
             request.completeExceptionally(endFailure(Outcome.NOT_APPLIED));
         }
@@ -422,7 +442,8 @@ final class BatchingWriter implements StreamWriter {
         } else if (request.count > 0 || request.refusal != null) {
             queue.release(request.size);
             if (request.known != null) {
-                // Only the bookies can tell that the stream has not been deleted since the first attempt.
+                // Acknowledge a duplicate only after a write to the bookies, because the stream may have been deleted
+                // since the original append.
                 place(barrierRequest(), null);
             }
             follow(request);
@@ -450,7 +471,10 @@ final class BatchingWriter implements StreamWriter {
         return firstRejection;
     }
 
-    /** Why the request may not follow those before it, or null. */
+    /**
+     * Checks the producer sequence number, fencing token, expected offset and txids of a request against the earlier
+     * requests. Returns the failure, or null if the request is acceptable.
+     */
     private @Nullable StreamException violated(AppendRequest request) {
         ProducerSequence number = request.options.producer();
         if (number != null) {
@@ -463,12 +487,12 @@ final class BatchingWriter implements StreamWriter {
         long fence = request.options.fence();
         if (fence == AppendOptions.NO_FENCE && request.count > 0 && env.config().fenceRequired()) {
             return new StreamException.Invalid(
-                    "stream %s takes no append without a fence; name it in the options".formatted(env.name()));
+                    "stream %s requires a fence on every append; set one with AppendOptions.withFence".formatted(env.name()));
         }
         if (fence != AppendOptions.NO_FENCE && fence < batches.fence()) {
             return new StreamException.FenceRejected(
                     batches.fence(),
-                    "stream %s has seen fence %d and takes nothing under %d any more"
+                    "stream %s has fence %d and rejects the older fence %d; a newer leader has taken over"
                             .formatted(env.name(), batches.fence(), fence));
         }
         long expected = request.options.expectedOffset();
@@ -480,7 +504,8 @@ final class BatchingWriter implements StreamWriter {
         }
         if (ownTxids) {
             long last = assignedTxid;
-            EncodedRecords encoded = request.encodedRecords(); // in order among themselves
+            // Encoded records are already ordered among themselves, so only the first is checked.
+            EncodedRecords encoded = request.encodedRecords();
             for (int i = 0; i < (encoded == null ? request.count : 1); i++) {
                 long txid = encoded == null
                         ? request.record(i).txid()
@@ -495,7 +520,7 @@ final class BatchingWriter implements StreamWriter {
         return null;
     }
 
-    /** Answers {@code request}, which adds nothing, once everything before it is known. */
+    /** Completes a request that writes nothing, after all earlier requests have completed. */
     private void follow(AppendRequest request) {
         if (batches.follow(request)) {
             return;
@@ -510,7 +535,7 @@ final class BatchingWriter implements StreamWriter {
         }
     }
 
-    /** Gives {@code request} the next offsets and a place in a batch. */
+    /** Assigns the next offsets to {@code request} and adds its records to a batch. */
     private void assign(AppendRequest request) {
         long offset = assignedOffset.get();
         ProducerSequence producer = request.options.producer();
@@ -524,7 +549,8 @@ final class BatchingWriter implements StreamWriter {
                     : encoded.body().lastTxid();
         }
         boolean first = batches.add(request, offset);
-        assignedOffset.lazySet(offset + request.count); // others may see it a moment later
+        // Other threads may see the new value slightly later.
+        assignedOffset.lazySet(offset + request.count);
         if (first) {
             linger();
             chain.start();
@@ -541,16 +567,17 @@ final class BatchingWriter implements StreamWriter {
         }
     }
 
-    // ---- the loop: batches to the segments
+    // ---- on the loop: from batches to segments
 
-    /** Sends what may go now, and accepts what has waited for room. */
+    /** Sends the batches that are ready, and accepts the requests that were waiting for the space that this frees. */
     private void pump() {
         boolean admitted;
         do {
             send();
             admitted = false;
             for (AppendRequest p = queue.admitted(); p != null; p = queue.admitted()) {
-                accept(p, closing ? null : refusal); // it was handed in before the end
+                // The request was submitted before the close, so the close does not reject it.
+                accept(p, closing ? null : refusal);
                 admitted = true;
             }
         } while (admitted);
@@ -579,7 +606,8 @@ final class BatchingWriter implements StreamWriter {
                 chain.send(batch);
             } catch (RuntimeException bug) {
                 onBroken(bug);
-                if (!batch.answered()) { // it had not reached the segment
+                if (!batch.answered()) {
+                    // The batch had not reached the segment, so stopping the writer did not fail it.
                     batch.fail(this::endFailure, Outcome.NOT_APPLIED);
                 }
             }
@@ -589,9 +617,9 @@ final class BatchingWriter implements StreamWriter {
         lingered = false;
     }
 
-    // ---- the end
+    // ---- stopping
 
-    /** All that was sent has failed: so does the rest, in order. */
+    /** Called when the chain has stopped and failed the batches in flight. Fails all unsent requests, in order. */
     private void onEnd(Function<Outcome, StreamException> why, @Nullable StreamException failure) {
         refusal = why;
         closing = false;
@@ -603,7 +631,8 @@ final class BatchingWriter implements StreamWriter {
             batch.fail(why, Outcome.NOT_APPLIED);
         }
         drain();
-        for (AppendRequest p = queue.expelled(); p != null; p = queue.expelled()) { // those that wait for room
+        for (AppendRequest p = queue.expelled(); p != null; p = queue.expelled()) {
+            // These requests were waiting for space in the queue.
             p.completeExceptionally(why.apply(Outcome.NOT_APPLIED));
         }
         for (Promise<Void> promise : List.of(ended, closed)) {

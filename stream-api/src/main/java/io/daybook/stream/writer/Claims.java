@@ -6,7 +6,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The ownerships that this process claims or has, so that two who want a stream at the same time do not take it from each other. Safe from any thread. */
+/**
+ * Tracks the streams that this process owns or is acquiring, so that two concurrent {@code openWriter} calls in one
+ * process do not take a stream from each other. Thread-safe.
+ */
 final class Claims {
     private final Ownership ownership;
     private final AtomicLong lastMillis = new AtomicLong();
@@ -17,9 +20,10 @@ final class Claims {
     }
 
     /**
-     * This process as an owner. Its time is never the same twice: nothing else tells two claims apart when a reply was lost.
+     * Registers a claim, and returns the owner to store in the stream's metadata. Each claim gets a unique timestamp,
+     * because that is the only way to tell two claims of this process apart after a lost response.
      *
-     * @param caller fails when nobody wants the stream any more
+     * @param caller the future of the {@code openWriter} call, which fails if the caller cancels it
      */
     StreamOwner begin(long nowMillis, CompletableFuture<?> caller) {
         long since = lastMillis.updateAndGet(last -> Math.max(last + 1, nowMillis));
@@ -28,13 +32,13 @@ final class Claims {
         return self;
     }
 
-    /** Whether {@code owner} is of this process, and somebody here still wants its stream. */
+    /** Returns whether {@code owner} is a claim of this process whose caller has not given up. */
     boolean stands(StreamOwner owner) {
         CompletableFuture<?> caller = callers.get(owner);
         return caller != null && !caller.isCompletedExceptionally();
     }
 
-    /** The claim has failed, or its writer has closed. */
+    /** Removes a claim that has failed, or whose writer has stopped. */
     void end(StreamOwner owner) {
         callers.remove(owner);
     }

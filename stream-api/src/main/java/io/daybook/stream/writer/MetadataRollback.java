@@ -6,15 +6,18 @@ import io.daybook.stream.metadata.StreamMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments that a stream's metadata has lost by going back to an earlier state, as in a restore from a backup.
+ * Describes a stream's metadata that has gone back to an earlier state, as after a restore from a backup.
  *
- * @param segment the number of the first lost segment
- * @param startOffset its first offset, or {@link SegmentInfo#UNKNOWN} if it was only prepared
- * @param onlyItsEnd whether all segments are still listed, and this one has merely become open again
+ * @param segment the sequence number of the first affected segment
+ * @param startOffset the first offset of that segment, or {@link SegmentInfo#UNKNOWN} if it was only prepared
+ * @param onlyReopened true if no segment is missing, and this one is merely listed as open again
  */
 record MetadataRollback(long segment, long startOffset, boolean onlyItsEnd) {
 
-    /** Returns what {@code current} has lost, or null for nothing. Its read must have started after {@code known}. */
+    /**
+     * Compares two versions of the metadata, and returns null if {@code current} has lost nothing. The read of
+     * {@code current} must have started after {@code known} was obtained.
+     */
     static @Nullable MetadataRollback between(StreamMetadata known, StreamMetadata current) {
         for (SegmentInfo segment : known.segments()) {
             SegmentInfo now = current.segment(segment.seq());
@@ -34,7 +37,10 @@ record MetadataRollback(long segment, long startOffset, boolean onlyItsEnd) {
         return null;
     }
 
-    /** Returns the loss of the records from {@code from} up to {@code committedOffset}, or null if there are none. */
+    /**
+     * Returns the exception for the lost records from {@code from} up to {@code committedOffset}, or null if that range
+     * is empty.
+     */
     static StreamException.@Nullable DataLost loss(long from, long committedOffset) {
         return from == SegmentInfo.UNKNOWN || from >= committedOffset
                 ? null

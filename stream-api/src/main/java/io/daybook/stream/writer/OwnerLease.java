@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether the owner of a stream may still acknowledge appends.
  *
- * <p>Ledgers are deleted at least two leases after their owner was replaced, and bookies forget their fences with them.
- * An owner that was paused for that long must not trust the responses of bookies. It therefore acknowledges appends
- * only within one lease of the start of a metadata read that confirmed its ownership.
+ * <p>A ledger is deleted at least two lease periods after its owner was replaced, and bookies then forget that it was
+ * fenced. An owner that was paused for that long cannot trust the responses of bookies. It therefore acknowledges
+ * appends only within one lease period of the start of a metadata read that confirmed its ownership.
  *
- * <p>While the metadata store is unavailable, an expired lease delays acknowledgements. If the metadata is available
- * but cannot be read, waiting does not help, and the lease ends permanently.
+ * <p>While the metadata store is unavailable, an expired lease delays acknowledgements. If the store is available but
+ * the metadata cannot be read, waiting does not help, and the lease ends permanently.
  *
- * <p>Thread safety: belongs to the stream's loop.
+ * <p>Thread safety: confined to the stream's loop.
  */
 final class OwnerLease {
     /** Renewals per lease, so that the metadata store may be unavailable for most of a lease. */
@@ -54,11 +54,12 @@ final class OwnerLease {
     private final long leaseNanos;
     private final ArrayDeque<Runnable> waiting = new ArrayDeque<>(0);
 
-    private long askedNanos; // start of the last read that confirmed the ownership
+    // The start of the last metadata read that confirmed the ownership.
+    private long askedNanos;
     private Loop.@Nullable Timer timer;
     private boolean ended;
 
-    /** @param claimedNanos a time before the stream was claimed */
+    /** Creates a lease that starts at {@code claimedNanos}, which must be a time before the stream was claimed. */
     OwnerLease(OwnerMutations mutations, StreamMetadataHandle records, Loop loop, Duration lease, long claimedNanos) {
         this.mutations = mutations;
         this.records = records;
@@ -80,7 +81,7 @@ final class OwnerLease {
         return loop.clock().nanos() - askedNanos < leaseNanos;
     }
 
-    /** Runs {@code then} when the lease holds again, if it ever does. */
+    /** Runs {@code then} after a renewal has made the lease valid again. It never runs if the lease ends first. */
     void await(Runnable then) {
         waiting.add(then);
     }

@@ -17,10 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Recovers the unended segments of a stream that has no owner, without claiming it. A writer that opens the stream
- * meanwhile is not disturbed: it recovers the same ledgers, with the same result.
+ * Recovers the segments that were left open in a stream that has no owner, without claiming the stream. A writer that
+ * opens the stream at the same time is not affected, because it recovers the same ledgers with the same result.
  *
- * <p>Thread safety: belongs to one loop.
+ * <p>Thread safety: confined to one loop.
  */
 public final class OwnerlessRecovery {
     private final SegmentRecovery recovery;

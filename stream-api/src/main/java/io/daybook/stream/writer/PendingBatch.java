@@ -24,39 +24,52 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One batch from its first record to its answers: it is filled, sealed, sent, and sent again if a ledger fails. Holds the requests it answers, in order, and
- * behind them refusals and flushes that wait for it. Owns its bytes until it is stored or has failed. Belongs to the stream's loop.
+ * One batch of a writer, from its first record until its requests have completed. A batch is filled, sealed (its header
+ * is written and its body compressed) and sent. If the ledger fails, it may be sent again to the next segment.
+ *
+ * <p>The batch holds a list of the requests that complete with it, in order: the appends whose records it contains, and
+ * the flushes and rejected appends that must complete after them. It owns its buffer until it is stored or has failed.
+ *
+ * <p>Thread safety: confined to the stream's loop.
  */
 final class PendingBatch {
     @Nullable
-    PendingBatch next; // sent to the same segment
+    // The next batch in flight to the same segment.
+    PendingBatch next;
 
-    private @Nullable OpenBatch filling; // until it is sealed
-    private @Nullable Function<BatchStamp, RecordBatch> whole; // a batch that is not filled, until it is sealed
-    private final boolean ofSegment; // its start, end or snapshot: of no use in another
-    private final long fence; // after it
+    // The records that have been added; null once the batch is sealed.
+    private @Nullable OpenBatch filling;
+    // Creates the batch when it is sealed, if its content is fixed; otherwise null.
+    private @Nullable Function<BatchStamp, RecordBatch> whole;
+    // Whether this is a start marker, end marker or producer snapshot, which is valid only in its own segment.
+    private final boolean ofSegment;
+    // The stream's fencing token after this batch.
+    private final long fence;
     private @Nullable RecordBatch sealed;
-    private @Nullable TailState after; // what the batch behind it continues from, once it is sealed
-    private @Nullable AppendRequest first; // a chain
+    // The state of the stream after this batch. Set when the batch is sealed.
+    private @Nullable TailState after;
+    // The head of the linked list of requests.
+    private @Nullable AppendRequest first;
     private @Nullable AppendRequest last;
-    private long requestBytes; // the requests' share of the queue
+    // The space that the requests occupy in the request queue.
+    private long requestBytes;
     private boolean answered;
 
-    /** A batch to be filled. */
+    /** Creates a batch to which records will be added. */
     PendingBatch(OpenBatch filling, long fence) {
         this.filling = filling;
         this.ofSegment = false;
         this.fence = fence;
     }
 
-    /** A batch that nothing is added to: a control batch between those with records, or records that came encoded. */
+    /** Creates a batch with fixed content: a barrier, a fence, or pre-encoded records. */
     PendingBatch(Function<BatchStamp, RecordBatch> whole, long fence) {
         this.whole = whole;
         this.ofSegment = false;
         this.fence = fence;
     }
 
-    /** A control batch about its segment, for which nobody waits. */
+    /** Creates a sealed control batch that belongs to one segment and has no requests. */
     PendingBatch(RecordBatch control) {
         this.sealed = control;
         this.after = TailState.after(control.header());
@@ -64,9 +77,9 @@ final class PendingBatch {
         this.fence = control.header().fence();
     }
 
-    // ---- being filled
+    // ---- filling
 
-    /** Encodes the records of {@code request}, which get the offsets from {@code offset} on. */
+    /** Encodes the records of {@code request}, starting at {@code offset}. */
     void add(AppendRequest request, long offset) {
         OpenBatch batch = filling();
         ProducerSequence producer = request.options.producer();
@@ -84,14 +97,14 @@ final class PendingBatch {
         carry(request, offset);
     }
 
-    /** Answers {@code request}, whose records are in this batch from {@code offset} on. */
+    /** Registers a request whose records are already in this batch, starting at {@code offset}. */
     void carry(AppendRequest request, long offset) {
         request.encoded(offset);
         requestBytes += request.size;
         follow(request);
     }
 
-    /** Answers {@code request}, which adds no records here, after those that are in this batch. */
+    /** Adds a request to the end of the list of requests that complete with this batch. */
     void follow(AppendRequest request) {
         request.next = null;
         AppendRequest end = last;
@@ -103,32 +116,32 @@ final class PendingBatch {
         last = request;
     }
 
-    /** Whether the records of {@code request} fit in, too, in a batch of {@code bytesMax}. */
+    /** Returns whether the records of {@code request} can be added without exceeding {@code bytesMax}. */
     boolean takes(AppendRequest request, int bytesMax) {
         return filling != null && filling.fits(request.options.producer(), request.count, request.size, bytesMax);
     }
 
-    /** Bytes, header included. */
+    /** Returns the size in bytes, including the header. */
     int size() {
         return sealed != null ? sealed.size() : filling != null ? filling.size() : RecordFormat.HEADER_BYTES;
     }
 
-    /** The application's fence after it. */
+    /** Returns the stream's fencing token after this batch. */
     long fence() {
         return fence;
     }
 
-    /** Whether it has been handed to a segment; until then whoever follows it is answered after the append that carries it. */
+    /** Returns whether this batch has been passed to a segment. A barrier can share only a batch that has not. */
     boolean sent() {
         return sealed != null || answered;
     }
 
-    /** Room in the queue that its requests have taken. */
+    /** Returns the space that the requests occupy in the request queue. */
     long requestBytes() {
         return requestBytes;
     }
 
-    /** Ends the filling; {@code compression} decides whether to try a codec. */
+    /** Seals the batch. {@code compression} decides whether to try to compress it. */
     void seal(BatchStamp stamp, AdaptiveCompression compression) {
         Function<BatchStamp, RecordBatch> made = whole;
         if (made != null) {
@@ -154,38 +167,38 @@ final class PendingBatch {
     }
 
     private OpenBatch filling() {
-        return Objects.requireNonNull(filling, "a batch is filled after it was sealed");
+        return Objects.requireNonNull(filling, "cannot add to a batch that has been sealed");
     }
 
-    // ---- being sent
+    // ---- sending
 
     private RecordBatch sealed() {
-        return Objects.requireNonNull(sealed, "a batch is sent before it was sealed");
+        return Objects.requireNonNull(sealed, "the batch has not been sealed");
     }
 
     BatchHeader header() {
         return sealed().header();
     }
 
-    /** What the batch behind it continues from. */
+    /** Returns the state of the stream after this batch. */
     TailState after() {
-        return Objects.requireNonNull(after, "a batch is sent before it was sealed");
+        return Objects.requireNonNull(after, "the batch has not been sealed");
     }
 
-    /** The bytes to send; the caller gets a reference of its own. */
+    /** Returns the bytes to send. The caller owns the returned reference. */
     ByteBuf frame() {
         return sealed().frame();
     }
 
-    /** Whether it is about its segment only. */
+    /** Returns whether this is a control batch that is valid only in its own segment. */
     boolean ofSegment() {
         return ofSegment;
     }
 
     /**
-     * Makes it a batch of segment {@code seq}, since the old ledger has failed.
+     * Rewrites the header for segment {@code seq}, because the ledger of the original segment has failed.
      *
-     * @param producersSince as in {@link BatchStamp}
+     * @param producersSince see {@link BatchStamp}
      */
     void moveTo(long seq, boolean producersSince, ByteBufAllocator allocator) {
         RecordBatch old = sealed();
@@ -194,8 +207,9 @@ final class PendingBatch {
     }
 
     /**
-     * What to send if {@code bytesMax} has become less than it was when the batch was filled: parts with the same records, offsets and timestamp, and no request in
-     * two of them. The last part is this batch, since later requests may wait for it. One request cannot be divided.
+     * Splits this batch because the size limit has decreased since it was filled. The parts have the same records,
+     * offsets and timestamp, and a request is never split. This object becomes the last part, because later requests
+     * may be waiting for it.
      */
     List<PendingBatch> divide(int bytesMax, ByteBufAllocator allocator) {
         if (size() <= bytesMax || first == last) {
@@ -210,7 +224,8 @@ final class PendingBatch {
         while (request != null) {
             AppendRequest following = request.next;
             boolean stored = request.stores();
-            if (part == null || stored && !part.takes(request, bytesMax)) { // begins with a request that has records
+            if (part == null || stored && !part.takes(request, bytesMax)) {
+                // Each part starts with a request that has records.
                 part = new PendingBatch(
                         new OpenBatch(
                                 allocator,
@@ -251,14 +266,14 @@ final class PendingBatch {
         return parts;
     }
 
-    // ---- the end
+    // ---- completion
 
-    /** Whether its requests know their outcome. */
+    /** Returns whether the requests of this batch have completed. */
     boolean answered() {
         return answered;
     }
 
-    /** It is stored: answers its requests in order. */
+    /** Completes the requests in order, after the batch has been stored. */
     void complete() {
         long timestamp = header().timestamp();
         release();
@@ -278,8 +293,8 @@ final class PendingBatch {
     }
 
     /**
-     * Fails its requests: one that was refused was certainly not applied, for the others {@code outcome} says what is known. Who may have to ask later gets the
-     * means to.
+     * Fails the requests in order. A rejected request is reported as NOT_APPLIED, and the others with {@code outcome}.
+     * An append with an unknown outcome gets an {@link AppendAttempt}, so that a later writer can resolve it.
      */
     void fail(Function<Outcome, StreamException> why, Outcome outcome) {
         release();
@@ -288,7 +303,8 @@ final class PendingBatch {
             p.next = null;
             if (p.refusal != null) {
                 p.completeExceptionally(why.apply(Outcome.NOT_APPLIED));
-            } else if (p.known != null) { // perhaps long since stored
+            } else if (p.known != null) {
+                // A duplicate, whose original may well have been stored.
                 p.completeExceptionally(why.apply(Outcome.UNKNOWN));
             } else if (p.count > 0 && outcome == Outcome.UNKNOWN) {
                 BatchHeader sent = header();
@@ -309,7 +325,7 @@ final class PendingBatch {
         return chain;
     }
 
-    /** Gives its bytes up; only if nobody waits for it. */
+    /** Frees the buffer without completing any request. */
     void release() {
         if (sealed != null) {
             sealed.close();

@@ -13,7 +13,12 @@ import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.RecordBatch;
 import java.util.concurrent.CompletableFuture;
 
-/** Finds out what the owner before knew of producers: the last snapshot in its last segment, and the batches behind it. Belongs to the stream's loop. */
+/**
+ * Rebuilds the {@link ProducerTable} of the previous owner from its last segment. It loads the latest producer
+ * snapshot, and then replays the headers of the batches after it.
+ *
+ * <p>Thread safety: confined to the stream's loop.
+ */
 final class ProducerReplay {
     private static final int ENTRIES_AT_ONCE = 1_000;
     private static final long BYTES_AT_ONCE = 4 << 20;
@@ -35,7 +40,12 @@ final class ProducerReplay {
         this.done = loop.promise();
     }
 
-    /** The table behind the batch with {@code header}, the segment's last one, which is entry {@code last} of its ledger. The reader stays the caller's. */
+    /**
+     * Reads the table as it was after one entry. The caller keeps ownership of {@code reader}.
+     *
+     * @param header the header of that entry, which names the entry with the latest snapshot
+     * @param last the id of that entry
+     */
     static Promise<ProducerTable> read(
             LedgerReader reader, Loop loop, CheckedClock clock, BatchHeader header, long last) {
         long snapshot = header.snapshotEntry();
@@ -56,7 +66,7 @@ final class ProducerReplay {
                 : reader.readUnconfirmed(entry, entry);
         Futures.whenDone(some, loop, (entries, failure) -> {
             if (entries == null) {
-                done.completeExceptionally(failure == null ? new IllegalStateException("no answer") : failure);
+                done.completeExceptionally(failure == null ? new IllegalStateException("no result") : failure);
                 return;
             }
             try (entries) {

@@ -22,15 +22,15 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Deduplicates the numbered appends of a stream. An append is <em>assigned</em> when it has its offsets, and
- * <em>stored</em> when its batch is committed. A later owner rebuilds the table from a snapshot in the segment and the
- * producer frames of the batches after it.
+ * Deduplicates the appends that have a producer sequence number. An append is <em>assigned</em> when it has its
+ * offsets, and <em>stored</em> when its batch is committed. A later owner rebuilds the table from a snapshot in the
+ * segment and the producer frames of the batches after it.
  *
- * <p>Clients of a proxy use one anonymous producer per writer, and the table cannot tell those from named producers.
- * A full table therefore evicts the producers with the fewest appends first. It never evicts a producer that has
- * appended in the last five minutes, and may still retry, and rejects new producers instead.
+ * <p>Clients of a proxy use one anonymous producer per writer, and the table cannot distinguish those from named
+ * producers. A full table therefore evicts the producers with the fewest appends first. It never evicts a producer that
+ * has appended in the last five minutes, because that producer may still retry; it rejects new producers instead.
  *
- * <p>Thread safety: all state belongs to the stream's loop.
+ * <p>Thread safety: confined to the stream's loop.
  */
 final class ProducerTable {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerTable.class);
@@ -40,7 +40,7 @@ final class ProducerTable {
     /** This many of the most recent producers, and as many of the most active ones, are never evicted. */
     static final int PROTECTED_PRODUCERS = 10_000;
 
-    /** Eviction sorts the table, so it frees space for many new producers. */
+    /** Eviction sorts the whole table, so each eviction frees space for this many new producers. */
     private static final int EVICTION_BATCH = 1_000;
 
     private static final long EVICTION_BACKOFF_NANOS = Duration.ofSeconds(1).toNanos();
@@ -56,7 +56,8 @@ final class ProducerTable {
     private final Map<Long, Producer> producers = new LinkedHashMap<>();
     private final CheckedClock clock;
     private long latestId;
-    private @Nullable Producer latest; // caches the last lookup
+    // A cache of the last lookup, whose key is latestId.
+    private @Nullable Producer latest;
     private long evictionNanos;
     private boolean evictionFailed;
     private boolean warnedOfEviction;
@@ -65,11 +66,15 @@ final class ProducerTable {
         this.clock = clock;
     }
 
-    /** Consecutive appends of as many records each, at consecutive offsets. */
+    /**
+     * Consecutive appends that have the same number of records and consecutive offsets. Storing them as one run saves
+     * memory.
+     */
     private static final class Run {
         private final long sequence;
         private final long offset;
-        private final int records; // of each
+        // The number of records in each append.
+        private final int records;
         private long appends = 1;
 
         Run(long sequence, long offset, int records) {
@@ -85,10 +90,12 @@ final class ProducerTable {
 
     private static final class Producer {
         private final int epoch;
-        private @Nullable Producer before; // the incarnation before, until something of this one is stored
+        // The state of the producer's previous epoch, which is kept until an append of this epoch is stored.
+        private @Nullable Producer before;
         private long assigned = -1;
         private long stored = -1;
-        private long usedMillis; // when something of it was last stored
+        // When an append of this producer was last stored.
+        private long usedMillis;
         private final ArrayDeque<Run> runs = new ArrayDeque<>(2);
 
         Producer(int epoch, @Nullable Producer before) {
@@ -96,7 +103,10 @@ final class ProducerTable {
             this.before = before;
         }
 
-        /** The number of appends, up to a limit. A later epoch shows that the producer outlives its processes. */
+        /**
+         * Returns the number of stored appends, up to a limit. A producer with an epoch above 0 counts as fully active,
+         * because it has survived a restart.
+         */
         long activity() {
             return epoch > 0 ? RESULTS : Math.min(stored + 1, RESULTS);
         }
@@ -143,8 +153,8 @@ final class ProducerTable {
     /** Returns why an append must be rejected, or null if it is the next one of its producer or a duplicate. */
     @Nullable
     StreamException refusal(ProducerSequence number, String stream) {
-        Producer known = find(number.producer());
-        if (known == null) {
+        Producer state = find(number.producer());
+        if (state == null) {
             if (number.sequence() > 0) {
                 return new StreamException.UnknownProducer(
                         "stream %s does not know producer %d, which sent sequence %d: it is new, has expired or was evicted; check which of its records the stream has, and start a new epoch at sequence 0"
@@ -156,12 +166,12 @@ final class ProducerTable {
                             "cannot add a producer to stream %s: it has reached its limit of %d, and too few are idle; reuse writers and producer ids, or retry in five minutes"
                                     .formatted(stream, PRODUCERS_MAX));
         }
-        if (number.epoch() < known.epoch) {
+        if (number.epoch() < state.epoch) {
             return new StreamException.ProducerFenced(
                     "producer %d of stream %s has begun epoch %d, which ended epoch %d"
-                            .formatted(number.producer(), stream, known.epoch, number.epoch()));
+                            .formatted(number.producer(), stream, state.epoch, number.epoch()));
         }
-        long expected = number.epoch() > known.epoch ? 0 : known.assigned + 1;
+        long expected = number.epoch() > state.epoch ? 0 : state.assigned + 1;
         return number.sequence() <= expected
                 ? null
                 : new StreamException.SequenceGap(
@@ -170,7 +180,10 @@ final class ProducerTable {
                                 .formatted(number.producer(), stream, number.sequence(), expected));
     }
 
-    /** Returns the result of a duplicate, or null for a new append. Call it only if there is no {@link #refusal}. */
+    /**
+     * Returns the result of the original if the append is a duplicate, and otherwise null. The append must have passed
+     * {@link #refusal}.
+     */
     @Nullable
     AppendResult known(ProducerSequence number) {
         Producer producer = find(number.producer());
@@ -181,7 +194,7 @@ final class ProducerTable {
         return result == null ? new AppendResult(-1, -1, 0, true) : result;
     }
 
-    /** A new append has got its offsets. */
+    /** Records the offsets that were assigned to a new append. */
     void assign(ProducerSequence number, long offset, int records) {
         Producer producer = find(number.producer());
         if (producer == null || number.epoch() > producer.epoch) {
@@ -192,15 +205,15 @@ final class ProducerTable {
         producer.assign(number.sequence(), offset, records);
     }
 
-    /** Sequence of the producer's last append that is in the stream, or −1. */
+    /** Returns the sequence number of the producer's last stored append, or −1. */
     long lastStored(long producer) {
-        Producer known = find(producer);
-        return known == null ? -1 : known.stored;
+        Producer state = find(producer);
+        return state == null ? -1 : state.stored;
     }
 
     // ---- batches
 
-    /** A batch whose appends were assigned here is committed. */
+    /** Marks the appends of a committed batch as stored. */
     void stored(BatchHeader header) {
         if (!header.frames().isEmpty()) {
             stored(header, clock.latestMillis());
@@ -221,7 +234,7 @@ final class ProducerTable {
         }
     }
 
-    /** A batch that an earlier owner stored. */
+    /** Adds the appends of a batch that an earlier owner stored. */
     void replay(BatchHeader header) {
         for (ProducerFrame frame : header.frames()) {
             int each = header.singles() ? 1 : frame.recordCount();
@@ -235,7 +248,9 @@ final class ProducerTable {
         stored(header, plausible(header.timestamp()));
     }
 
-    /** Treats a time from an unchecked clock as recent, because that clock may have been far behind. */
+    /**
+     * Clamps a timestamp from an unchecked clock to the last five minutes, because that clock may have been far behind.
+     */
     private long plausible(long uncheckedMillis) {
         long now = clock.latestMillis();
         return Math.max(now - RETRY_WINDOW_MILLIS, Math.min(now, uncheckedMillis));
@@ -247,7 +262,7 @@ final class ProducerTable {
 
     // ---- snapshots
 
-    /** What {@link #snapshot} wrote. */
+    /** Replaces the content of the table with the result of an earlier {@link #snapshot}. */
     void load(List<ProducerEntry> entries) {
         producers.clear();
         latest = null;
@@ -277,7 +292,8 @@ final class ProducerTable {
         if (producers.isEmpty()) {
             return List.of();
         }
-        latest = null; // it may be forgotten
+        // The cached producer may expire below.
+        latest = null;
         long nowMillis = clock.earliestMillis();
         Map<Long, ProducerSequence> ahead = new LinkedHashMap<>();
         for (BatchHeader header : sent) {
@@ -302,7 +318,8 @@ final class ProducerTable {
             }
             int epoch = last == null ? Integer.MAX_VALUE : last.epoch();
             while (producer != null && (producer.epoch > epoch || last == null && producer.stored < 0)) {
-                producer = producer.before; // nothing of the later incarnation comes before the snapshot
+                // No append of the newer epoch precedes the snapshot.
+                producer = producer.before;
             }
             if (producer != null) {
                 long usedMillis = last == null ? producer.usedMillis : clock.latestMillis();
@@ -334,7 +351,7 @@ final class ProducerTable {
         return entry.build();
     }
 
-    /** Returns the last use of the oldest of the most recent producers. */
+    /** Returns the time since which the {@link #PROTECTED_PRODUCERS} most recent producers have all been used. */
     private long recentSinceMillis() {
         if (producers.size() <= PROTECTED_PRODUCERS) {
             return Long.MIN_VALUE;

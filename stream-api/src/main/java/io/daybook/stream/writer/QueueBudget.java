@@ -2,28 +2,33 @@ package io.daybook.stream.writer;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Bounds what all writers of one client together have waiting to be sent. A queue with little in it always takes one more request, so no writer waits for another. Safe from any thread. */
+/**
+ * Limits the total size of the request queues of all writers of one client. A nearly empty queue may always accept a
+ * request, so a busy writer cannot block the others. Thread-safe.
+ */
 final class QueueBudget {
-    private static final long LITTLE = 512 * 1024; // bytes, not counted
+    // The bytes in each queue that do not count towards the limit.
+    private static final long LITTLE = 512 * 1024;
 
     private final long max;
-    private final AtomicLong taken = new AtomicLong(); // by queues, beyond the little
+    // The total of all queues, without their exempt bytes.
+    private final AtomicLong taken = new AtomicLong();
 
     QueueBudget(long max) {
         this.max = max;
     }
 
-    /** A quarter of the heap. */
+    /** Creates a budget of a quarter of the maximum heap size. */
     static QueueBudget ofHeap() {
         return new QueueBudget(Runtime.getRuntime().maxMemory() / 4);
     }
 
-    /** Whether a queue with {@code bytes} in it may take more. */
+    /** Returns whether a queue that holds {@code bytes} may accept another request. */
     boolean allowsMore(long bytes) {
         return bytes <= LITTLE || taken.get() < max;
     }
 
-    /** Notes that a queue has {@code after} bytes instead of {@code before}. */
+    /** Records that the size of one queue has changed from {@code before} to {@code after}. */
     void changed(long before, long after) {
         long more = Math.max(after - LITTLE, 0) - Math.max(before - LITTLE, 0);
         if (more != 0) {

@@ -10,7 +10,10 @@ import io.daybook.stream.record.OpenBatch;
 import io.daybook.stream.record.RecordFormat;
 import java.util.List;
 
-/** What a stream takes, whatever stands before it; and the size of what it takes. Any thread. */
+/**
+ * Validates the sizes and txids of an append, and computes its size. These checks do not depend on earlier appends, so
+ * they run on the caller's thread. Thread-safe.
+ */
 final class RecordLimits {
     private final WriterEnvironment env;
     private final boolean ownTxids;
@@ -20,7 +23,10 @@ final class RecordLimits {
         this.ownTxids = env.config().txidMode() == TxidMode.APPLICATION;
     }
 
-    /** Bound of what the records add to a batch. Throws what is wrong with them. */
+    /**
+     * Returns an upper bound on the bytes that the records add to a batch. Throws TooLarge or Invalid if the stream
+     * cannot accept them.
+     */
     int size(List<LogRecord> records, AppendOptions options) {
         long size = options.producer() == null ? 0 : RecordFormat.FRAME_BYTES;
         if (records instanceof EncodedRecords encoded) {
@@ -33,21 +39,22 @@ final class RecordLimits {
         int batchBytesMax = env.batchBytesMax();
         if (size + RecordFormat.HEADER_BYTES > batchBytesMax) {
             throw new StreamException.TooLarge(
-                    "an append of %d bytes to stream %s is over the limit of %d for one batch; append less at once"
+                    "an append of %d bytes to stream %s is over the limit of %d for one batch; append fewer records at a time"
                             .formatted(size, env.name(), batchBytesMax));
         }
         return (int) size;
     }
 
-    /** As for records that are not encoded yet: their limits do not depend on who encodes them. */
+    /** Applies the same limits to pre-encoded records, and returns an upper bound on their size. */
     private long size(EncodedRecords records) {
         EncodedBody body = records.body();
         checkRecord(records.recordBytesMax(), body.hasTxids());
-        long txids = body.hasTxids() ? 10L * body.count() : 0; // they may be written anew, and longer
+        // The txids may be encoded again, with up to ten bytes each.
+        long txids = body.hasTxids() ? 10L * body.count() : 0;
         return Math.max(body.plainLength() + txids, body.bytes().length);
     }
 
-    /** As for several. */
+    /** Validates a single-record append, and returns an upper bound on the bytes that it adds to a batch. */
     int size(LogRecord record) {
         long content = record.contentBytes();
         checkRecord(content, record.txid() != LogRecord.NO_TXID);
@@ -55,7 +62,7 @@ final class RecordLimits {
         int batchBytesMax = env.batchBytesMax();
         if (size + RecordFormat.HEADER_BYTES > batchBytesMax) {
             throw new StreamException.TooLarge(
-                    "a record of %d bytes for stream %s does not fit into a batch: the stream and its bookies (frame-size-max) take at most %d bytes; nothing was sent"
+                    "a record of %d bytes for stream %s does not fit into a batch: the stream and its bookies (frame-size-max) accept at most %d bytes; nothing was sent"
                             .formatted(content, env.name(), batchBytesMax));
         }
         return size;
@@ -71,8 +78,8 @@ final class RecordLimits {
         if (ownTxids != hasTxid) {
             throw new StreamException.Invalid(
                     ownTxids
-                            ? "stream %s wants a txid on every record".formatted(env.name())
-                            : "stream %s gives txids itself; append records without".formatted(env.name()));
+                            ? "stream %s requires a txid on every record".formatted(env.name())
+                            : "stream %s assigns txids itself; append records without one".formatted(env.name()));
         }
     }
 }

@@ -10,9 +10,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands requests from any thread to the stream's loop, one wake-up for all that arrive before the loop gets to them, and bounds their bytes.
+ * Passes requests from application threads to the stream's loop, and limits the size of the requests that have not been
+ * sent. The loop is woken only once for all requests that arrive before it runs.
  *
- * <p><b>Threads.</b> {@link #offer}, {@link #writable} are safe from any thread; the rest belongs to the loop.
+ * <p>If the queue is full, a request that {@linkplain io.daybook.stream.AppendOptions#mayWait may wait} goes to a
+ * waiting list with the same size limit, and is admitted when there is space.
+ *
+ * <p>Thread safety: {@link #offer}, {@link #writable} and {@link #hasSpace} may be called from any thread. The other
+ * methods must be called on the loop.
  */
 final class RequestQueue {
     private final Loop loop;
@@ -21,11 +26,15 @@ final class RequestQueue {
     private final Runnable onArrival;
 
     private final HandOver<AppendRequest> arrived;
-    private final AtomicLong bytes = new AtomicLong(); // handed in, not yet sent
-    private final AtomicLong waitingBytes = new AtomicLong(); // of requests that wait for room
+    // The size of the admitted requests that have not been sent.
+    private final AtomicLong bytes = new AtomicLong();
+    // The size of the requests that wait for space.
+    private final AtomicLong waitingBytes = new AtomicLong();
 
-    private @Nullable ArrayDeque<AppendRequest> waiting; // for room; loop only, null until one has to
-    private @Nullable ArrayDeque<Promise<Void>> writableWaiters; // loop only, null until somebody asks
+    // The requests that wait for space. Allocated on first use.
+    private @Nullable ArrayDeque<AppendRequest> waiting;
+    // The pending results of writable(). Allocated on first use.
+    private @Nullable ArrayDeque<Promise<Void>> writableWaiters;
 
     RequestQueue(Loop loop, long bytesMax, QueueBudget budget, Runnable onArrival) {
         this.loop = loop;
@@ -35,7 +44,13 @@ final class RequestQueue {
         this.arrived = new HandOver<>(loop);
     }
 
-    /** Hands a request over; false if there is no room for it. Throws RejectedExecutionException once the loop has ended; {@link #take} has it then. */
+    /**
+     * Submits a request, and returns false if there is no space for it.
+     *
+     * @param force accepts the request even beyond the size limit; an ordered writer sets it after it has waited for
+     *     space
+     * @throws RejectedExecutionException if the loop has shut down; {@link #take} then returns the request
+     */
     boolean offer(AppendRequest request, boolean force) {
         if (!reserve(request, force)) {
             return false;
@@ -46,7 +61,7 @@ final class RequestQueue {
         return true;
     }
 
-    /** Completes when at most half of the room is taken. */
+    /** Returns a future that completes when the queue is at most half full. */
     CompletableFuture<Void> writable() {
         if (roomy()) {
             return CompletableFuture.completedFuture(null);
@@ -63,18 +78,21 @@ final class RequestQueue {
                     writableWaiters.add(room);
                 }
             });
-        } catch (RejectedExecutionException loopEnded) { // the writer has ended with it
+        } catch (RejectedExecutionException loopEnded) {
+            // The writer has stopped with its loop.
             return CompletableFuture.completedFuture(null);
         }
         return room;
     }
 
-    /** All that arrived, the oldest first. */
+    /** Removes and returns the newly submitted requests, oldest first. */
     HandOver.@Nullable Link<AppendRequest> take() {
         return arrived.takeAll();
     }
 
-    /** Keeps a request that was taken and has no room yet; true if it must wait. */
+    /**
+     * Puts a request from {@link #take} on the waiting list if there is no space for it yet. Returns true in that case.
+     */
     boolean park(AppendRequest request) {
         if (request.firstOffset != AppendRequest.WAITS_FOR_ROOM) {
             return false;
@@ -90,12 +108,12 @@ final class RequestQueue {
         return true;
     }
 
-    /** Whether requests wait for room. */
+    /** Returns whether any request waits for space. */
     boolean hasWaiting() {
         return waiting != null && !waiting.isEmpty();
     }
 
-    /** The next request that has waited and fits now, or null. */
+    /** Admits and returns the oldest waiting request if there is space for it now. Otherwise returns null. */
     @Nullable
     AppendRequest admitted() {
         AppendRequest request = waiting == null ? null : waiting.peek();
@@ -107,7 +125,7 @@ final class RequestQueue {
         return request;
     }
 
-    /** A request waiting for room that will never get it, or null. */
+    /** Removes and returns the oldest waiting request, or null. Used when the writer stops. */
     @Nullable
     AppendRequest expelled() {
         AppendRequest request = waiting == null ? null : waiting.poll();
@@ -117,7 +135,7 @@ final class RequestQueue {
         return request;
     }
 
-    /** Gives room back and tells who waits for it. */
+    /** Frees space, and completes the pending {@link #writable} futures if the queue is now at most half full. */
     void release(long size) {
         add(bytes, -size);
         if (writableWaiters != null && roomy()) {
@@ -134,7 +152,8 @@ final class RequestQueue {
 
     private boolean reserve(AppendRequest request, boolean force) {
         int size = request.size;
-        if (waitingBytes.get() == 0 && tryAdd(bytes, size)) { // nobody may be overtaken
+        if (waitingBytes.get() == 0 && tryAdd(bytes, size)) {
+            // A request must not overtake requests that are waiting.
             return true;
         }
         if (force && waitingBytes.get() == 0) {
@@ -150,7 +169,7 @@ final class RequestQueue {
         return true;
     }
 
-    /** Adds {@code size} if there is room for it; requests without records find always some. */
+    /** Adds {@code size} to {@code queued} if the limits allow it. Requests without records always fit. */
     private boolean tryAdd(AtomicLong queued, int size) {
         while (true) {
             long before = queued.get();

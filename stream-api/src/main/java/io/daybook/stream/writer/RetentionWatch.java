@@ -12,10 +12,10 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the metadata of an owned stream for the changes that require a roll, because the open segment cannot be
- * deleted: new limits, and truncation.
+ * Watches the metadata of an owned stream for new retention limits and for truncation. Both can require a roll, because
+ * the records of the open segment cannot be deleted.
  *
- * <p>Thread safety: belongs to the stream's loop.
+ * <p>Thread safety: confined to the stream's loop.
  */
 final class RetentionWatch {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
@@ -35,10 +35,10 @@ final class RetentionWatch {
     private Loop.@Nullable Timer truncationTimer;
 
     /**
-     * Starts following the stream.
+     * Starts watching the stream.
      *
-     * @param onTruncated is given a head that has not moved for the read grace. The delay keeps a stream that is
-     *     constantly truncated to its tail from rolling constantly.
+     * @param onTruncated receives the new head after it has not moved for the read grace period. Without that delay, a
+     *     stream that is constantly truncated to its tail would roll constantly.
      */
     RetentionWatch(WriterEnvironment env, StreamMetadata stream, Runnable onNewLimits, LongConsumer onTruncated) {
         this.env = env;
@@ -51,7 +51,7 @@ final class RetentionWatch {
                 "reading the limits of stream " + env.name(),
                 () -> upToDate ? IDLE_INTERVAL : RETRY_INTERVAL,
                 this::read);
-        // The owner's first write, which opens a segment, also reveals any change since the stream was read.
+        // No initial read is needed: the owner's first metadata write, which opens a segment, triggers the watch.
         this.watch = env.records().watch(reads::trigger);
     }
 
@@ -70,7 +70,7 @@ final class RetentionWatch {
         return env.records()
                 .read(env.deadline(READ_TIMEOUT))
                 .thenAccept(this::apply)
-                // The owner lease reports a stream that is deleted or cannot be read.
+                // OwnerLease handles a stream that was deleted or cannot be read.
                 .recoverWith(StreamException.class, failure -> env.loop().completed(null));
     }
 

@@ -3,21 +3,25 @@ package io.daybook.stream.writer;
 import io.daybook.base.time.Clock;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** At most so many voluntary rolls a second in one process, with bursts of two seconds' worth. Safe from any thread. */
+/**
+ * A rate limiter for the segment rolls that size or age triggers in one client. It allows 20 rolls per second, with
+ * bursts of 40. Thread-safe.
+ */
 public final class RollBudget {
     private static final long PER_SECOND = 20;
     private static final long SPACING_NANOS = 1_000_000_000 / PER_SECOND;
     private static final long BURST_NANOS = 2_000_000_000;
 
     private final Clock clock;
-    private final AtomicLong paidUntil; // on the clock's scale: rolls so far are paid for by time up to here
+    // The time up to which the allowance has been used. Each roll advances it by SPACING_NANOS.
+    private final AtomicLong paidUntil;
 
     public RollBudget(Clock clock) {
         this.clock = clock;
         this.paidUntil = new AtomicLong(clock.nanos() - BURST_NANOS);
     }
 
-    /** Takes one roll if there is one. */
+    /** Returns true and counts a roll if the limit allows one now. */
     boolean tryTake() {
         while (true) {
             long now = clock.nanos();

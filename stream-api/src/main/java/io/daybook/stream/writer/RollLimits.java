@@ -9,10 +9,12 @@ import java.time.Duration;
  * The size and age at which a segment rolls. Retention deletes whole segments, so a segment also rolls at a quarter of
  * each retention limit.
  *
- * @param bytes limits all stored bytes
- * @param recordBytes limits the bytes of batches with records, which are what retention counts
- * @param recordBytesDelayNanos the age from which {@code recordBytes} applies. A stream can list only so many garbage
- *     ledgers, so a fast writer must not create segments faster than the janitor can delete them.
+ * @param bytes the limit for all stored bytes
+ * @param recordBytes the limit for the bytes of batches with records, which are the bytes that retention counts
+ * @param recordBytesDelayNanos the age from which {@code recordBytes} applies. A stream's metadata can list only a
+ *     limited number of ledgers that await deletion, so a fast writer must not create segments faster than the janitor
+ *     can delete them.
+ * @param ageNanos the age limit
  */
 record RollLimits(long bytes, long recordBytes, long recordBytesDelayNanos, long ageNanos) {
     private static final int SEGMENTS_PER_LIMIT = 4;

@@ -26,8 +26,18 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Becomes the owner of a stream: decides whether it may, claims an epoch, fences and recovers what the owner before left open, and records the result.
- * Every step may be repeated, by anyone; only the highest epoch can finish. Belongs to the stream's loop.
+ * Acquires ownership of a stream. The steps are:
+ *
+ * <ul>
+ *   <li>Read the metadata, and wait or fail if a live process owns the stream.
+ *   <li>Claim the next ownership epoch with a compare-and-set.
+ *   <li>Fence and recover the segments that the previous owner left open.
+ *   <li>Store the ends of those segments in the metadata.
+ * </ul>
+ *
+ * <p>Any process can repeat any step safely, but only the owner of the highest epoch can finish.
+ *
+ * <p>Thread safety: confined to the stream's loop.
  */
 final class SegmentAcquisition {
     private static final long LOOK_AGAIN_NANOS = 1_000_000_000;
@@ -44,12 +54,17 @@ final class SegmentAcquisition {
     private final Deadline waitUntil;
     private final Promise<Acquired> acquired;
 
-    private Deadline deadline; // of one attempt
+    // The deadline of the current attempt.
+    private Deadline deadline;
     private @Nullable Wait current;
-    private @Nullable StreamOwner self; // as last claimed
+    // The owner of the most recent claim.
+    private @Nullable StreamOwner self;
     private @Nullable OwnerMutations lastClaim;
 
-    /** @param caller fails when nobody wants the stream any more */
+    /**
+     * Creates an acquisition. {@code caller} is the future of the {@code openWriter} call, which fails if the caller
+     * cancels it.
+     */
     SegmentAcquisition(
             StreamMetadataHandle records,
             LedgerClient ledgers,
@@ -74,10 +89,15 @@ final class SegmentAcquisition {
         this.acquired = loop.promise();
     }
 
-    /** The stream is ours. */
+    /**
+     * The result of an acquisition: the stream's metadata, the state to continue from, and the new owner's mutations.
+     */
     record Acquired(StreamMetadata record, SegmentRecovery.Tail tail, OwnerMutations mutations) {}
 
-    /** Fails with Owned, SealedStream, Deleted, Unsupported, Unavailable, Corrupt, OwnershipLost. */
+    /**
+     * Starts the acquisition. The result can fail with Owned, SealedStream, Deleted, Unsupported, Unavailable, Corrupt
+     * or OwnershipLost.
+     */
     Promise<Acquired> start() {
         look();
         return acquired;
@@ -137,7 +157,8 @@ final class SegmentAcquisition {
                 settings.readGrace().toMillis());
         lastClaim = mutations;
         deadline = Deadline.after(loop.clock(), settings.recoveryTimeout());
-        // while the claim is written: a stream that was given back changes no more until somebody has it
+        // Read the tail state while the claim is being written. A stream that was released cleanly does not change
+        // until it has a new owner.
         Promise<SegmentRecovery.Tail> ahead =
                 record.unended().isEmpty() ? recovery(record).tailOfEnded() : null;
         Futures.whenDone(records.change(mutations.claim(), deadline, () -> true), loop, (claimed, failure) -> {
@@ -147,9 +168,10 @@ final class SegmentAcquisition {
                 new Recovery(claimed, mutations, same ? ahead : null).next();
             } else if (failure instanceof StreamException.OwnershipLost) {
                 claims.end(next);
-                look(); // somebody was faster; the mode decides again
+                // Another process claimed the stream first, so start again.
+                look();
             } else {
-                // perhaps only the reply was lost
+                // The claim may have been written although its response was lost.
                 failOwned(failure, mutations);
             }
         });
@@ -163,7 +185,7 @@ final class SegmentAcquisition {
         StreamException ended = OwnerMutations.endedRefusal(record);
         if (ended == null && !StreamMetadataFormat.writable(record)) {
             return new StreamException.Unsupported(
-                    "stream %s asks something of its writers that this version does not know".formatted(record.name()),
+                    "stream %s requires a writer feature that this version does not support; upgrade the client".formatted(record.name()),
                     null);
         }
         return ended;
@@ -200,12 +222,15 @@ final class SegmentAcquisition {
         } else {
             acquired.completeExceptionally(new StreamException.Unavailable(
                     Outcome.NOT_APPLIED,
-                    "the stream could not be acquired: " + (failure == null ? "no answer" : failure.getMessage()),
+                    "the stream could not be acquired: " + (failure == null ? "no response" : failure.getMessage()),
                     failure));
         }
     }
 
-    /** Waits for a change of the record or of its owner, or for some time. */
+    /**
+     * One wait for the current owner. It ends when the stream's metadata or the owner's registration changes, or after
+     * a poll interval.
+     */
     private final class Wait {
         private final List<MetaStore.Watch> watches = new ArrayList<>();
         private Loop.@Nullable Timer timer;
@@ -224,7 +249,7 @@ final class SegmentAcquisition {
         }
     }
 
-    /** Ends the segments that the owner before left, in order, and finds out where the stream goes on. */
+    /** Recovers the open segments of the previous owner in order, and determines the state at the tail. */
     private final class Recovery {
         private static final long PAUSE_NANOS_MIN = 50_000_000;
         private static final long PAUSE_NANOS_MAX = 2_000_000_000;
@@ -234,8 +259,10 @@ final class SegmentAcquisition {
         private final List<SegmentInfo> unended;
         private final List<SegmentEnding> endings = new ArrayList<>();
         private final SegmentRecovery recovery;
-        private @Nullable Promise<SegmentRecovery.Tail> ahead; // what findTail looks for, under way already
-        private SegmentRecovery.@Nullable Tail tail; // behind the last batch found
+        // The read of the tail state that was started during the claim, if it is still valid.
+        private @Nullable Promise<SegmentRecovery.Tail> ahead;
+        // The state after the last batch that recovery has found.
+        private SegmentRecovery.@Nullable Tail tail;
         private long end;
         private long sealedOffset = -1;
         private long pauseNanos = PAUSE_NANOS_MIN;
@@ -325,10 +352,14 @@ final class SegmentAcquisition {
             });
         }
 
-        /** Never skips a segment: tries again until the time is up, then gives the stream back as it is. */
+        /**
+         * Retries a step with backoff, because a segment must never be skipped. After the deadline it releases the
+         * stream unchanged.
+         */
         private void retry(@Nullable SegmentInfo segment, @Nullable Throwable failure, Runnable step) {
             if (failure instanceof StreamException) {
-                failOwned(failure, mutations); // retrying does not help with damaged or lost data
+                // Retrying does not help with damaged or lost data.
+                failOwned(failure, mutations);
             } else if (deadline.expired(loop.clock())) {
                 failOwned(
                         new StreamException.Unavailable(
@@ -337,7 +368,7 @@ final class SegmentAcquisition {
                                         .formatted(
                                                 record.name(),
                                                 Durations.format(settings.recoveryTimeout()),
-                                                failure == null ? "no answer" : failure.getMessage(),
+                                                failure == null ? "no response" : failure.getMessage(),
                                                 recovery.advice(segment, failure)),
                                 failure),
                         mutations);

@@ -28,30 +28,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The segments that a writer leaves behind, one after the other: sends batches to the current one, goes on to the next when it has grown enough or its ledger has
- * failed, and closes the last. Callers notice no more of it than a delay. Belongs to the stream's loop, except {@link #committedOffset}.
+ * Writes the sequence of segments of one stream writer. It sends batches to the current segment, rolls to a new segment
+ * when the current one is full or its ledger has failed, and closes the last one. Appends notice a roll or a repair
+ * only as a delay.
  *
  * <pre>
- * state      batches   what is under way                                           followed by
- * EMPTY      wait      nothing: the first batch opens a segment                    OPENING, RELEASING
- * OPENING    wait      a ledger is made, and the record lists it                   WRITING
- * WRITING    are sent  nothing, or a change of the record beside it (recordBusy)   ENDING, REPAIRING
- * ENDING     wait      the end marker                                              WRITING, SWITCHING, RELEASING, REPAIRING
- * SWITCHING  wait      the old ledger is closed, and the record lists the next     WRITING
- * REPAIRING  wait      recovery of the failed ledger tells which batches are in;   WRITING; as ENDING if the end marker
- *                      then a successor is found for the others                    was in
- * RELEASING  wait      the last ledger is closed, and the stream given back        ENDED
- * ENDED      fail
+ * state      batches   work in progress                                        next states
+ * EMPTY      wait      none; the first batch opens a segment                   OPENING, RELEASING
+ * OPENING    wait      creating a ledger and adding it to the metadata         WRITING
+ * WRITING    are sent  none, or a background metadata update (metadataBusy)    ENDING, REPAIRING
+ * ENDING     wait      writing the segment's end marker                        WRITING, SWITCHING,
+ *                                                                              RELEASING, REPAIRING
+ * SWITCHING  wait      closing the old ledger, adding the new to the metadata  WRITING
+ * REPAIRING  wait      recovering the failed ledger to learn which batches it  WRITING; if it has the end
+ *                      has, then opening a new segment for the others          marker, those of ENDING
+ * RELEASING  wait      closing the last ledger and releasing the stream        ENDED
+ * ENDED      fail      none
  * </pre>
  *
- * ENDED may follow every state.
+ * <p>ENDED can follow every state.
  *
- * <p>A fenced ledger does not mean that the stream has a new owner: an operator or automatic recovery may have closed
- * it. If the stream's metadata still names this writer, the segment is repaired like any other that has failed. A
- * writer that ends while the metadata may still name it releases the stream.
+ * <p>A roll needs a successor segment. Usually the successor has been prepared and listed in the metadata in advance.
+ * The roll then delays appends by only one round trip, for the end marker, and the old ledger is closed and the
+ * metadata updated in the background. Without a prepared successor, appends wait for the metadata update (SWITCHING).
  *
- * <p>A roll needs a successor. With one that the record lists ahead of need it costs appends one round trip, that of the end marker: they go on in the successor
- * while the old ledger is closed and the record catches up. Without one a ledger is made first, and the record is changed before appends go on (SWITCHING).
+ * <p>A fenced ledger does not always mean that the stream has a new owner, because an operator or automatic recovery
+ * may have closed the ledger. If the metadata still names this writer, the segment is repaired like any other that has
+ * failed. A writer that stops while the metadata may still name it releases the stream.
+ *
+ * <p>Thread safety: confined to the stream's loop, except for {@link #committedOffset}.
  */
 final class SegmentChain implements OwnerLease.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentChain.class);
@@ -68,31 +73,42 @@ final class SegmentChain implements OwnerLease.Listener {
     private final Runnable onRoom;
     private final BiConsumer<Function<Outcome, StreamException>, @Nullable StreamException> onEnd;
     private final AdaptiveCompression compression;
-    private final AtomicLong committedOffset; // written by the loop
+    // Written only by the loop.
+    private final AtomicLong committedOffset;
     private final int inflightMax;
     private final long inflightBytesMax;
 
     private State state = State.EMPTY;
     private @Nullable SegmentWriter current;
-    private TailState sent; // state after the last batch sent
-    private boolean closing; // no more batches will come
-    private boolean sealing; // nor after this owner
-    private @Nullable Runnable afterEndMarker; // while one is in flight, and nothing behind it
+    // The state of the stream after the last batch that was sent.
+    private TailState sent;
+    // Whether the writer will send no more batches.
+    private boolean closing;
+    // Whether closing also seals the stream.
+    private boolean sealing;
+    // The step to run when the end marker in flight is stored; null if there is no end marker in flight.
+    private @Nullable Runnable afterEndMarker;
     private @Nullable Successor successor;
-    private boolean recordBusy; // a successor is being made, or the end of the segment before recorded
-    private final ArrayDeque<Promise<Void>> rolls = new ArrayDeque<>(0); // that callers wait for
+    // Whether a background task is creating a successor, or storing the end of the previous segment.
+    private boolean recordBusy;
+    // The pending results of explicit roll() calls.
+    private final ArrayDeque<Promise<Void>> rolls = new ArrayDeque<>(0);
     private long rollPausedUntil;
     private Loop.@Nullable Timer rollTimer;
-    private @Nullable Deadline repairUntil; // of all repairs since something was last stored
+    // The deadline for all repairs since the last successful write; null if there has been no repair since.
+    private @Nullable Deadline repairUntil;
     private long repairPauseNanos;
-    private @Nullable SegmentWriter unreplaced; // recovered, and waits until the record is not busy
-    private List<PendingBatch> unsaved = List.of(); // of a failed ledger, to be sent again
+    // A recovered segment that will be replaced when the background metadata task has finished.
+    private @Nullable SegmentWriter unreplaced;
+    // The batches that a failed ledger did not store, which will be sent to the next segment.
+    private List<PendingBatch> unsaved = List.of();
 
     /**
-     * Continues behind {@code tail}.
+     * Creates a chain that continues the stream after {@code tail}.
      *
-     * @param onRoom told when it may have become possible to send
-     * @param onEnd told once, when all that was sent has failed: why appends are refused, and what {@link BatchingWriter#closed} fails with, if it does
+     * @param onCapacity called when it may have become possible to send another batch
+     * @param onEnd called once when the chain has stopped and failed the batches in flight. Its arguments are a factory
+     *     for the failures of later requests, and the failure of {@link BatchingWriter#closed} or null.
      */
     SegmentChain(
             WriterEnvironment env,
@@ -127,9 +143,9 @@ final class SegmentChain implements OwnerLease.Listener {
         ENDED
     }
 
-    // ---- for the writer of batches
+    // ---- called by BatchingWriter
 
-    /** A batch is about to come: opens a segment if there is none yet. */
+    /** Opens the first segment if there is none yet. Called when a batch is about to be sent. */
     void start() {
         if (state == State.EMPTY) {
             state = State.OPENING;
@@ -137,7 +153,7 @@ final class SegmentChain implements OwnerLease.Listener {
         }
     }
 
-    /** Whether one more batch can be sent now. */
+    /** Returns whether another batch can be sent now. */
     boolean hasRoom() {
         SegmentWriter to = current;
         return state == State.WRITING
@@ -147,12 +163,12 @@ final class SegmentChain implements OwnerLease.Listener {
                 && to.writable();
     }
 
-    /** Batches in flight. */
+    /** Returns the number of batches in flight. */
     int inFlight() {
         return current == null ? 0 : current.inFlight();
     }
 
-    /** Seals a batch, sends it and takes it over. Only if there is room. */
+    /** Seals and sends a batch, and takes ownership of it. Requires {@link #canSend}. */
     void send(PendingBatch batch) {
         SegmentWriter to = segment();
         batch.seal(to.stamp(Math.max(sent.timestamp(), env.clock().millis()), sent.txid(), batch.fence()), compression);
@@ -164,22 +180,32 @@ final class SegmentChain implements OwnerLease.Listener {
         }
     }
 
-    /** Offset after the last committed record, at least as new as every answer. Any thread. */
+    /**
+     * Returns the offset after the last committed record. It is updated before the appends complete, and may be read
+     * from any thread.
+     */
     long committedOffset() {
         return committedOffset.get();
     }
 
-    /** Goes on to a new segment as soon as possible, unless the current one has no records. */
+    /**
+     * Rolls to a new segment as soon as possible, unless the current one has no records, and then completes
+     * {@code rolled}.
+     */
     void roll(Promise<Void> rolled) {
         if (current == null || !current.hasData()) {
-            rolled.complete(null); // whatever comes next starts a segment
+            // The next record will be the first of a segment anyway.
+            rolled.complete(null);
         } else {
             rolls.add(rolled);
             considerRoll();
         }
     }
 
-    /** No more batches will come: gives the stream back once all are stored, ended for good if {@code sealed}. */
+    /**
+     * Releases the stream once all batches are stored, and seals it if {@code sealed} is true. No more batches may be
+     * sent.
+     */
     void close(boolean sealed) {
         closing = true;
         sealing = sealed;
@@ -199,7 +225,7 @@ final class SegmentChain implements OwnerLease.Listener {
         return current == null ? sent : current.committed();
     }
 
-    /** Batches go to {@code next} from now on, first those that a failed ledger does not have. */
+    /** Makes {@code next} the current segment, and resends the batches that a failed ledger did not store. */
     private void goOnIn(Successor next) {
         SegmentWriter segment = new SegmentWriter(
                 env, next, committed(), retention.limits(), committedOffset, this::onStored, this::onFailed);
@@ -215,13 +241,17 @@ final class SegmentChain implements OwnerLease.Listener {
         again.forEach(segment::sendAgain);
         considerRollIn(segment.nanosToNextAge(loop.clock().nanos()));
         for (Promise<Void> rolled = rolls.poll(); rolled != null; rolled = rolls.poll()) {
-            rolled.complete(null); // also where a repair brought the new segment
+            // A new segment satisfies these calls, even if a repair created it.
+            rolled.complete(null);
         }
         onRoom.run();
         closeIfIdle();
     }
 
-    /** Reacts to events of the ledger that no append reports. They are posted, because they may have happened already. */
+    /**
+     * Handles the ledger events that no append reports. The handlers are posted to the loop, because the events may
+     * have happened already.
+     */
     private void watchLedger(SegmentWriter segment) {
         segment.ledger().ended().thenAccept(failure -> {
             if (failure != null) {
@@ -260,7 +290,8 @@ final class SegmentChain implements OwnerLease.Listener {
 
     private void onStored(SegmentWriter segment, PendingBatch batch) {
         if (!batch.header().control()) {
-            repairUntil = null; // storage works
+            // Records were stored, so the repair has succeeded.
+            repairUntil = null;
         }
         Runnable next = afterEndMarker;
         if (next != null && segment.inFlight() == 0) {
@@ -269,7 +300,8 @@ final class SegmentChain implements OwnerLease.Listener {
         } else if (state == State.WRITING) {
             onRoom.run();
             if (segment.inFlight() == 0) {
-                repairUntil = null; // a small entry proves little, unless it was all there is
+                // A small control entry counts as success only if no records are waiting.
+                repairUntil = null;
             }
             closeIfIdle();
         }
@@ -286,7 +318,8 @@ final class SegmentChain implements OwnerLease.Listener {
                 repair(segment);
             });
         } else if (failure instanceof LedgerException.TooLarge) {
-            giveUp("it had something to send that is too large for the bookies", failure); // in any other ledger, too
+            // A new ledger would reject the batch too.
+            giveUp("a batch is too large for the bookies", failure);
         } else {
             repair(segment);
         }
@@ -337,7 +370,7 @@ final class SegmentChain implements OwnerLease.Listener {
         }
     }
 
-    /** Ends a segment whose records are all truncated, so that the janitor can delete them. */
+    /** Rolls a segment whose records are all truncated, so that the janitor can delete them. */
     private void onTruncated(long head) {
         if (current != null && current.hasData() && sent.nextOffset() <= head) {
             current.requireRoll();
@@ -345,7 +378,7 @@ final class SegmentChain implements OwnerLease.Listener {
         }
     }
 
-    /** Looks again later, since nobody may append before then. */
+    /** Schedules a roll check, because an idle stream has no append that would trigger one. */
     private void considerRollIn(long nanos) {
         if (rollTimer != null) {
             rollTimer.cancel();
@@ -359,19 +392,21 @@ final class SegmentChain implements OwnerLease.Listener {
         });
     }
 
-    /** Appends go on meanwhile. */
+    /** Waits in the background for a successor that is being created. Appends continue in the current segment. */
     private void makeSuccessor(Promise<Successor> making) {
         recordBusy = true;
         Futures.whenDone(making, loop, (made, failure) -> {
             if (made == null) {
-                rollPausedUntil = loop.clock().nanos() + ROLL_PAUSE_NANOS; // the old segment serves a while longer
+                // Keep writing to the current segment, and try again later.
+                rollPausedUntil = loop.clock().nanos() + ROLL_PAUSE_NANOS;
             } else if (isOver()) {
                 made.ledger().abandon();
             } else if (made.listed()) {
                 successor = made;
             } else if (state != State.WRITING || closing || !segment().writable()) {
                 ledgers.discard(made.ledger());
-            } else { // the roll is due
+            } else {
+                // An unlisted successor is created only when the roll is due, so roll now.
                 successor = made;
                 recordBusy = false;
                 SegmentWriter old = segment();
@@ -382,7 +417,7 @@ final class SegmentChain implements OwnerLease.Listener {
         });
     }
 
-    /** What was under way beside the writing has ended: goes on with what waited for it. */
+    /** Continues the steps that were waiting for the background metadata task. */
     private void onRecordIdle() {
         recordBusy = false;
         SegmentWriter failed = unreplaced;
@@ -401,7 +436,10 @@ final class SegmentChain implements OwnerLease.Listener {
         closeIfIdle();
     }
 
-    /** Ends the current segment; runs {@code then} when the end marker is stored, by the ledger's writer or by a repair. */
+    /**
+     * Sends the end marker of the current segment. Runs {@code then} when the marker is acknowledged, or when a repair
+     * finds that it was stored.
+     */
     private void sendEnd(SegmentWriter segment, @Nullable Successor next, Runnable then) {
         state = State.ENDING;
         afterEndMarker = then;
@@ -413,10 +451,12 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     private void goOnAndRecord(Successor listed, SegmentWriter old) {
-        recordBusy = true; // first: what is sent now may make another roll due
+        // Set first, because the batches that switchTo sends may make another roll due.
+        recordBusy = true;
         goOnIn(listed);
         if (!old.recovered()) {
-            old.ledger().advanceLastAddConfirmed(); // tailing readers need not wait for the close
+            // Lets tailing readers see the end marker without waiting for the close of the ledger.
+            old.ledger().advanceLastAddConfirmed();
         }
         closeAndRecord(
                 old,
@@ -434,23 +474,26 @@ final class SegmentChain implements OwnerLease.Listener {
                 () -> goOnIn(unlisted));
     }
 
-    /** Closes the ledger of {@code ended}, makes the change of the record that its end asks for, and runs {@code then} unless the writer has ended. */
+    /**
+     * Closes the ledger of {@code ended}, applies the mutation that {@code change} creates for its end, and then runs
+     * {@code then} unless the writer has stopped.
+     */
     private void closeAndRecord(SegmentWriter ended, Function<SegmentEnding, Mutation> change, Runnable then) {
         Futures.whenDone(ledgers.close(ended), loop, (closed, failure) -> {
             if (failure == null) {
-                record(() -> change.apply(ended.ending()), then);
+                updateMetadata(() -> change.apply(ended.ending()), then);
             } else if (failure instanceof LedgerException.NoSuchLedger) {
-                onDeleted(ended, () -> record(() -> change.apply(ended.ending()), then));
+                onDeleted(ended, () -> updateMetadata(() -> change.apply(ended.ending()), then));
             } else {
                 giveUp("a segment could not be closed", failure);
             }
         });
     }
 
-    private void record(Supplier<Mutation> change, Runnable then) {
+    private void updateMetadata(Supplier<Mutation> change, Runnable then) {
         Futures.whenDone(updates.submit(change), loop, (record, refused) -> {
             if (record == null) {
-                giveUp("the stream's record could not be changed", refused);
+                giveUp("the stream's metadata could not be updated", refused);
             } else if (!isOver()) {
                 then.run();
             }
@@ -459,12 +502,16 @@ final class SegmentChain implements OwnerLease.Listener {
 
     // ---- repair
 
-    /** Recovery decides which batches are in, the others go to a new segment with the same offsets, timestamps and bodies. */
+    /**
+     * Replaces a segment whose ledger has failed. Ledger recovery determines which batches were stored. The others are
+     * sent to a new segment with the same offsets, timestamps and bodies.
+     */
     private void repair(SegmentWriter failed) {
         state = State.REPAIRING;
         env.metrics().repairs.increment();
         Deadline until = repairUntil;
-        if (until != null) { // the last repair did not help: not at once again
+        if (until != null) {
+            // The previous repair did not help, so back off first.
             recoverLater(failed, until, null);
             return;
         }
@@ -498,7 +545,10 @@ final class SegmentChain implements OwnerLease.Listener {
         });
     }
 
-    /** The ledger of {@code segment} does not exist. Continues with {@code ifEmpty} if no record was lost with it. */
+    /**
+     * Handles a segment whose ledger no longer exists. Continues with {@code ifEmpty} if the ledger had no records, and
+     * otherwise stops the writer.
+     */
     private void onDeleted(SegmentWriter segment, Runnable ifEmpty) {
         ifStillOwner(() -> {
             if (segment.ending().empty()) {
@@ -527,9 +577,11 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     private void onRecovered(SegmentWriter failed, long lastEntry) {
-        List<PendingBatch> rest = failed.resolve(lastEntry); // answers what is in
+        // Completes the requests of the batches that were stored.
+        List<PendingBatch> rest = failed.resolve(lastEntry);
         if (state != State.REPAIRING) {
-            return; // the end marker was in, behind which there is nothing: the roll or the close goes on
+            // The end marker was stored, and no batch follows it, so the roll or close has already continued.
+            return;
         }
         unsaved = rest;
         afterEndMarker = null;
@@ -557,7 +609,7 @@ final class SegmentChain implements OwnerLease.Listener {
         }
     }
 
-    // ---- the end
+    // ---- closing and stopping
 
     private void closeIfIdle() {
         SegmentWriter last = current;
@@ -566,7 +618,7 @@ final class SegmentChain implements OwnerLease.Listener {
         }
         if (last == null && state == State.EMPTY) {
             release();
-            record(() -> lastChange(null), this::endInGoodOrder);
+            updateMetadata(() -> lastChange(null), this::endInGoodOrder);
         } else if (last != null && state == State.WRITING && last.inFlight() == 0) {
             last.sendSnapshot(sent);
             sendEnd(last, null, () -> {
@@ -576,7 +628,10 @@ final class SegmentChain implements OwnerLease.Listener {
         }
     }
 
-    /** From now on the record may name us no more because we have given it back. */
+    /**
+     * Starts to release the stream. The lease ends now, so that it does not mistake the release for a loss of
+     * ownership.
+     */
     private void release() {
         state = State.RELEASING;
         env.lease().end();
@@ -627,14 +682,14 @@ final class SegmentChain implements OwnerLease.Listener {
     @Override
     public void onRolledBack(MetadataRollback rollback) {
         if (rollback.onlyItsEnd()) {
-            // No record is lost: the next owner or the janitor recovers all segments that have not ended.
+            // No record is lost: the next owner or the janitor recovers all segments that are listed as open.
             giveUp(
                     "the metadata went back to an earlier state, as after a restore, in which segment %d is open"
                             .formatted(rollback.segment()),
                     null);
             return;
         }
-        // Appends continue in a prepared segment before the metadata has its first offset.
+        // Appends continue in a prepared segment before the metadata has that segment's first offset.
         long from = current != null && current.ending().seq() == rollback.segment()
                 ? current.ending().startOffset()
                 : rollback.startOffset();
@@ -644,7 +699,10 @@ final class SegmentChain implements OwnerLease.Listener {
                 MetadataRollback.loss(from, committedOffset()));
     }
 
-    /** A fence usually means a new owner, so callers are not kept waiting for metadata that cannot be read. */
+    /**
+     * Stops the writer if the metadata cannot be read after its ledger was fenced. A fence usually means a new owner,
+     * so callers are not kept waiting.
+     */
     private void onOwnerUnknown(Throwable failure) {
         if (failure instanceof StreamException.Deleted deleted) {
             onRefused(deleted);
@@ -658,7 +716,7 @@ final class SegmentChain implements OwnerLease.Listener {
         end(why, why.apply(Outcome.NOT_APPLIED), true);
     }
 
-    /** The stream has another owner, or is sealed or deleted. */
+    /** Stops the writer because the stream has another owner, or is sealed or deleted. */
     @Override
     public void onRefused(StreamException refusal) {
         Function<Outcome, StreamException> why = outcome -> WriterEnvironment.refused(refusal, outcome);
@@ -670,13 +728,16 @@ final class SegmentChain implements OwnerLease.Listener {
         giveUp("its lease has expired and the stream's metadata cannot be read", failure);
     }
 
-    /** Ends this writer after an unexpected exception. The next owner recovers the stream from what is stored. */
+    /** Stops the writer after an unexpected exception. The next owner recovers the stream from the stored entries. */
     void onBroken(RuntimeException bug) {
         LOG.error("stream={} the writer stops because of an internal error", env.name(), bug);
-        giveUp("it met an internal error", bug);
+        giveUp("an internal error occurred", bug);
     }
 
-    /** Nothing helps: the stream is given up without being closed, so that the next owner recovers the end. */
+    /**
+     * Stops the writer with Unavailable, and releases the stream without closing its segment. The next owner recovers
+     * that segment.
+     */
     private void giveUp(String what, @Nullable Throwable cause) {
         if (isOver()) {
             return;
@@ -690,10 +751,12 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     /**
-     * Ends, unless it has: batches that were sent fail with {@code why}.
+     * Stops the chain, unless it has already stopped.
      *
-     * @param told what {@link BatchingWriter#closed} fails with, or null
-     * @param unfinished takes our name off the record as it is, so that the next owner need not wait for this process to end, and recovers the open segment
+     * @param failureFactory creates the failures of the batches in flight and of later requests
+     * @param closeFailure the failure of {@link BatchingWriter#closed}, or null for a normal stop
+     * @param releaseStream whether to remove this owner from the metadata without closing the segment. The next owner
+     *     then recovers the segment without waiting for this process to exit.
      */
     void end(Function<Outcome, StreamException> why, @Nullable StreamException told, boolean unfinished) {
         if (state == State.ENDED) {

@@ -34,12 +34,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ledgers of one stream's segments: made with a mark that says whose they are, listed in the stream's record, closed, taken over, and deleted if they turn
- * out not to be needed. Belongs to the stream's loop.
+ * Manages the ledgers of one stream's segments. It creates them with custom metadata that identifies the stream, adds
+ * them to the stream's metadata, closes and recovers them, and deletes those that turn out to be unused.
+ *
+ * <p>Thread safety: an instance is confined to the stream's loop.
  */
 public final class SegmentLedgers {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentLedgers.class);
-    private static final String STREAM = "daybook.stream"; // in a ledger's custom metadata, as those below
+    // The keys of a ledger's custom metadata.
+    private static final String STREAM = "daybook.stream";
     private static final String EPOCH = "daybook.epoch";
     private static final long OPEN_PAUSE_NANOS_MIN = 50_000_000;
     private static final long OPEN_PAUSE_NANOS_MAX = 2_000_000_000;
@@ -58,12 +61,16 @@ public final class SegmentLedgers {
         this.options = OpenOptions.DEFAULT.withLoop(loop);
     }
 
-    /** A segment to go on in; {@code listed} by the record, or only a ledger so far. */
+    /**
+     * A new segment that the writer can continue in.
+     *
+     * @param listed whether the stream's metadata already lists the segment
+     */
     record Successor(long seq, LedgerWriter ledger, boolean listed) {}
 
     /**
-     * Lists a new ledger as the segment to write, in the place of {@code old} if there is one. Tries until it succeeds, the time for repairs is up, or the writer
-     * has ended.
+     * Creates a ledger and lists it as the open segment, replacing {@code old} if that is not null. Retries until it
+     * succeeds, the repair timeout expires or the writer stops.
      */
     Promise<Successor> open(@Nullable SegmentWriter old, TailState from) {
         Promise<Successor> opened = loop.promise();
@@ -108,30 +115,31 @@ public final class SegmentLedgers {
             Promise<Successor> opened,
             @Nullable Throwable failure) {
         if (stopped || deadline.expired(loop.clock())) {
-            opened.completeExceptionally(failure == null ? new IllegalStateException("no answer") : failure);
+            opened.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
         } else {
             long next = Math.min(OPEN_PAUSE_NANOS_MAX, pause * 2);
             loop.schedule(pause, () -> open(old, from, deadline, next, opened));
         }
     }
 
-    /** Lists a new ledger ahead of need. Tried once. */
+    /** Creates a ledger and lists it as the next segment, ahead of a roll. Does not retry. */
     Promise<Successor> prepare() {
         Promise<Successor> prepared = loop.promise();
         Futures.whenDone(create(), loop, (made, failure) -> {
             if (made == null) {
-                prepared.completeExceptionally(failure == null ? new IllegalStateException("no answer") : failure);
+                prepared.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
                 return;
             }
             LedgerWriter ledger = made.ledger();
-            // its bookies look it up in metadata now, not when records wait for it, perhaps without a metadata server
+            // Makes the bookies load the ledger's metadata now. Otherwise the first records would wait for that,
+            // possibly during a ZooKeeper outage.
             ledger.advanceLastAddConfirmed();
             Promise<StreamMetadata> listed =
                     updates.submit(() -> env.mutations().addNext(made.seq(), ledger.ledger(), env.nowMillis()));
             Futures.whenDone(listed, loop, (record, refused) -> {
                 if (record == null) {
                     discard(ledger);
-                    prepared.completeExceptionally(refused == null ? new IllegalStateException("no answer") : refused);
+                    prepared.completeExceptionally(refused == null ? new IllegalStateException("no response") : refused);
                 } else {
                     prepared.complete(new Successor(made.seq(), ledger, true));
                 }
@@ -140,7 +148,10 @@ public final class SegmentLedgers {
         return prepared;
     }
 
-    /** A ledger for the next segment, on the stream's loop, and marked so that the stream can be put together from its ledgers. Tried once. */
+    /**
+     * Creates a ledger for the next segment, without listing it. Its custom metadata allows a stream to be
+     * reconstructed from its ledgers. Does not retry.
+     */
     Promise<Successor> create() {
         long seq = updates.record().nextSeq();
         LedgerOptions marked = options(
@@ -153,7 +164,7 @@ public final class SegmentLedgers {
         Promise<Successor> made = loop.promise();
         Futures.whenDone(env.ledgers().create(marked), loop, (ledger, failure) -> {
             if (ledger == null) {
-                made.completeExceptionally(failure == null ? new IllegalStateException("no answer") : failure);
+                made.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
             } else if (stopped) {
                 discard(ledger);
                 made.completeExceptionally(writerEnded());
@@ -227,7 +238,7 @@ public final class SegmentLedgers {
      * Checks whether another process has recovered or deleted a ledger. An idle writer would otherwise notice that only
      * at its next append.
      *
-     * @return a promise with the failure that an append would meet, or with null if the ledger is as its writer knows it
+     * @return a promise with the failure that an append would get, or with null if the ledger is unchanged
      */
     Promise<@Nullable LedgerException> findFence(LedgerWriter writer) {
         Fragment before = writer.metadata().lastFragment();
@@ -268,10 +279,10 @@ public final class SegmentLedgers {
 
     private LedgerException writerEnded() {
         return new LedgerException.HandleClosed(
-                LedgerException.Outcome.UNKNOWN, "the writer of stream %s has ended".formatted(env.name()));
+                LedgerException.Outcome.UNKNOWN, "the writer of stream %s has stopped".formatted(env.name()));
     }
 
-    /** Fences and closes our own ledger, whose writer has failed; completes with its last entry. */
+    /** Fences and closes this writer's own ledger after a failure, and completes with the id of its last entry. */
     CompletableFuture<Long> recover(SegmentWriter segment) {
         return env.ledgers().openAndRecover(segment.ledger().ledger(), options).thenApply(reader -> {
             long last = reader.lastAddConfirmed();
@@ -281,8 +292,9 @@ public final class SegmentLedgers {
     }
 
     /**
-     * Deletes a ledger that was made and is not needed, but only after the record, read anew behind all changes before, is seen not to name it: the write that would have listed
-     * it may have happened although its reply was lost, or may still be under way.
+     * Deletes an unused ledger, unless the stream's metadata lists it. The metadata is read again after all earlier
+     * updates, because an update that would list the ledger may still be in flight, or may have succeeded although its
+     * response was lost.
      */
     void discard(LedgerWriter ledger) {
         ledger.abandon();
@@ -300,22 +312,26 @@ public final class SegmentLedgers {
         });
     }
 
-    /** The writer has ended: nothing is made or tried again. */
+    /** Stops all retries, because the writer has stopped. */
     void stop() {
         stopped = true;
     }
 
     /**
-     * Fences and closes the ledger of a segment, if it is the stream's.
+     * Fences and closes the ledger of a segment, after checking that the ledger belongs to the stream.
      *
-     * @return completes as {@link LedgerClient#openAndRecover}; fails with NoSuchLedger, having changed nothing, if the ledger is another's
+     * @return the result of {@link LedgerClient#openAndRecover}; fails with NoSuchLedger, without changing anything, if
+     *     the ledger belongs to another stream
      */
     public static CompletableFuture<LedgerReader> takeOver(
             LedgerClient ledgers, StreamId stream, SegmentInfo segment, OpenOptions options) {
         return ifOf(stream, segment.ledger(), ledgers, () -> ledgers.openAndRecover(segment.ledger(), options));
     }
 
-    /** Deletes a ledger that no segment of {@code stream} uses any more, if it is the stream's; one that is gone counts as deleted. */
+    /**
+     * Deletes a ledger that no segment of {@code stream} uses any more. Succeeds without deleting anything if the
+     * ledger does not exist or belongs to another stream.
+     */
     public static CompletableFuture<Void> delete(
             LedgerClient ledgers, StreamId stream, LedgerId ledger, OpenOptions options) {
         return ifOf(stream, ledger, ledgers, () -> ledgers.deleteUnrecoverable(ledger, options))
@@ -327,10 +343,13 @@ public final class SegmentLedgers {
                 });
     }
 
-    /** For which stream a ledger was made, and in which epoch. */
+    /** The stream for which a ledger was created, and the ownership epoch of the writer that created it. */
     public record Maker(StreamId stream, long epoch) {}
 
-    /** Who made a ledger, or null if it was not made for a stream of {@code namespace}, or by a version that does not say so. */
+    /**
+     * Returns the creator of a ledger. Returns null if the ledger was not created for a stream of {@code namespace}, or
+     * was created by a version that does not record the namespace.
+     */
     public static @Nullable Maker maker(LedgerMetadata metadata, String namespace) {
         Map<String, byte[]> custom = metadata.custom();
         byte[] stream = custom.get(STREAM);
@@ -344,8 +363,9 @@ public final class SegmentLedgers {
     }
 
     /**
-     * Does {@code step} once the ledger's metadata has shown that it is the stream's: stream records outlive a cluster that is made anew at the same place, where ledger
-     * ids begin at 0 again, so that the ledger with the number may be another stream's, and in use.
+     * Runs {@code step} if the ledger's custom metadata names {@code stream}, and otherwise fails with NoSuchLedger.
+     * Stream metadata can outlive a cluster that is initialized again at the same ZooKeeper path. Ledger ids then
+     * restart at 0, so the id in a segment may refer to a ledger that another stream is using.
      */
     private static <T> CompletableFuture<T> ifOf(
             StreamId stream, LedgerId ledger, LedgerClient ledgers, Supplier<CompletableFuture<T>> step) {
@@ -353,7 +373,7 @@ public final class SegmentLedgers {
                 .thenCompose(metadata -> Arrays.equals(metadata.custom().get(STREAM), number(stream.value()))
                         ? step.get()
                         : CompletableFuture.failedFuture(new LedgerException.NoSuchLedger(
-                                "ledger %s is gone: the one that has its number now belongs to another stream or program"
+                                "ledger %s is gone: the ledger that now has this id belongs to another stream or application"
                                         .formatted(ledger))));
     }
 

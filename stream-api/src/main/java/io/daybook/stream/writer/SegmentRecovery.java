@@ -28,7 +28,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Decides where one segment ends, from its ledger alone, and checks that it is the segment the record says. Belongs to the stream's loop. */
+/**
+ * Determines from a segment's ledger where the segment ends and which state the next writer continues from. It also
+ * verifies that the ledger's content matches the stream's metadata.
+ *
+ * <p>Thread safety: confined to the stream's loop.
+ */
 final class SegmentRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentRecovery.class);
     private static final Duration LOST_PRODUCERS_TIMEOUT = Duration.ofSeconds(10);
@@ -53,18 +58,18 @@ final class SegmentRecovery {
     }
 
     /**
-     * What was found in a segment.
+     * The result of recovering a segment.
      *
-     * @param ending how it ended
-     * @param last what is behind its last batch, or null if it has none
-     * @param sealedOffset where the stream ends for good, or −1
+     * @param ending the offsets, size and last entry of the segment
+     * @param last the state after the segment's last batch, or null if its ledger is empty
+     * @param sealedOffset the offset at which the segment seals the stream, or −1
      */
     record Found(SegmentEnding ending, @Nullable Tail last, long sealedOffset) {}
 
-    /** What the next batch continues from. */
+    /** The state that the next batch continues from. */
     record Tail(TailState state, ProducerTable producers) {}
 
-    /** Fences and closes the ledger of {@code segment}, which must start at {@code start}. */
+    /** Fences and closes the ledger of {@code segment}, which must start at offset {@code start}. */
     Promise<Found> recover(SegmentInfo segment, long start) {
         Promise<Found> found = loop.promise();
         Futures.whenDone(SegmentLedgers.takeOver(ledgers, record.id(), segment, options), loop, (reader, failure) -> {
@@ -101,11 +106,11 @@ final class SegmentRecovery {
         }
     }
 
-    /** Finds the state after the last segment that has ended, or the initial state. */
+    /** Finds the state after the last closed or lost segment, or the initial state if there is none. */
     Promise<Tail> tailOfEnded() {
         SegmentInfo last = record.lastEnded();
         if (last != null && last.state() == SegmentInfo.State.LOST) {
-            // The segment that has the producers may be on the same lost bookies, and must not block the stream.
+            // The segment with the producer snapshot may be on the same lost bookies, and must not block the stream.
             return Retry.until(
                             loop,
                             lostProducersDeadline,
@@ -125,8 +130,8 @@ final class SegmentRecovery {
     }
 
     /**
-     * Finds the state after an ended segment. After a lost one, the producers are those of the newest closed segment
-     * before it, or else those that the oldest lost segment starts with.
+     * Finds the state after a closed or lost segment. After a lost segment, the producers are taken from the newest
+     * closed segment before it, or else from the start of the oldest lost segment.
      */
     Promise<Tail> tailAfter(SegmentInfo segment) {
         if (segment.state() == SegmentInfo.State.CLOSED) {
@@ -149,9 +154,9 @@ final class SegmentRecovery {
     }
 
     /**
-     * Reads the state at the last entry, or at an earlier one if the end marker or the last snapshot is unreadable.
-     * Only an entry that ends at the segment's end offset is accepted. No records follow it, so no producer is
-     * forgotten, whether the bookie is lost or merely down.
+     * Reads the state at the last entry of a closed segment. If the end marker or the last snapshot is unreadable, it
+     * tries earlier entries, but accepts only one that ends at the segment's end offset. No records follow such an
+     * entry, so no producer state is missed.
      */
     private Promise<Tail> tailOfClosed(SegmentInfo segment) {
         return tailAt(segment, segment.lastEntry()).recoverWith(Exception.class, failure -> {
@@ -162,7 +167,9 @@ final class SegmentRecovery {
         });
     }
 
-    /** Fails with {@code original} unless {@code entry} or one shortly before it has the final state. */
+    /**
+     * Tries {@code entry} and a few entries before it. Fails with {@code original} if none of them has the final state.
+     */
     private Promise<Tail> stepBack(SegmentInfo segment, long entry, Deadline deadline, Exception original) {
         if (entry < 0 || segment.lastEntry() - entry > STEP_BACK_ENTRIES_MAX || deadline.expired(clock)) {
             return loop.failed(original);
@@ -195,7 +202,7 @@ final class SegmentRecovery {
                     header.streamId() == record.id().value() && header.endOffset() == expected,
                     "its entry %d ends at %d".formatted(entry, header.endOffset()));
             TailState state = TailState.after(header);
-            // A later segment without records may have raised the fence, and is no longer listed.
+            // A later segment without records may have raised the fencing token, and is no longer listed.
             TailState fenced = new TailState(
                     state.nextOffset(),
                     Math.max(state.timestamp(), segment.maxTimestamp()),
@@ -242,7 +249,7 @@ final class SegmentRecovery {
                     header.streamId() == record.id().value()
                             && header.seq() == segment.seq()
                             && header.endOffset() >= start,
-                    "its last entry belongs elsewhere: " + last);
+                    "its last entry belongs to another stream or segment: " + last);
             long sealedOffset = -1;
             if (header.control()) {
                 ControlRecord control = last.control();
@@ -284,14 +291,17 @@ final class SegmentRecovery {
         }
     }
 
-    /** Returns what to do about a {@code failure} in {@code segment} that retries have not cured, or an empty string. */
+    /** Returns advice for an operator about a persistent {@code failure} in {@code segment}, or an empty string. */
     String advice(@Nullable SegmentInfo segment, @Nullable Throwable failure) {
         boolean bookiesMissing =
                 failure instanceof LedgerException.ReadFailed || failure instanceof LedgerException.RecoveryUndecided;
         return segment != null && bookiesMissing ? "; start the bookies that are down" + advice(segment) : "";
     }
 
-    /** A prepared segment is given up together with the open one before it. */
+    /**
+     * Returns the advice to force-close a segment. For a prepared segment it names the open segment before it, because
+     * force-closing that one removes both.
+     */
     private String advice(SegmentInfo segment) {
         SegmentInfo culprit =
                 segment.state() == SegmentInfo.State.NEXT ? record.unended().get(0) : segment;
@@ -306,6 +316,6 @@ final class SegmentRecovery {
             return new StreamException.DataLost("%s of stream %s cannot be recovered: %s%s"
                     .formatted(segment, record.name(), failure.getMessage(), advice(segment)));
         }
-        return failure == null ? new IllegalStateException("no answer") : failure;
+        return failure == null ? new IllegalStateException("no response") : failure;
     }
 }

@@ -35,14 +35,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Frees the oldest records of an ended segment by replacing its ledger with a smaller one. The new ledger has a segment
- * start, the batches that remain, if any, and a snapshot of the producers. It is an ordinary segment to readers and
- * owners of all versions.
+ * Frees the oldest records of a closed or lost segment by replacing its ledger with a smaller one. The new ledger has a
+ * start marker, the remaining batches if there are any, and a snapshot of the producers. Readers and writers of all
+ * versions see it as an ordinary segment.
  *
- * <p>A rewrite needs no ownership. The stream's metadata names the new ledger before it is filled, so a rewrite that is
- * interrupted leaves nothing behind that cannot be found.
+ * <p>A rewrite does not need to own the stream. The stream's metadata names the new ledger before it is filled, so an
+ * interrupted rewrite leaves no orphaned ledger.
  *
- * <p>Thread safety: belongs to one loop. An instance rewrites one segment, once.
+ * <p>Thread safety: confined to one loop. An instance rewrites one segment, once.
  */
 public final class SegmentRewriter {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -51,7 +51,10 @@ public final class SegmentRewriter {
     private static final long READ_BYTES_MAX = 4 << 20;
     private static final ByteBufAllocator ALLOCATOR = ByteBufAllocator.DEFAULT;
 
-    /** The position after {@code entry}, where the ledger has {@code length} bytes and the stream has {@code state}. */
+    /**
+     * A possible cut point, directly after {@code entry}. Up to there the ledger has {@code length} bytes, and the
+     * stream has {@code state}.
+     */
     private record Cut(long entry, long length, TailState state) {}
 
     private final String namespace;
@@ -64,7 +67,7 @@ public final class SegmentRewriter {
     private final Loop loop;
     private final OpenOptions options;
 
-    /** Prepares the rewrite of {@code segment}, which must have ended. It also truncates all earlier segments. */
+    /** Prepares the rewrite of a closed or lost segment. The rewrite also truncates all earlier segments. */
     public SegmentRewriter(
             String namespace,
             StreamMetadata stream,
@@ -85,7 +88,10 @@ public final class SegmentRewriter {
         this.options = OpenOptions.DEFAULT.withLoop(loop);
     }
 
-    /** Keeps no records. A lost segment must be the last that has ended. Completes with the stream's metadata. */
+    /**
+     * Removes all records of the segment, and completes with the stream's metadata. If the segment is lost, no closed
+     * or lost segment may follow it.
+     */
     public Promise<StreamMetadata> keepNothing() {
         return tail().thenCompose(tail -> replace(tail.state(), tail, copy -> loop.completed(null)));
     }
@@ -115,7 +121,10 @@ public final class SegmentRewriter {
                         lost -> segment.state() == SegmentInfo.State.LOST ? recovery.tailOfEnded() : loop.failed(lost));
     }
 
-    /** Finds the last cut from {@code best} on and before entry {@code end} with at most {@code lengthMax} bytes. */
+    /**
+     * Finds by binary search the last cut point between {@code best} and entry {@code end} that removes at most
+     * {@code lengthMax} bytes.
+     */
     private Promise<Cut> findCut(LedgerReader source, Cut best, long end, long lengthMax) {
         if (end - best.entry() <= 1) {
             return loop.completed(best);
@@ -159,7 +168,7 @@ public final class SegmentRewriter {
         return records.change(mutation, Deadline.after(clock, TIMEOUT), () -> true);
     }
 
-    /** The ledger that is being filled. */
+    /** Writes the replacement ledger. */
     private final class Copy {
         private final LedgerWriter ledger;
         private final TailState from;
@@ -175,7 +184,10 @@ public final class SegmentRewriter {
             this.nextOffset = from.nextOffset();
         }
 
-        /** The start carries the final producers too, so that they survive the loss of the last entry. */
+        /**
+         * Appends the start marker. It includes the final producer state, so that this state survives the loss of the
+         * last entry.
+         */
         Promise<Void> appendStart(Tail tail) {
             return appendControl(
                     new ControlRecord.SegmentStart(
@@ -216,7 +228,7 @@ public final class SegmentRewriter {
             }
         }
 
-        /** Appends the producers and closes the ledger. */
+        /** Appends the producer snapshot and closes the ledger. */
         Promise<SegmentEnding> finish(Tail tail) {
             TailState end = tail.state();
             return appendControl(new ControlRecord.Snapshot(tail.producers().snapshot(List.of())), end)
@@ -243,7 +255,10 @@ public final class SegmentRewriter {
                     });
         }
 
-        /** Both kinds of control batch carry producers, so each names itself as the latest snapshot. */
+        /**
+         * Appends a start marker or snapshot. Both contain the producers, so each names its own entry as the latest
+         * snapshot.
+         */
         private Promise<Void> appendControl(ControlRecord control, TailState state) {
             BatchStamp stamp = new BatchStamp(
                     stream.id().value(),

@@ -18,17 +18,20 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one segment: one batch = one entry of its ledger, in order; answers the batches' requests, and knows when it has grown enough. Belongs to the stream's
- * loop, as the ledger does.
+ * Writes one segment. Each batch becomes one entry of the segment's ledger, and its requests complete when that entry
+ * is acknowledged. This class also tracks the segment's size and age, for the decision to roll.
  *
- * <p><b>Failure.</b> The first failed append ends the segment: {@code onFailed} is told once, batches in flight stay here until {@link #resolve} says what
- * recovery made of them or {@link #giveUp} hands them out.
+ * <p>The first failed append ends the segment, and {@code onFailed} is called once. The batches in flight stay here
+ * until {@link #resolve} applies the result of ledger recovery, or {@link #giveUp} returns them.
+ *
+ * <p>Thread safety: confined to the stream's loop, which also runs the ledger writer.
  */
 final class SegmentWriter {
-    private static final int FRAGMENTS_MAX = 16; // changes of the ledger's bookies that are tolerated
+    // The segment rolls when ensemble changes have created more fragments than this.
+    private static final int FRAGMENTS_MAX = 16;
     private static final long ENTRIES_MAX = (1L << 31) - (1 << 16);
     private static final int LOOK_EVERY_ENTRIES = 64;
-    // The next owner reads at most so much to know the producers
+    // The interval between producer snapshots, which limits how much the next owner must replay.
     private static final long SNAPSHOT_EVERY_BYTES = 32 << 20;
 
     private final WriterEnvironment env;
@@ -40,45 +43,63 @@ final class SegmentWriter {
     private final BiConsumer<SegmentWriter, PendingBatch> onStored;
     private final BiConsumer<SegmentWriter, LedgerException> onFailed;
     private final long openedNanos;
-    private final long ageJitter; // a random number, so that streams do not roll together
+    // A random number that varies the age limit, so that many streams do not roll at the same time.
+    private final long ageJitter;
 
     private RollLimits limits;
-    private long tooOldNanos; // on the loop's clock
+    // When the segment reaches its age limit, and half of it, on the loop's clock.
+    private long tooOldNanos;
     private long halfOldNanos;
 
-    private @Nullable PendingBatch oldest; // in flight, as a chain
+    // The head of the linked list of batches in flight.
+    private @Nullable PendingBatch oldest;
     private @Nullable PendingBatch newest;
-    private @Nullable PendingBatch unsent; // the first of them that the ledger's window has no room for yet
+    // The oldest batch in flight that the ledger has not accepted yet because its window is full, or null.
+    private @Nullable PendingBatch unsent;
     private int inFlight;
     private long inFlightBytes;
-    private long entries; // sent, or about to be
-    private long entriesTaken; // by the ledger
-    private long bytes; // sent
-    private long recordBytes; // sent
-    private boolean hasData; // sent
-    private long appendedByMillis; // when the last batch with records was sent
-    private int snapshotEntry; // that tells of the producers; the first entry does
-    private long snapshotBytes; // sent before it
-    private boolean producersSince; // a batch behind it has frames
+    // The number of entries that were passed to this writer, including unsent ones.
+    private long entries;
+    // The number of entries that the ledger has accepted.
+    private long entriesTaken;
+    // The size of all batches that were passed to this writer.
+    private long bytes;
+    // The size of those batches that have records.
+    private long recordBytes;
+    // Whether a batch with records was passed to this writer.
+    private boolean hasData;
+    // When the last batch with records was sent.
+    private long appendedByMillis;
+    // The entry with the latest producer snapshot. The start marker, entry 0, contains one.
+    private int snapshotEntry;
+    // The value of bytes when that snapshot was sent.
+    private long snapshotBytes;
+    // Whether a batch after that snapshot has producer sequence numbers.
+    private boolean producersSince;
 
     private TailState committed;
-    private long lastEntry = -1; // committed
+    // The id of the last committed entry.
+    private long lastEntry = -1;
     private long committedBytes;
     private long committedControlBytes;
     private long startTimestamp;
     private boolean failed;
-    private boolean sending; // an append is being handed to the ledger
+    // Whether a call of the ledger's append is on the stack.
+    private boolean sending;
     private boolean recovered;
-    private boolean broken; // an answer broke an invariant, so later answers cannot be matched to batches
-    private boolean rollDue; // whatever its size and age
-    private int held; // stored, as the bookies say, while the owner's lease has run out
+    // Set when an acknowledgement has the wrong entry id. Later acknowledgements cannot be matched to batches.
+    private boolean broken;
+    // Whether the segment must roll regardless of its size and age.
+    private boolean rollDue;
+    // The number of batches that bookies have acknowledged, but that wait for the renewal of the owner's lease.
+    private int held;
 
     /**
-     * A segment that continues from {@code from}.
+     * Creates the writer of a segment that continues the stream from the state {@code from}.
      *
-     * @param committedOffset set before the requests of a batch are answered, so that they find it as new as their answers
-     * @param onStored told of a batch that was committed, after its requests
-     * @param onFailed told once that an append failed; nothing more will be committed without recovery
+     * @param committedOffset updated before the requests of a batch complete, so that their callbacks see the new value
+     * @param onStored called for each committed batch, after its requests have completed
+     * @param onFailed called once when an append fails; no further batch is committed without recovery
      */
     SegmentWriter(
             WriterEnvironment env,
@@ -103,7 +124,7 @@ final class SegmentWriter {
         setLimits(limits);
     }
 
-    /** Applies {@code next} to this segment. Its age limit is moved by up to a tenth either way. */
+    /** Applies new roll limits. The age limit is varied at random by up to 10% in either direction. */
     void setLimits(RollLimits next) {
         limits = next;
         long tenth = next.ageNanos() / 10;
@@ -118,12 +139,12 @@ final class SegmentWriter {
 
     // ---- sending
 
-    /** Whether one more batch can be taken. */
+    /** Returns whether another batch can be sent. */
     boolean writable() {
         return !failed && held == 0 && unsent == null && ledger.writable();
     }
 
-    /** What a batch sent now must carry. */
+    /** Returns the header fields for a batch that is sent now. */
     BatchStamp stamp(long timestamp, long txid, long fence) {
         return new BatchStamp(
                 env.stream().value(),
@@ -136,7 +157,7 @@ final class SegmentWriter {
                 fence);
     }
 
-    /** Sends the batch that every segment starts with. */
+    /** Sends the start marker, which is the first entry of every segment. */
     void sendStart() {
         sendControl(
                 new ControlRecord.SegmentStart(
@@ -148,7 +169,10 @@ final class SegmentWriter {
                 from);
     }
 
-    /** Says what is known of the producers, behind {@code last}, if that has changed since it was said. */
+    /**
+     * Sends a snapshot of the producers if they have changed since the last one. {@code last} is the state after the
+     * last batch that was sent.
+     */
     void sendSnapshot(TailState last) {
         if (!producersSince) {
             return;
@@ -164,12 +188,15 @@ final class SegmentWriter {
         producersSince = false;
     }
 
-    /** Says that nothing follows {@code last} in the stream. */
+    /** Sends the marker that seals the stream after {@code last}. */
     void sendSeal(TailState last) {
         sendControl(new ControlRecord.Seal(last.nextOffset()), last);
     }
 
-    /** Says that nothing follows {@code last} in this segment; {@code next} is named to readers if the record lists it. */
+    /**
+     * Sends the marker that ends this segment after {@code last}. If the metadata already lists the successor, pass it
+     * as {@code next}, so that readers can continue without reading the metadata.
+     */
     void sendEnd(TailState last, @Nullable Successor next) {
         long end = last.nextOffset();
         sendControl(
@@ -185,12 +212,13 @@ final class SegmentWriter {
                 what, before.nextOffset(), stamp(before.timestamp(), before.txid(), before.fence()), env.allocator())));
     }
 
-    /** Sends a sealed batch and takes it over. */
+    /** Sends a sealed batch, and takes ownership of it. */
     void send(PendingBatch batch) {
         int batchBytesMax = env.batchBytesMax();
         if (batch.size() <= batchBytesMax) {
             append(batch);
-        } else { // bookies were started again with a lower limit after it was filled
+        } else {
+            // Bookies were restarted with a lower size limit after the batch was filled.
             batch.divide(batchBytesMax, env.allocator()).forEach(this::append);
         }
         if (producersSince && bytes - snapshotBytes >= SNAPSHOT_EVERY_BYTES) {
@@ -198,7 +226,7 @@ final class SegmentWriter {
         }
     }
 
-    /** Sends again what a failed segment did not keep: the same records, offsets and timestamps. */
+    /** Sends a batch that a failed segment did not store, with the same records, offsets and timestamp. */
     void sendAgain(PendingBatch batch) {
         if (batch.ofSegment()) {
             batch.release();
@@ -217,7 +245,10 @@ final class SegmentWriter {
         }
     }
 
-    /** Hands over in order what the ledger has not taken yet. What it does not take at all goes where the others go that are in flight when it fails. */
+    /**
+     * Passes the unsent batches to the ledger, in order, until its window is full. If the ledger fails first, they are
+     * treated like the other batches in flight.
+     */
     private void sendUnsent() {
         boolean room = true;
         while (room && unsent != null && !failed && !sending) {
@@ -232,11 +263,12 @@ final class SegmentWriter {
         sending = true;
         Futures.whenDone(ledger.append(batch.frame()), loop, (id, failure) -> {
             if (failure instanceof LedgerException.WindowFull) {
-                // refused at once, and the ledger is as it was
+                // The ledger refused the entry immediately, and is otherwise unchanged.
                 unsent = batch;
                 entriesTaken = entry;
                 if (entry == lastEntry + 1 + held) {
-                    // no answer is to come that would have it sent: the last one came in this event
+                    // No pending acknowledgement will trigger the retry, because the last one arrived in the current
+                    // task.
                     loop.execute(this::sendUnsent);
                 }
             } else if (failure != null) {
@@ -246,7 +278,8 @@ final class SegmentWriter {
                 broken = stored != entry;
                 Check.state(!broken, "entry %s of ledger %s was stored as %s", entry, ledger.ledger(), stored);
                 if (unsent != null) {
-                    // not now: the ledger may count what was answered until the end of this event
+                    // Retry in a later task, because the ledger's window may count the acknowledged entry until this
+                    // task ends.
                     loop.execute(this::sendUnsent);
                 }
                 confirm();
@@ -263,14 +296,17 @@ final class SegmentWriter {
         return inFlightBytes;
     }
 
-    // ---- growing
+    // ---- size and age
 
-    /** Whether a batch with records was sent. */
+    /** Returns whether a batch with records was sent. */
     boolean hasData() {
         return hasData;
     }
 
-    /** Whether it is worth asking the two below after a batch: what does not grow with bytes can wait for some more, and age has a timer. */
+    /**
+     * Returns whether {@link #isHalfFull} and {@link #isFull} should be checked after a batch. Limits other than the
+     * size are checked only every few entries, and the age also has a timer.
+     */
     boolean mayBeHalfFull() {
         return isHalfSize() || entries % LOOK_EVERY_ENTRIES == 0;
     }
@@ -279,12 +315,12 @@ final class SegmentWriter {
         return bytes >= limits.bytes() / 2 || recordBytes >= limits.recordBytes() / 2;
     }
 
-    /** Whether the next segment should be made ready. */
+    /** Returns whether the next segment should be prepared. */
     boolean isHalfFull(long nowNanos) {
         return hasData && (isHalfSize() || nowNanos - halfOldNanos >= 0);
     }
 
-    /** Whether the segment should end. */
+    /** Returns whether the segment should roll. */
     boolean isFull(long nowNanos) {
         return hasData
                 && (bytes >= limits.bytes()
@@ -295,7 +331,10 @@ final class SegmentWriter {
                         || ledger.metadata().fragments().size() > FRAGMENTS_MAX);
     }
 
-    /** Requires a roll even if the segment is empty, because a new ledger would have more copies. */
+    /**
+     * Forces a roll, even if the segment is empty. This is needed, for example, when a new ledger would have more
+     * copies.
+     */
     void requireRoll() {
         rollDue = true;
     }
@@ -304,16 +343,19 @@ final class SegmentWriter {
         return rollDue;
     }
 
-    /** Returns the time until its age alone can make the segment half full or full. */
+    /** Returns the time until the segment's age alone can make it half full or full. */
     long nanosToNextAge(long nowNanos) {
         long byAge = (nowNanos - halfOldNanos < 0 ? halfOldNanos : tooOldNanos) - nowNanos;
         long bySize = openedNanos + limits.recordBytesDelayNanos() - nowNanos;
         return bySize > 0 ? Math.min(byAge, bySize) : byAge;
     }
 
-    // ---- what became of batches
+    // ---- results of batches
 
-    /** What recovery found: everything up to {@code end} is committed now; the rest is handed out for another segment. */
+    /**
+     * Applies the result of ledger recovery. Commits the batches up to entry {@code end}, and returns the others, which
+     * must be sent to another segment.
+     */
     List<PendingBatch> resolve(long end) {
         Check.state(
                 end >= lastEntry && end < entries,
@@ -335,7 +377,7 @@ final class SegmentWriter {
         return lastEntry;
     }
 
-    /** Hands out what is in flight; nothing that happens to it is of interest any more. */
+    /** Removes and returns the batches in flight, and ignores all later responses of the ledger. */
     List<PendingBatch> giveUp() {
         failed = true;
         recovered = true;
@@ -347,17 +389,17 @@ final class SegmentWriter {
         return rest;
     }
 
-    /** Whether somebody else than the writer decided the end. */
+    /** Returns whether the segment ended by recovery or was abandoned, instead of being closed by its ledger writer. */
     boolean recovered() {
         return recovered;
     }
 
-    /** State after the last committed batch. */
+    /** Returns the state of the stream after the last committed batch. */
     TailState committed() {
         return committed;
     }
 
-    /** How this segment ended; only once nothing is in flight. */
+    /** Returns the description of the finished segment for the stream's metadata. No batch may be in flight. */
     SegmentEnding ending() {
         return new SegmentEnding(
                 seq,
@@ -406,7 +448,10 @@ final class SegmentWriter {
         return first;
     }
 
-    /** The next batch is stored, if this owner may still believe so; else it waits until that is known. */
+    /**
+     * Commits the oldest batch in flight, which the bookies have acknowledged. If the owner's lease has expired, the
+     * batch waits for its renewal.
+     */
     private void confirm() {
         if (held == 0 && env.lease().holds()) {
             store();
@@ -431,32 +476,37 @@ final class SegmentWriter {
         }
         lastEntry++;
         committed = batch.after();
-        committedOffset.lazySet(committed.nextOffset()); // first: who sees an answer sees this, too
+        // Set first, so that a caller who sees the result of an append also sees this offset.
+        committedOffset.lazySet(committed.nextOffset());
         try {
             env.producers().stored(batch.header());
         } finally {
-            batch.complete(); // it has left the queue, so no failure of the writer would reach it
+            // The batch is no longer in flight, so stopping the writer would not complete its requests.
+            batch.complete();
         }
         onStored.accept(this, batch);
     }
 
-    /** Reports a failure of the ledger that no append has met, because none was in flight. */
+    /** Reports a failure of the ledger that occurred while no append was in flight. */
     void failIdle(LedgerException failure) {
         fail(entriesTaken, failure);
     }
 
     private void fail(long entry, Throwable failure) {
         if (failed) {
-            return; // known already; later entries of a failed ledger fail as well
+            // Already reported. The later entries of a failed ledger fail too.
+            return;
         }
         failed = true;
         LedgerException why = failure instanceof LedgerException known
                 ? known
                 : new LedgerException.ProtocolBroken(
                         LedgerException.Outcome.UNKNOWN,
-                        "append of entry %d to ledger %s ended in a bug: %s".formatted(entry, ledger.ledger(), failure),
+                        "the append of entry %d to ledger %s failed unexpectedly: %s".formatted(entry, ledger.ledger(), failure),
                         failure);
-        if (sending) { // refused at once: who sends may have more to hand over before everything is given up
+        if (sending) {
+            // The append failed synchronously. Report it in a later task, because the caller may still be sending
+            // batches.
             loop.execute(() -> onFailed.accept(this, why));
         } else {
             onFailed.accept(this, why);

@@ -21,8 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes of the stream's record by its owner, one at a time and for as long as it takes: a metadata store that is away delays them, nothing more.
- * Belongs to the stream's loop.
+ * Applies an owner's updates to the stream's metadata, one at a time and in order. Updates have no timeout, so an
+ * outage of the metadata store only delays them.
+ *
+ * <p>Thread safety: confined to the stream's loop.
  */
 final class StreamRecordUpdates {
     private static final Logger LOG = LoggerFactory.getLogger(StreamRecordUpdates.class);
@@ -31,7 +33,7 @@ final class StreamRecordUpdates {
     private static final Mutation NOTHING = new Mutation() {
         @Override
         public String name() {
-            return "a look";
+            return "a read";
         }
 
         @Override
@@ -58,21 +60,26 @@ final class StreamRecordUpdates {
     private boolean running;
     private boolean stopped;
 
-    /** Tells {@code onRefused} when the record turns out not to be ours any more. */
-    StreamRecordUpdates(
-            StreamMetadataHandle records, Loop loop, StreamMetadata record, Consumer<StreamException> onRefused) {
+    /**
+     * Creates the queue. {@code onRefused} is called if an update finds that the stream has another owner, or is sealed
+     * or deleted.
+     */
+    StreamRecordUpdates(StreamMetadataHandle records, Loop loop, StreamMetadata record, Consumer<StreamException> onRefused) {
         this.records = records;
         this.loop = loop;
         this.record = record;
         this.onRefused = onRefused;
     }
 
-    /** The record as this owner last saw it. */
+    /** Returns the metadata as this owner last saw it. */
     StreamMetadata record() {
         return record;
     }
 
-    /** Makes a change after those before it; {@code mutation} is asked for when its turn has come. */
+    /**
+     * Queues an update, and completes with the new metadata. {@code mutation} is called when all earlier updates have
+     * finished.
+     */
     Promise<StreamMetadata> submit(Supplier<Mutation> mutation) {
         Promise<StreamMetadata> answer = loop.promise();
         jobs.add(new Job(mutation, answer));
@@ -80,12 +87,12 @@ final class StreamRecordUpdates {
         return answer;
     }
 
-    /** The record as it is when all changes before have been made or given up. */
+    /** Reads the metadata after all earlier updates have succeeded or failed. */
     Promise<StreamMetadata> read() {
         return submit(() -> NOTHING);
     }
 
-    /** No change is tried again from now on. */
+    /** Stops retrying updates. */
     void stop() {
         stopped = true;
     }

@@ -24,7 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens writers of streams. Safe from any thread. */
+/** Opens the stream writers of one direct client, and holds the resources that they share. Thread-safe. */
 public final class StreamWriters {
     private static final Logger LOG = LoggerFactory.getLogger(StreamWriters.class);
     private static final Duration CLOCK_AHEAD_MAX = Duration.ofMinutes(5);
@@ -41,9 +41,13 @@ public final class StreamWriters {
     private final QueueBudget queueBudget = QueueBudget.ofHeap();
     private final MetersByLoop<WriterMetrics> metrics;
     private final Claims claims;
-    private final ConcurrentHashMap<StreamId, StreamWriter> writers = new ConcurrentHashMap<>(); // open here
+    // The writers that are currently open.
+    private final ConcurrentHashMap<StreamId, StreamWriter> writers = new ConcurrentHashMap<>();
 
-    /** Writers on {@code loops}, which must be those of {@code ledgers}. {@code clock} should be a {@link CheckedClock}. */
+    /**
+     * Creates the factory. {@code loops} must be the loops of {@code ledgers}, and {@code clock} should be a
+     * {@link CheckedClock}.
+     */
     public StreamWriters(
             StreamMetadataStore store,
             LedgerClient ledgers,
@@ -66,13 +70,16 @@ public final class StreamWriters {
         this.claims = new Claims(ownership);
     }
 
-    /** Offset after the last record of {@code stream} that a writer opened here knows to be committed, 0 if there is no such writer. */
+    /** Returns the committed tail of {@code stream} if this client has a writer open for it, and otherwise 0. */
     public long committedTail(StreamId stream) {
         StreamWriter writer = writers.get(stream);
         return writer == null ? 0 : writer.committedTail();
     }
 
-    /** Times along a stream never decrease, so one clock that was ahead holds them all up. */
+    /**
+     * Warns if the last record has a timestamp in the future. Timestamps never decrease, so new records keep that
+     * timestamp until the clock reaches it.
+     */
     private void warnOfClock(SegmentAcquisition.Acquired acquired) {
         long ahead = acquired.tail().state().timestamp() - clock.millis();
         if (ahead > CLOCK_AHEAD_MAX.toMillis()) {
@@ -84,16 +91,17 @@ public final class StreamWriters {
     }
 
     /**
-     * Becomes the owner of {@code stream}; completes on the stream's loop. Fails with Invalid if {@code options} ask for a negative wait. Who gives up waiting
-     * for the writer does not stay the owner.
+     * Acquires ownership of {@code stream} and opens a writer. The result completes on the stream's loop, and fails
+     * with Invalid if {@code options} have a negative wait. If the caller cancels the result, the stream is released
+     * again.
      */
     public Promise<StreamWriter> open(StreamId stream, WriterOptions options) {
-        Objects.requireNonNull(options.mode(), "writer options need a mode");
+        Objects.requireNonNull(options.mode(), "the mode of a writer must not be null");
         IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
         Promise<StreamWriter> opened = loop.promise();
         if (options.waitMax().isNegative()) {
             opened.completeExceptionally(new StreamException.Invalid(
-                    "a writer waits 0 s or more until the stream is free, not %s".formatted(options.waitMax())));
+                    "the time to wait for another owner must not be negative, but is %s".formatted(options.waitMax())));
             return opened;
         }
         loop.execute(() -> {
@@ -140,7 +148,8 @@ public final class StreamWriters {
                     claims.end(acquired.mutations().self());
                 });
                 if (!opened.complete(writer)) {
-                    writer.close(); // nobody would ever do it
+                    // The caller has cancelled, and will never close the writer.
+                    writer.close();
                 }
             });
         });

@@ -13,11 +13,17 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import java.util.List;
 
-/** Reads what the next writer of a stream reads from its last segment, without changing anything. */
+/**
+ * Checks that a writer could be opened for a stream, by reading the same entries of the last segment that a new writer
+ * would read. It changes nothing.
+ */
 public final class TailCheck {
     private TailCheck() {}
 
-    /** Completes with the problems. Checks only a stream that can be written and ends with a closed segment. */
+    /**
+     * Runs the check, and completes with a description of each problem. Only a writable stream whose last segment is
+     * closed is checked.
+     */
     public static Promise<List<String>> run(
             StreamMetadata stream, LedgerClient ledgers, CheckedClock clock, Loop loop) {
         SegmentInfo last = stream.lastEnded();

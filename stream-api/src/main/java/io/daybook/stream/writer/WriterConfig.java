@@ -11,19 +11,21 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How this process writes streams.
+ * The settings of all stream writers of one direct client.
  *
- * @param targetBatchSize a batch so large is sent even while others are in flight
- * @param linger how long a smaller batch may wait for more records while others are in flight; 0 for until they are done
- * @param inflightBatchesMin with fewer batches in flight, the next goes out at once
- * @param inflightBatchesMax batches in flight per stream
- * @param inflightSizeMax bytes in flight per stream
- * @param queueSizeMax bytes waiting to be sent per stream
- * @param recoveryTimeout how long to try to recover what an owner before left
- * @param repairGiveUp how long to try to get on after a ledger failed
- * @param fencedDeleteDelay how long ledgers whose writer was fenced must be kept
- * @param readGrace how long other unused ledgers are kept for readers
- * @param ownerLease how long an owner that hears nothing from the metadata store may go on; at most a sixth of {@code fencedDeleteDelay}, or 1 s
+ * @param targetBatchSize the size at which a batch is sent even while others are in flight
+ * @param linger how long a smaller batch waits for more records while others are in flight; with zero, it waits for
+ *     their acknowledgement
+ * @param inflightBatchesMin the number of batches in flight below which the next one is sent immediately
+ * @param inflightBatchesMax the maximum number of batches in flight per stream
+ * @param inflightSizeMax the maximum number of bytes in flight per stream
+ * @param queueSizeMax the maximum size of the unsent appends per stream
+ * @param recoveryTimeout how long a new owner tries to recover the segments of the previous one
+ * @param repairGiveUp how long a writer tries to continue after its ledger has failed
+ * @param fencedDeleteDelay how long the ledgers of a fenced writer are kept before they may be deleted
+ * @param readGrace how long other unused ledgers are kept, so that readers can finish with them
+ * @param ownerLease how long an owner may continue without contact to the metadata store; at most a sixth of
+ *     {@code fencedDeleteDelay}, or 1 s if that is longer
  */
 public record WriterConfig(
         DataSize targetBatchSize,
@@ -42,8 +44,10 @@ public record WriterConfig(
     private static final Duration UPKEEP_MIN = Duration.ofSeconds(1);
     private static final Duration UPKEEP_MAX = Duration.ofMinutes(1);
     private static final Duration LEASE_MIN = Duration.ofSeconds(1);
-    private static final int LEASES = 6; // that fit into the delay, which only gives them room for clocks that differ
+    // The fenced delete delay spans this many leases. Two are required; the others are a margin for clock skew.
+    private static final int LEASES = 6;
 
+    /** The default settings. */
     public static final WriterConfig DEFAULT = new WriterConfig(
             DataSize.kibibytes(128),
             Duration.ZERO,
@@ -60,15 +64,15 @@ public record WriterConfig(
     public WriterConfig {
         Check.argument(
                 inflightBatchesMin >= 1 && inflightBatchesMin <= inflightBatchesMax,
-                "%s to %s batches in flight is no range",
+                "%s to %s is not a valid range of batches in flight",
                 inflightBatchesMin,
                 inflightBatchesMax);
-        Check.argument(inflightSizeMax.bytes() >= 1, "with %s in flight nothing can be sent", inflightSizeMax);
-        Objects.requireNonNull(targetBatchSize, "the target batch size is missing");
-        Objects.requireNonNull(queueSizeMax, "the queue size is missing");
+        Check.argument(inflightSizeMax.bytes() >= 1, "the size in flight must be positive, but is %s", inflightSizeMax);
+        Objects.requireNonNull(targetBatchSize, "targetBatchSize must not be null");
+        Objects.requireNonNull(queueSizeMax, "queueSizeMax must not be null");
         for (Duration time : List.of(linger, recoveryTimeout, repairGiveUp, fencedDeleteDelay, readGrace, ownerLease)) {
             Check.argument(
-                    !time.isNegative() && time.compareTo(LONGEST) <= 0, "a time of %s is outside 0 to 100 years", time);
+                    !time.isNegative() && time.compareTo(LONGEST) <= 0, "a duration of %s is outside 0 to 100 years", time);
         }
     }
 
@@ -108,7 +112,12 @@ public record WriterConfig(
                 longestLease(fencedDeleteDelay));
     }
 
-    /** Reads section {@code client.stream}; problems are recorded there. */
+    /**
+     * Reads the settings from a configuration.
+     *
+     * @param section the section {@code client.stream}; invalid values are recorded there as problems
+     * @return the settings
+     */
     public static WriterConfig from(ConfigSection section) {
         Duration ms = Duration.ofMillis(1);
         Duration year = Duration.ofDays(365);
@@ -137,37 +146,74 @@ public record WriterConfig(
                 lease);
     }
 
-    /** Changes of records that need no owner, with these delays. */
+    /** Returns the metadata mutations that need no owner, configured with the delays of these settings. */
     public UpkeepMutations upkeep() {
         return new UpkeepMutations(fencedDeleteDelay.toMillis(), readGrace.toMillis());
     }
 
-    /** How often to look for ledgers that can be deleted: about as often as some may be, but no more than each second, and no less than each minute. */
+    /**
+     * Returns how often a janitor checks for ledgers to delete: the read grace, limited to between one second and one
+     * minute.
+     */
     public Duration upkeepInterval() {
         Duration often = readGrace.compareTo(UPKEEP_MIN) < 0 ? UPKEEP_MIN : readGrace;
         return often.compareTo(UPKEEP_MAX) > 0 ? UPKEEP_MAX : often;
     }
 
+    /**
+     * Sets the maximum size of the unsent appends per stream.
+     *
+     * @param next the size
+     * @return a copy of these settings with that value
+     */
     public WriterConfig withQueueSizeMax(DataSize next) {
-        // Accepts what the constructor accepts; the setter is stricter.
+        // Bypasses the builder's setter, which rejects a size of zero that this method has always accepted.
         Builder builder = toBuilder();
         builder.queueSizeMax = next;
         return builder.build();
     }
 
+    /**
+     * Sets how long a writer tries to continue after its ledger has failed.
+     *
+     * @param next the timeout
+     * @return a copy of these settings with that value
+     * @throws IllegalArgumentException if {@code next} is negative
+     */
     public WriterConfig withRepairGiveUp(Duration next) {
         return toBuilder().repairGiveUp(next).build();
     }
 
+    /**
+     * Sets how long a new owner tries to recover the segments of the previous one.
+     *
+     * @param next the timeout
+     * @return a copy of these settings with that value
+     * @throws IllegalArgumentException if {@code next} is negative
+     */
     public WriterConfig withRecoveryTimeout(Duration next) {
         return toBuilder().recoveryTimeout(next).build();
     }
 
-    /** With the longest owner lease that fits. */
+    /**
+     * Sets how long the ledgers of a fenced writer are kept. If this changes the delay, the owner lease becomes the
+     * longest that the new delay allows.
+     *
+     * @param next the delay
+     * @return a copy of these settings with that value
+     * @throws IllegalArgumentException if {@code next} is negative
+     */
     public WriterConfig withFencedDeleteDelay(Duration next) {
         return toBuilder().fencedDeleteDelay(next).build();
     }
 
+    /**
+     * Sets how long unused ledgers are kept for readers.
+     *
+     * @param next the time
+     * @return a copy of these settings with that value
+     * @throws IllegalArgumentException if {@code next} is negative
+     */
     public WriterConfig withReadGrace(Duration next) {
         return toBuilder().readGrace(next).build();
     }
@@ -211,37 +257,67 @@ public record WriterConfig(
             base = from;
         }
 
-        /** Sets the size at which a batch is sent even while others are in flight. */
+        /**
+         * Sets the size at which a batch is sent even while others are in flight.
+         *
+         * @param targetBatchSize the size
+         * @return this builder
+         */
         public Builder targetBatchSize(DataSize targetBatchSize) {
             this.targetBatchSize = Objects.requireNonNull(targetBatchSize, "targetBatchSize must not be null");
             return this;
         }
 
-        /** Sets how long a smaller batch waits for more records; zero waits for the batches in flight. */
+        /**
+         * Sets how long a smaller batch waits for more records.
+         *
+         * @param linger the time; with zero, the batch waits for the batches in flight
+         * @return this builder
+         */
         public Builder linger(Duration linger) {
             this.linger = Check.notNegative("linger", linger);
             return this;
         }
 
-        /** Sets the number of batches in flight below which the next one is sent immediately. */
+        /**
+         * Sets the number of batches in flight below which the next one is sent immediately.
+         *
+         * @param inflightBatchesMin the number, at least 1
+         * @return this builder
+         */
         public Builder inflightBatchesMin(int inflightBatchesMin) {
             this.inflightBatchesMin = inflightBatchesMin;
             return this;
         }
 
-        /** Sets the maximum number of batches in flight per stream. */
+        /**
+         * Sets the maximum number of batches in flight per stream.
+         *
+         * @param inflightBatchesMax the number
+         * @return this builder
+         */
         public Builder inflightBatchesMax(int inflightBatchesMax) {
             this.inflightBatchesMax = inflightBatchesMax;
             return this;
         }
 
-        /** Sets the maximum number of bytes in flight per stream. */
+        /**
+         * Sets the maximum number of bytes in flight per stream.
+         *
+         * @param inflightSizeMax the size
+         * @return this builder
+         */
         public Builder inflightSizeMax(DataSize inflightSizeMax) {
             this.inflightSizeMax = Objects.requireNonNull(inflightSizeMax, "inflightSizeMax must not be null");
             return this;
         }
 
-        /** Sets the maximum number of bytes waiting to be sent per stream. */
+        /**
+         * Sets the maximum size of the unsent appends per stream.
+         *
+         * @param queueSizeMax a positive size
+         * @return this builder
+         */
         public Builder queueSizeMax(DataSize queueSizeMax) {
             Objects.requireNonNull(queueSizeMax, "queueSizeMax must not be null");
             Check.argument(queueSizeMax.bytes() > 0, "queueSizeMax must be positive, but is %s", queueSizeMax);
@@ -249,13 +325,23 @@ public record WriterConfig(
             return this;
         }
 
-        /** Sets how long a new owner tries to recover the segments of the previous one. */
+        /**
+         * Sets how long a new owner tries to recover the segments of the previous one.
+         *
+         * @param recoveryTimeout the timeout
+         * @return this builder
+         */
         public Builder recoveryTimeout(Duration recoveryTimeout) {
             this.recoveryTimeout = Check.notNegative("recoveryTimeout", recoveryTimeout);
             return this;
         }
 
-        /** Sets how long a writer tries to continue after a ledger has failed. */
+        /**
+         * Sets how long a writer tries to continue after its ledger has failed.
+         *
+         * @param repairGiveUp the timeout
+         * @return this builder
+         */
         public Builder repairGiveUp(Duration repairGiveUp) {
             this.repairGiveUp = Check.notNegative("repairGiveUp", repairGiveUp);
             return this;
@@ -264,21 +350,31 @@ public record WriterConfig(
         /**
          * Sets how long the ledgers of a fenced writer are kept. If this changes the delay and {@link #ownerLease} is
          * not called, the lease becomes the longest that the new delay allows.
+         *
+         * @param fencedDeleteDelay the delay
+         * @return this builder
          */
         public Builder fencedDeleteDelay(Duration fencedDeleteDelay) {
             this.fencedDeleteDelay = Check.notNegative("fencedDeleteDelay", fencedDeleteDelay);
             return this;
         }
 
-        /** Sets how long other unused ledgers are kept for readers. */
+        /**
+         * Sets how long other unused ledgers are kept for readers.
+         *
+         * @param readGrace the time
+         * @return this builder
+         */
         public Builder readGrace(Duration readGrace) {
             this.readGrace = Check.notNegative("readGrace", readGrace);
             return this;
         }
 
         /**
-         * Sets how long an owner may continue without contact to the metadata store. Keep it within a sixth of the
-         * fenced delete delay, or 1 s if that is longer.
+         * Sets how long an owner may continue without contact to the metadata store.
+         *
+         * @param ownerLease the time; keep it within a sixth of the fenced delete delay, or 1 s if that is longer
+         * @return this builder
          */
         public Builder ownerLease(Duration ownerLease) {
             this.ownerLease = Check.positive("ownerLease", ownerLease);

@@ -14,7 +14,7 @@ import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.netty.buffer.ByteBufAllocator;
 import java.time.Duration;
 
-/** What all parts of one writer share. */
+/** The configuration and collaborators that all parts of one stream writer share. */
 record WriterEnvironment(
         String namespace,
         StreamId stream,
@@ -34,7 +34,7 @@ record WriterEnvironment(
         ByteBufAllocator allocator,
         WriterMetrics metrics) {
 
-    /** Largest batch that both the stream and its ledgers take now. */
+    /** Returns the size of the largest batch that both the stream's configuration and the bookies currently accept. */
     int batchBytesMax() {
         return (int) Math.min(config.batchSizeMax().bytes(), ledgers.payloadBytesMax());
     }
@@ -43,23 +43,28 @@ record WriterEnvironment(
         return Deadline.after(loop.clock(), wait);
     }
 
-    /** Returns the time to store in metadata, where deletion delays start from it. It is not for timestamps. */
+    /**
+     * Returns the current time for use in metadata, where deletion delays are measured from it. Record timestamps use a
+     * different clock reading.
+     */
     long nowMillis() {
         return clock.latestMillis();
     }
 
-    /** What callers of a closed writer are told. */
+    /** Returns the failure for requests to a closed writer. */
     StreamException closedFailure(Outcome outcome) {
         return new StreamException.Closed(outcome, "the writer of stream %s was closed; open another".formatted(name));
     }
 
-    /** What callers of a writer that sealed its stream are told. */
+    /** Returns the failure for requests to a writer that has sealed its stream. */
     StreamException sealedFailure(Outcome outcome) {
         return new StreamException.SealedStream(
-                outcome, "stream %s was sealed: nothing will ever be appended to it again".formatted(name));
+                outcome, "stream %s is sealed and accepts no more appends".formatted(name));
     }
 
-    /** What callers are told when the stream's record refused its owner with {@code refusal}. */
+    /**
+     * Copies the failure of a metadata update, which is OwnershipLost, Deleted or SealedStream, with the given outcome.
+     */
     static StreamException refused(StreamException refusal, Outcome outcome) {
         String message = String.valueOf(refusal.getMessage());
         if (refusal instanceof StreamException.OwnershipLost lost) {

@@ -7,7 +7,7 @@ import io.daybook.base.metrics.Timer;
 import io.daybook.stream.StreamException;
 import org.jspecify.annotations.Nullable;
 
-/** What the stream writers of one loop count. Belongs to that loop. */
+/** The metrics of the stream writers on one loop. Thread safety: confined to that loop. */
 final class WriterMetrics {
     private final Counter batches;
     private final Counter records;
@@ -15,10 +15,10 @@ final class WriterMetrics {
     private final Timer takeOvers;
     private final FailureCounter refused;
 
-    /** Segments that were opened. */
+    /** The number of segments that were opened. */
     final Counter segments;
 
-    /** Segments whose ledger failed, so that the writer had to recover it and go on in another. */
+    /** The number of segments that were replaced because their ledger failed. */
     final Counter repairs;
 
     WriterMetrics(Metrics metrics) {
@@ -31,14 +31,16 @@ final class WriterMetrics {
         this.repairs = metrics.counter("daybook.stream.segments.repaired");
     }
 
-    /** A batch goes to its segment; one that fails there may come again. */
+    /** Counts a batch that is sent to a segment. */
     void sent(PendingBatch batch) {
         batches.increment();
         records.add(batch.header().recordCount());
         bytes.add(batch.size());
     }
 
-    /** A writer became the owner of its stream after {@code nanos}, waits for other owners included, or did not because of {@code failure}. */
+    /**
+     * Records an attempt to acquire a stream: its duration, including any wait for another owner, or else its failure.
+     */
     void acquired(long nanos, @Nullable Throwable failure) {
         if (failure == null) {
             takeOvers.record(nanos);

@@ -1,10 +1,14 @@
 /**
- * Owning and appending to a stream. One loop owns all state of one stream.
+ * The write path of the direct client: acquiring a stream and appending to it. All state of one stream is confined to
+ * one event loop.
  *
- * <p>Read {@link io.daybook.stream.writer.BatchingWriter} (requests in, batches out) and {@code SegmentChain} (a state machine: which segment they go to, what
- * happens when one has grown or has failed). {@code SegmentWriter} writes one segment, {@code SegmentLedgers} makes and closes its ledger, {@code
- * StreamRecordUpdates} changes the shared record, one change at a time. {@link io.daybook.stream.writer.StreamWriters} and {@code SegmentAcquisition} are how a
- * writer comes to be. What a crash leaves behind is described in docs/formats/stream-metadata.md.
+ * <p>{@link io.daybook.stream.writer.StreamWriters} opens a writer, after {@code SegmentAcquisition} has claimed the
+ * stream and recovered the previous owner's segments. {@code BatchingWriter} combines appends into batches.
+ * {@code SegmentChain} is the state machine that sends the batches to the current segment, and rolls or repairs
+ * segments. It uses {@code SegmentWriter} to write one segment, {@code SegmentLedgers} to create and close ledgers, and
+ * {@code OwnerMetadataUpdates} to update the stream's metadata.
+ *
+ * <p>docs/formats/stream-metadata.md describes the states that a crash can leave behind.
  */
 @NullMarked
 package io.daybook.stream.writer;
