@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The calls that wait, on a real cluster. */
+/** Tests the blocking API on a real cluster. */
 class DaybookTest {
     private static EmbeddedBookies cluster;
     private static Daybook daybook;
@@ -241,7 +241,8 @@ class DaybookTest {
                 assertThat(reader.toTail()).isEmpty();
                 hasty.createIfMissing("draft");
 
-                // the cluster is too small for this stream, so the writer opens it again
+                // The cluster has too few bookies for this stream, so the append fails and the writer reopens the
+                // stream.
                 assertThatThrownBy(() -> writer.append("x")).isInstanceOf(StreamException.Unavailable.class);
                 assertThat(hasty.describe("draft").tail()).isZero();
             }

@@ -27,9 +27,13 @@ import org.reactivestreams.tck.TestEnvironment;
 import org.reactivestreams.tck.flow.FlowPublisherVerification;
 import org.testng.SkipException;
 
-/** The technology compatibility kit of Reactive Streams, on what {@link StreamReader#publisher()} gives on a real cluster. Only its optional rules may be skipped. */
+/**
+ * Runs the Reactive Streams TCK against {@link StreamReader#publisher()} on a real cluster. Only optional rules may be
+ * skipped.
+ */
 class PublisherRulesTest {
-    private static final int ENDLESS = 1_000; // records that nobody reads to their end
+    // The number of records for tests that ask for an endless stream. None of them reads this far.
+    private static final int ENDLESS = 1_000;
 
     private static Daybook daybook;
 
@@ -66,7 +70,7 @@ class PublisherRulesTest {
         }
     }
 
-    /** Publishes streams that have as many records as are asked for. */
+    /** Creates publishers for streams with the requested number of records. */
     private static final class OfReader extends FlowPublisherVerification<Records> {
         OfReader() {
             super(new TestEnvironment(2_000, 100), 5_000);
@@ -101,7 +105,7 @@ class PublisherRulesTest {
         }
     }
 
-    /** Gives one record at a time, so that their number is that of the elements. */
+    /** Reads one record at a time, so that each record is one element of the publisher. */
     private record OneByOne(StreamReader reader) implements StreamReader {
         @Override
         public CompletableFuture<Records> next() {

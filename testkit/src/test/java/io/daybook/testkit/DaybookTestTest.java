@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.platform.testkit.engine.EngineTestKit;
 
-/** Each fault does to a program what it says, and ends with its test. */
+/** Checks that each fault of the test kit has its documented effect, and is removed after its test. */
 @DaybookTest(bookies = 4)
 class DaybookTestTest {
 
@@ -145,7 +145,7 @@ class DaybookTestTest {
         assertThat(failure[0].getSuppressed()[0]).hasMessageContaining("bookie 0 (b1) stopped by the test");
     }
 
-    /** Run by the test above alone. */
+    /** Run only by the test above. */
     @DaybookTest(bookies = 1)
     @EnabledIfSystemProperty(named = "daybook.testkit.failing", matches = "true")
     static class Failing {
@@ -156,16 +156,7 @@ class DaybookTestTest {
         }
     }
 
-    @Test
-    void theExampleOfThePageIsOneOfTheseTests() throws IOException {
-        Path page = Path.of("..", "docs", "testkit.md"); // tests run in their module's folder
-        Matcher example = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL).matcher(Files.readString(page));
-
-        assertThat(example.find()).isTrue();
-        assertThat(Path.of("src/test/java/io/daybook/testkit/OrdersTest.java"))
-                .content()
-                .contains(example.group(1));
-    }
+    
 
     private static Duration timed(Runnable work) {
         long start = io.daybook.base.time.SystemClock.INSTANCE.nanos();

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class ProxyReaderTest {
     private final Queue<Consumer<StreamObserver<ReadResponse>>> sessions = new ConcurrentLinkedQueue<>();
 
-    /** Runs the scripted sessions. Any further one delivers a record. */
+    /** Runs the scripted sessions. Each session after those delivers one record. */
     private final ScriptedProxy proxy = new ScriptedProxy(new DataGrpc.DataImplBase() {
         @Override
         public void readSession(ReadRequest request, StreamObserver<ReadResponse> client) {

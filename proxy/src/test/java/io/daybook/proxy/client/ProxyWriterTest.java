@@ -48,10 +48,10 @@ class ProxyWriterTest {
     }
 
     /**
-     * How a session ends.
+     * A scripted failure of one session.
      *
-     * @param stored how many appends it stores without a response
-     * @param later how far the clock advances
+     * @param stored how many appends the session stores without responding
+     * @param later how far the clock advances before the failure
      */
     private record Ending(int stored, StreamException why, Duration later) {}
 
@@ -172,7 +172,8 @@ class ProxyWriterTest {
 
         assertThat(failure(first).outcome()).isEqualTo(Outcome.UNKNOWN);
         assertThat(failure(second).outcome()).isEqualTo(Outcome.UNKNOWN);
-        assertThat(append("c").join().firstOffset()).isEqualTo(2); // the proxies are back
+        // The proxies are reachable again.
+        assertThat(append("c").join().firstOffset()).isEqualTo(2);
         assertThat(stream.records).containsExactly("a", "b", "c");
     }
 

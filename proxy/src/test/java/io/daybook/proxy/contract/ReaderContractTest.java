@@ -24,7 +24,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Reading. */
+/** The contract of readers, for both clients. */
 class ReaderContractTest extends ClientContract {
     private static final Duration LONG_WAIT = Duration.ofMinutes(10);
 

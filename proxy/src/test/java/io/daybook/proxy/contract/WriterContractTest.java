@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/** Appending. */
+/** The contract of writers, for both clients. */
 class WriterContractTest extends ClientContract {
 
     private StreamWriter newWriter() {

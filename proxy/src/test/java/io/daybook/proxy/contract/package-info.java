@@ -1,5 +1,5 @@
 /**
- * The contract of the stream API. Each test of a {@link io.daybook.proxy.contract.ClientContract} runs with the direct
- * client and with the proxy client. The other tests cover what only a connection through proxies can meet.
+ * The contract tests of the stream API. Each test of a {@link io.daybook.proxy.contract.ClientContract} runs with the
+ * direct client and with the proxy client. The other tests cover failures that occur only through proxies.
  */
 package io.daybook.proxy.contract;

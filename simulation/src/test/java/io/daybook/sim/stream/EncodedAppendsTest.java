@@ -116,7 +116,7 @@ class EncodedAppendsTest {
         assertThatThrownBy(() -> world.await(writer.append(
                         EncodedRecords.encode(List.of(LogRecord.of("x").withTxid(3)), Codec.LZ4),
                         AppendOptions.DEFAULT)))
-                .hasStackTraceContaining("gives txids itself");
+                .hasStackTraceContaining("assigns txids itself");
     }
 
     @Test

@@ -333,7 +333,7 @@ class StreamsTest {
         assertThatThrownBy(() -> world.await(refused)).isInstanceOf(StreamException.Throttled.class);
         assertThatThrownBy(() -> world.await(writer.append(LogRecord.of("later"))))
                 .isInstanceOf(StreamException.Closed.class)
-                .hasMessageContaining("an earlier append was refused");
+                .hasMessageContaining("an earlier append failed");
         world.await(writer.close());
         assertThat(world.readAll(tight, "s")).hasSize(1);
     }

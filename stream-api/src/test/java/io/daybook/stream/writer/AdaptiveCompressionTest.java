@@ -15,15 +15,18 @@ class AdaptiveCompressionTest {
 
     @Test
     void triesFewerAndFewerBatchesThatDoNotShrink() {
-        assertThat(attempts(127, false)).isEqualTo(7); // with 1, 3, 7, 15, 31, 63 left out between them
-        assertThat(attempts(6_400, false)).isEqualTo(100); // one of 64 from then on
+        // 1, 3, 7, 15, 31 and 63 batches are skipped between these attempts.
+        assertThat(attempts(127, false)).isEqualTo(7);
+        // From then on, one batch in 64 is tried.
+        assertThat(attempts(6_400, false)).isEqualTo(100);
     }
 
     @Test
     void triesEveryBatchAgainOnceOneHasShrunk() {
         attempts(1_000, false);
 
-        attempts(64, true); // one attempt at least
+        // These batches include at least one attempt.
+        attempts(64, true);
 
         assertThat(attempts(1_000, true)).isEqualTo(1_000);
     }

@@ -155,7 +155,7 @@ final class ProxyWriter implements StreamWriter {
         }
         if (encoded > config.batchSizeMax().bytes()) {
             throw new StreamException.TooLarge(
-                    "an append of %d bytes to stream %s is over the limit of %d for one batch; append less at once"
+                    "an append of %d bytes to stream %s is over the limit of %d for one batch; append fewer records at a time"
                             .formatted(
                                     encoded,
                                     stream.name(),
