@@ -44,7 +44,7 @@ class DaybookTest {
     }
 
     @Test
-    void aFirstProgram() {
+    void appendedRecordsAreReadBack() {
         assertThat(daybook.createIfMissing("greetings")).isTrue();
         assertThat(daybook.createIfMissing("greetings")).isFalse();
         try (LogWriter writer = daybook.openWriter("greetings")) {
@@ -61,7 +61,7 @@ class DaybookTest {
     }
 
     @Test
-    void tellsWhatItDoes() {
+    void reportsItsMetrics() {
         daybook.createIfMissing("measured");
         try (LogWriter writer = daybook.openWriter("measured");
                 LogReader reader = daybook.openReader("measured")) {
@@ -83,7 +83,7 @@ class DaybookTest {
     }
 
     @Test
-    void aLoopOverAReaderEndsWhereTheStreamDoes() {
+    void aLoopOverAReaderEndsAtTheEndOfASealedStream() {
         daybook.createIfMissing("sealed");
         try (LogReader reader = daybook.openReader("sealed");
                 LogWriter writer = daybook.openWriter("sealed")) {
@@ -101,7 +101,7 @@ class DaybookTest {
     }
 
     @Test
-    void aConsumerGoesOnBehindItsLastCommit() {
+    void aConsumerResumesAfterItsLastCommit() {
         daybook.createIfMissing("orders");
         try (LogWriter writer = daybook.openWriter("orders")) {
             for (int i = 0; i < 5; i++) {
@@ -122,7 +122,7 @@ class DaybookTest {
     }
 
     @Test
-    void failuresArriveAsWhatTheyAre() {
+    void failuresAreThrownWithoutAWrapper() {
         assertThatThrownBy(() -> daybook.openReader("nothing")).isInstanceOf(StreamException.NotFound.class);
         assertThatThrownBy(() -> daybook.describe("/")).isInstanceOf(StreamException.Invalid.class);
         assertThatThrownBy(() -> Daybook.connect("kafka://somewhere"))
@@ -131,7 +131,7 @@ class DaybookTest {
     }
 
     @Test
-    void whoeverWaitsMayBeInterrupted() {
+    void aBlockedReadCanBeInterrupted() {
         daybook.createIfMissing("quiet");
         try (LogReader reader = daybook.openReader("quiet")) {
             Thread.currentThread().interrupt();
@@ -184,7 +184,7 @@ class DaybookTest {
     }
 
     @Test
-    void whoIsInterruptedMissesNothing() throws Exception {
+    void anInterruptedReadLosesNoRecords() throws Exception {
         daybook.createIfMissing("interrupted");
         try (LogReader reader = daybook.openReader("interrupted")) {
             Thread waiting =
@@ -218,39 +218,40 @@ class DaybookTest {
     }
 
     @Test
-    void anAppendThatNoClusterCanTakeFails() {
-        try (Daybook hasty =
+    void anAppendFailsIfTheClusterHasTooFewBookies() {
+        try (Daybook shortTimeout =
                 Daybook.connect(cluster.uri().toString(), Map.of("client.stream.repair-give-up", "100ms"))) {
-            hasty.async()
+            shortTimeout
+                    .async()
                     .create("wide", StreamConfig.DEFAULT.withReplication(new Replication(5, 5, 3)))
                     .join();
-            try (LogWriter writer = hasty.openWriter("wide")) {
+            try (LogWriter writer = shortTimeout.openWriter("wide")) {
                 assertThatThrownBy(() -> writer.append("x")).isInstanceOf(StreamException.Unavailable.class);
             }
         }
     }
 
     @Test
-    void aStreamThatIsRenamedStaysWithThoseWhoHaveItOpen() {
-        try (Daybook hasty =
+    void openWritersAndReadersFollowARenamedStream() {
+        try (Daybook shortTimeout =
                 Daybook.connect(cluster.uri().toString(), Map.of("client.stream.repair-give-up", "100ms"))) {
-            hasty.create("draft", StreamConfig.DEFAULT.withReplication(new Replication(5, 5, 3)));
-            try (LogWriter writer = hasty.openWriter("draft");
-                    LogReader reader = hasty.openReader("draft")) {
-                hasty.rename("draft", "final");
+            shortTimeout.create("draft", StreamConfig.DEFAULT.withReplication(new Replication(5, 5, 3)));
+            try (LogWriter writer = shortTimeout.openWriter("draft");
+                    LogReader reader = shortTimeout.openReader("draft")) {
+                shortTimeout.rename("draft", "final");
                 assertThat(reader.toTail()).isEmpty();
-                hasty.createIfMissing("draft");
+                shortTimeout.createIfMissing("draft");
 
                 // The cluster has too few bookies for this stream, so the append fails and the writer reopens the
                 // stream.
                 assertThatThrownBy(() -> writer.append("x")).isInstanceOf(StreamException.Unavailable.class);
-                assertThat(hasty.describe("draft").tail()).isZero();
+                assertThat(shortTimeout.describe("draft").tail()).isZero();
             }
         }
     }
 
     @Test
-    void readingToTheTailEndsThereAlsoBehindAGap() {
+    void readingToTheTailEndsIfAllRecordsWereSkipped() {
         daybook.createIfMissing("emptied");
         try (LogWriter writer = daybook.openWriter("emptied")) {
             writer.append("one");

@@ -57,7 +57,7 @@ class PublisherRulesTest {
     }
 
     private static void check(Method rule) throws Throwable {
-        OfReader verification = new OfReader();
+        ReaderVerification verification = new ReaderVerification();
         verification.setUp();
         try {
             rule.invoke(verification);
@@ -71,8 +71,8 @@ class PublisherRulesTest {
     }
 
     /** Creates publishers for streams with the requested number of records. */
-    private static final class OfReader extends FlowPublisherVerification<Records> {
-        OfReader() {
+    private static final class ReaderVerification extends FlowPublisherVerification<Records> {
+        ReaderVerification() {
             super(new TestEnvironment(2_000, 100), 5_000);
         }
 

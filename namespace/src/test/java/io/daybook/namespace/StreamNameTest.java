@@ -21,7 +21,7 @@ class StreamNameTest {
     }
 
     @Property(tries = 500)
-    void everyNameIsOneNodeNameAndComesBack(@ForAll String text) {
+    void everyNameIsEscapedToOneNodeNameAndRestored(@ForAll String text) {
         StreamName name;
         try {
             name = new StreamName(text);

@@ -40,7 +40,7 @@ public record PositionToken(StreamId stream, long offset, long segment, long ent
             ByteBuffer bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));
             if (bytes.remaining() >= 19 && bytes.get() == VERSION) {
                 StreamId stream = new StreamId(bytes.getLong());
-                PositionToken token = new PositionToken(stream, bytes.getLong(), readNumber(bytes), readNumber(bytes));
+                PositionToken token = new PositionToken(stream, bytes.getLong(), readVarint(bytes), readVarint(bytes));
                 if (!bytes.hasRemaining()) {
                     return token;
                 }
@@ -61,14 +61,14 @@ public record PositionToken(StreamId stream, long offset, long segment, long ent
     public String toString() {
         ByteBuffer bytes = ByteBuffer.allocate(17 + 20);
         bytes.put(VERSION).putLong(stream.value()).putLong(offset);
-        writeNumber(bytes, segment);
-        writeNumber(bytes, entry);
+        writeVarint(bytes, segment);
+        writeVarint(bytes, entry);
         byte[] used = new byte[bytes.position()];
         bytes.flip().get(used);
         return Base64.getUrlEncoder().withoutPadding().encodeToString(used);
     }
 
-    private static void writeNumber(ByteBuffer to, long number) {
+    private static void writeVarint(ByteBuffer to, long number) {
         long rest = number;
         while ((rest & ~0x7FL) != 0) {
             to.put((byte) (rest & 0x7F | 0x80));
@@ -77,7 +77,7 @@ public record PositionToken(StreamId stream, long offset, long segment, long ent
         to.put((byte) rest);
     }
 
-    private static long readNumber(ByteBuffer from) {
+    private static long readVarint(ByteBuffer from) {
         long number = 0;
         for (int shift = 0; shift < 64; shift += 7) {
             byte b = from.get();

@@ -36,7 +36,7 @@ final class RecordsPublisher implements Flow.Publisher<Records> {
 
     private void onSubscribe(Flow.Subscriber<? super Records> subscriber, boolean first) {
         if (first) {
-            Reading reading = new Reading(subscriber);
+            ReaderSubscription reading = new ReaderSubscription(subscriber);
             subscriber.onSubscribe(reading);
             reading.begin();
         } else {
@@ -57,52 +57,53 @@ final class RecordsPublisher implements Flow.Publisher<Records> {
      * The subscription of the one subscriber. Signals are serialized: the thread that sets {@code draining} delivers
      * everything that is pending.
      */
-    private final class Reading implements Flow.Subscription {
+    private final class ReaderSubscription implements Flow.Subscription {
         private final Flow.Subscriber<? super Records> subscriber;
 
         // The mutable fields are guarded by this.
-        private long wanted;
+        private long demand;
         // Starts as true, so that no signal is delivered before onSubscribe has returned.
-        private boolean working = true;
-        private boolean over;
+        private boolean draining = true;
+        private boolean terminated;
         private @Nullable CompletableFuture<Records> next;
-        private @Nullable Throwable refused;
+        private @Nullable Throwable invalidRequest;
 
-        Reading(Flow.Subscriber<? super Records> subscriber) {
+        ReaderSubscription(Flow.Subscriber<? super Records> subscriber) {
             this.subscriber = subscriber;
         }
 
         void begin() {
             synchronized (this) {
-                working = false;
+                draining = false;
             }
-            work();
+            drain();
         }
 
         @Override
         public void request(long n) {
             synchronized (this) {
                 if (n <= 0) {
-                    refused = new IllegalArgumentException("a subscriber must request at least 1 element, not " + n);
+                    invalidRequest =
+                            new IllegalArgumentException("a subscriber must request at least 1 element, not " + n);
                 } else {
-                    wanted = wanted + n < 0 ? Long.MAX_VALUE : wanted + n;
+                    demand = demand + n < 0 ? Long.MAX_VALUE : demand + n;
                 }
-                if (working || next != null && refused == null) {
+                if (draining || next != null && invalidRequest == null) {
                     // The delivery in progress, or the one after the pending read, will see the new demand.
                     return;
                 }
             }
-            Threads.runBlocking(this::work);
+            Threads.runBlocking(this::drain);
         }
 
         @Override
         public void cancel() {
             CompletableFuture<Records> waiting;
             synchronized (this) {
-                if (over) {
+                if (terminated) {
                     return;
                 }
-                over = true;
+                terminated = true;
                 waiting = next;
             }
             if (waiting != null) {
@@ -111,16 +112,18 @@ final class RecordsPublisher implements Flow.Publisher<Records> {
             reader.close();
         }
 
-        private void work() {
+        private void drain() {
             while (true) {
                 Throwable failure;
                 CompletableFuture<Records> ready;
                 synchronized (this) {
-                    if (working || over || refused == null && (next == null ? wanted == 0 : !next.isDone())) {
+                    if (draining
+                            || terminated
+                            || invalidRequest == null && (next == null ? demand == 0 : !next.isDone())) {
                         return;
                     }
-                    working = true;
-                    failure = refused;
+                    draining = true;
+                    failure = invalidRequest;
                     ready = next;
                 }
                 if (failure != null) {
@@ -128,16 +131,16 @@ final class RecordsPublisher implements Flow.Publisher<Records> {
                         subscriber.onError(failure);
                     }
                 } else if (ready == null) {
-                    CompletableFuture<Records> asked = reader.next();
+                    CompletableFuture<Records> read = reader.next();
                     synchronized (this) {
-                        next = asked;
+                        next = read;
                     }
-                    asked.whenComplete((records, unread) -> Threads.runBlocking(this::work));
+                    read.whenComplete((records, unread) -> Threads.runBlocking(this::drain));
                 } else {
                     deliver(ready);
                 }
                 synchronized (this) {
-                    working = false;
+                    draining = false;
                 }
             }
         }
@@ -146,7 +149,7 @@ final class RecordsPublisher implements Flow.Publisher<Records> {
         private void deliver(CompletableFuture<Records> ready) {
             synchronized (this) {
                 next = null;
-                wanted -= wanted == Long.MAX_VALUE ? 0 : 1;
+                demand -= demand == Long.MAX_VALUE ? 0 : 1;
             }
             ready.whenComplete((records, failure) -> {
                 if (failure != null) {
@@ -176,10 +179,10 @@ final class RecordsPublisher implements Flow.Publisher<Records> {
         /** Ends the subscription; returns false if it had already ended. */
         private boolean end() {
             synchronized (this) {
-                if (over) {
+                if (terminated) {
                     return false;
                 }
-                over = true;
+                terminated = true;
             }
             reader.close();
             return true;

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class PositionTokenTest {
 
     @Property(tries = 200)
-    void readsBackWhatItWrote(
+    void parsesItsOwnTextForm(
             @ForAll @LongRange(min = 1) long stream,
             @ForAll @LongRange(min = 0) long offset,
             @ForAll @LongRange(min = 0) long segment,
@@ -28,7 +28,7 @@ class PositionTokenTest {
     }
 
     @Test
-    void refusesWhatIsNoToken() {
+    void rejectsMalformedText() {
         for (String text :
                 new String[] {"", "x", "AQ", "AgEjRWeJq83vAAAAAAAAA-gDrAI", "AQEjRWeJq83vAAAAAAAAA-gDrAIA", "ä"}) {
             assertThatThrownBy(() -> PositionToken.parse(text)).isInstanceOf(IllegalArgumentException.class);

@@ -24,7 +24,7 @@ final class DaybookExtension implements ParameterResolver, AfterEachCallback, Te
     private static final Namespace STORE = Namespace.create(DaybookExtension.class);
     private static final AtomicInteger NAMESPACES = new AtomicInteger();
 
-    private record Running(TestCluster cluster) implements CloseableResource, AutoCloseable {
+    private record RunningCluster(TestCluster cluster) implements CloseableResource, AutoCloseable {
         @Override
         public void close() {
             cluster.close();
@@ -60,35 +60,35 @@ final class DaybookExtension implements ParameterResolver, AfterEachCallback, Te
 
     /** Returns the cluster of the test's class, and starts it on first use. */
     private static TestCluster cluster(ExtensionContext context) {
-        int bookies = asked(context)
+        int bookies = findAnnotation(context)
                 .orElseThrow(() -> new IllegalStateException("a test needs @DaybookTest on its class to get a cluster"))
                 .bookies();
         return context.getRoot()
                 .getStore(STORE)
-                .getOrComputeIfAbsent(bookies, n -> new Running(TestCluster.start(n)), Running.class)
+                .getOrComputeIfAbsent(bookies, n -> new RunningCluster(TestCluster.start(n)), RunningCluster.class)
                 .cluster();
     }
 
     /**
      * Finds the annotation on the test's class or on an enclosing class, so that {@code @Nested} classes inherit it.
      */
-    private static Optional<DaybookTest> asked(ExtensionContext context) {
+    private static Optional<DaybookTest> findAnnotation(ExtensionContext context) {
         Optional<DaybookTest> here = AnnotationSupport.findAnnotation(context.getTestClass(), DaybookTest.class);
-        return here.isPresent() ? here : context.getParent().flatMap(DaybookExtension::asked);
+        return here.isPresent() ? here : context.getParent().flatMap(DaybookExtension::findAnnotation);
     }
 
     /** Returns the cluster of the test's class if it has been started, and otherwise null. */
-    private static @Nullable TestCluster used(ExtensionContext context) {
+    private static @Nullable TestCluster startedCluster(ExtensionContext context) {
         Store all = context.getRoot().getStore(STORE);
-        return asked(context)
-                .map(test -> all.get(test.bookies(), Running.class))
-                .map(Running::cluster)
+        return findAnnotation(context)
+                .map(test -> all.get(test.bookies(), RunningCluster.class))
+                .map(RunningCluster::cluster)
                 .orElse(null);
     }
 
     @Override
     public void afterEach(ExtensionContext context) {
-        TestCluster cluster = used(context);
+        TestCluster cluster = startedCluster(context);
         if (cluster != null) {
             cluster.heal();
         }
@@ -97,19 +97,19 @@ final class DaybookExtension implements ParameterResolver, AfterEachCallback, Te
     /** Adds the injected faults to a test's failure, because they often explain it. */
     @Override
     public void handleTestExecutionException(ExtensionContext context, Throwable failure) throws Throwable {
-        TestCluster cluster = used(context);
+        TestCluster cluster = startedCluster(context);
         if (cluster != null && cluster.hasFaults()) {
-            failure.addSuppressed(new Circumstances(cluster.toString()));
+            failure.addSuppressed(new ClusterStateNote(cluster.toString()));
         }
         throw failure;
     }
 
     /** A description of the cluster's state that is printed with a failure. It has no stack trace. */
-    private static final class Circumstances extends Exception {
+    private static final class ClusterStateNote extends Exception {
         private static final long serialVersionUID = 1;
 
-        Circumstances(String sentence) {
-            super(sentence, null, false, false);
+        ClusterStateNote(String description) {
+            super(description, null, false, false);
         }
 
         @Override

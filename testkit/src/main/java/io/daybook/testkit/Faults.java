@@ -15,21 +15,21 @@ import java.util.concurrent.ConcurrentHashMap;
 final class Faults {
     private final Set<Conn> connections = ConcurrentHashMap.newKeySet();
 
-    private volatile Duration slowness = Duration.ZERO;
+    private volatile Duration diskDelay = Duration.ZERO;
     private volatile boolean full;
     private volatile boolean cut;
 
     /** Wraps the transport and disk of {@code real} so that they apply these faults. */
-    BookieSeams under(BookieSeams real) {
+    BookieSeams wrap(BookieSeams real) {
         return real.with(new FaultyTransport(real.transport(), this), new FaultyDisk(real.disk(), this));
     }
 
-    void slow(Duration longer) {
-        slowness = longer;
+    void setDiskDelay(Duration delay) {
+        diskDelay = delay;
     }
 
-    Duration slowness() {
-        return slowness;
+    Duration diskDelay() {
+        return diskDelay;
     }
 
     void full(boolean now) {
@@ -60,23 +60,23 @@ final class Faults {
     }
 
     void clear() {
-        slowness = Duration.ZERO;
+        diskDelay = Duration.ZERO;
         full = false;
         cut = false;
     }
 
     /** Returns a description of each active fault. */
-    List<String> told() {
-        List<String> words = new ArrayList<>();
-        if (!slowness.isZero()) {
-            words.add("its disk slower by " + slowness.toMillis() + " ms");
+    List<String> descriptions() {
+        List<String> active = new ArrayList<>();
+        if (!diskDelay.isZero()) {
+            active.add("its disk slower by " + diskDelay.toMillis() + " ms");
         }
         if (full) {
-            words.add("its disk full");
+            active.add("its disk full");
         }
         if (cut) {
-            words.add("its connections cut");
+            active.add("its connections cut");
         }
-        return words;
+        return active;
     }
 }

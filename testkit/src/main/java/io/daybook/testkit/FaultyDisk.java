@@ -54,30 +54,30 @@ record FaultyDisk(Disk real, Faults faults) implements Disk {
     /** A file that delays the completion of its reads and syncs. */
     private record SlowFile(DiskFile real, Loop owner, Faults faults) implements DiskFile {
 
-        private <T> Promise<T> later(Promise<T> done) {
-            long delay = faults.slowness().toNanos();
+        private <T> Promise<T> withDelay(Promise<T> done) {
+            long delay = faults.diskDelay().toNanos();
             if (delay == 0) {
                 return done;
             }
-            Promise<T> told = owner.promise();
+            Promise<T> delayed = owner.promise();
             done.whenComplete((value, failure) -> owner.schedule(delay, () -> {
                 if (failure == null) {
-                    told.complete(value);
+                    delayed.complete(value);
                 } else {
-                    told.completeExceptionally(failure);
+                    delayed.completeExceptionally(failure);
                 }
             }));
-            return told;
+            return delayed;
         }
 
         @Override
         public Promise<Integer> read(long position, int length, ByteBuf into) {
-            return later(real.read(position, length, into));
+            return withDelay(real.read(position, length, into));
         }
 
         @Override
         public Promise<Void> sync() {
-            return later(real.sync());
+            return withDelay(real.sync());
         }
 
         @Override

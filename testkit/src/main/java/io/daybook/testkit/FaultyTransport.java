@@ -16,7 +16,7 @@ record FaultyTransport(Transport real, Faults faults) implements Transport {
 
     @Override
     public Promise<Listener> listen(HostPort at, Acceptor acceptor, Loop loop) {
-        return real.listen(at, new Noting(acceptor, faults), loop);
+        return real.listen(at, new TrackingAcceptor(acceptor, faults), loop);
     }
 
     @Override
@@ -35,12 +35,12 @@ record FaultyTransport(Transport real, Faults faults) implements Transport {
     }
 
     /** Registers each accepted connection with {@link Faults}. */
-    private record Noting(Acceptor acceptor, Faults faults) implements Acceptor {
+    private record TrackingAcceptor(Acceptor acceptor, Faults faults) implements Acceptor {
         @Override
         public ConnHandler accept(Conn conn) {
             ConnHandler handler = acceptor.accept(conn);
             faults.opened(conn);
-            return new Noted(handler, faults);
+            return new TrackingHandler(handler, faults);
         }
 
         @Override
@@ -50,7 +50,7 @@ record FaultyTransport(Transport real, Faults faults) implements Transport {
     }
 
     /** Removes its connection from {@link Faults} when the connection closes. */
-    private record Noted(ConnHandler handler, Faults faults) implements ConnHandler {
+    private record TrackingHandler(ConnHandler handler, Faults faults) implements ConnHandler {
         @Override
         public void onFrame(Conn conn, ByteBuf frame) {
             handler.onFrame(conn, frame);

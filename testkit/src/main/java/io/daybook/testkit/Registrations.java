@@ -55,35 +55,35 @@ final class Registrations implements AutoCloseable {
     }
 
     /** Waits until {@code bookie} is registered as read-only or as writable. */
-    void awaitListed(BookieId bookie, boolean readOnly) {
+    void awaitRegistered(BookieId bookie, boolean readOnly) {
         await(bookie, readOnly, session -> true);
     }
 
     /** Waits until the bookie has registered again in a new session. */
-    void awaitAfter(Entry before) {
+    void awaitNewSession(Entry before) {
         await(before.bookie(), before.readOnly(), session -> session != before.session());
     }
 
     private void await(BookieId bookie, boolean readOnly, Predicate<Long> session) {
         String path = registry.path(bookie, readOnly);
-        Promise<Void> there = loop().promise();
-        Runnable look = () -> Futures.whenDone(cluster.store().get(path, loop()), loop(), (node, failure) -> {
+        Promise<Void> registered = loop().promise();
+        Runnable check = () -> Futures.whenDone(cluster.store().get(path, loop()), loop(), (node, failure) -> {
             if (node != null && session.test(node.ephemeralOwner())) {
                 // A failed read needs no handling, because the watch triggers another check.
-                there.complete(null);
+                registered.complete(null);
             }
         });
-        MetaStore.Watch watch = cluster.store().watch(path, look, loop());
+        MetaStore.Watch watch = cluster.store().watch(path, check, loop());
         try {
-            loop().execute(look);
-            there.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        } catch (TimeoutException late) {
+            loop().execute(check);
+            registered.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        } catch (TimeoutException timeout) {
             throw new IllegalStateException(
                     "bookie %s did not become %s within %s s; its log says why"
                             .formatted(bookie, readOnly ? "read-only" : "writable", TIMEOUT_SECONDS),
-                    late);
-        } catch (ExecutionException | InterruptedException ended) {
-            throw new IllegalStateException("the wait for bookie %s failed: %s".formatted(bookie, ended), ended);
+                    timeout);
+        } catch (ExecutionException | InterruptedException failed) {
+            throw new IllegalStateException("the wait for bookie %s failed: %s".formatted(bookie, failed), failed);
         } finally {
             watch.close();
         }

@@ -85,7 +85,7 @@ public final class TestBookie {
      * @return this bookie
      */
     public TestBookie slowDisk(Duration longer) {
-        faults.slow(longer);
+        faults.setDiskDelay(longer);
         return this;
     }
 
@@ -98,7 +98,7 @@ public final class TestBookie {
     public TestBookie fullDisk() {
         faults.full(true);
         if (running) {
-            registrations.awaitListed(id(), true);
+            registrations.awaitRegistered(id(), true);
         }
         return this;
     }
@@ -124,19 +124,19 @@ public final class TestBookie {
         faults.clear();
         start();
         if (wasFull) {
-            registrations.awaitListed(id(), false);
+            registrations.awaitRegistered(id(), false);
         }
         return this;
     }
 
     boolean hasFault() {
-        return !running || !faults.told().isEmpty();
+        return !running || !faults.descriptions().isEmpty();
     }
 
     /** Describes the state and the faults of the bookie. */
     @Override
     public String toString() {
-        List<String> state = new ArrayList<>(faults.told());
+        List<String> state = new ArrayList<>(faults.descriptions());
         state.add(0, running ? "up" : "stopped by the test");
         return "bookie %s (%s) %s".formatted(number, name(), String.join(", ", state));
     }

@@ -48,7 +48,7 @@ public final class TestCluster {
             faults.add(new Faults());
         }
         EmbeddedBookies servers = EmbeddedBookies.start(EmbeddedBookies.Options.of(n)
-                .standing(k -> faults.get(k)::under)
+                .standing(k -> faults.get(k)::wrap)
                 .tuned(config -> config.withJournal(config.journal().withFileSizeMax(JOURNAL_FILE))));
         try {
             return new TestCluster(servers, Registrations.open(servers.uri()), faults);
@@ -108,7 +108,7 @@ public final class TestCluster {
                 .map(bookie -> registrations.find(bookie.id()))
                 .toList();
         servers.expireSessions();
-        before.forEach(registrations::awaitAfter);
+        before.forEach(registrations::awaitNewSession);
     }
 
     /** Removes all faults, and starts the bookies that are not running. */

@@ -9,13 +9,8 @@ import io.daybook.namespace.LogWriter;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamWriter;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -45,17 +40,17 @@ class DaybookTestTest {
     }
 
     @Nested
-    class InAClassOfItsOwn {
+    class NestedTests {
 
         @Test
-        void aTestHasTheClusterOfTheClassAroundIt(Daybook daybook, TestCluster cluster) {
+        void aNestedTestUsesTheClusterOfItsEnclosingClass(Daybook daybook, TestCluster cluster) {
             assertThat(cluster.size()).isEqualTo(4);
             assertThat(daybook.list("")).isEmpty();
         }
     }
 
     @Test
-    void aSlowDiskHoldsAppendsUp(Daybook daybook, TestCluster cluster) {
+    void aSlowDiskDelaysAppends(Daybook daybook, TestCluster cluster) {
         daybook.createIfMissing("orders");
         try (LogWriter writer = daybook.openWriter("orders")) {
             writer.append("one");
@@ -69,7 +64,7 @@ class DaybookTestTest {
     }
 
     @Test
-    void aFullDiskTakesNoEntriesUntilItHasRoom(TestCluster cluster) {
+    void aFullDiskRejectsEntriesUntilItIsHealed(TestCluster cluster) {
         TestBookie bookie = cluster.bookie(2).fullDisk();
         assertThat(cluster)
                 .hasToString(cluster.toString())
@@ -103,7 +98,7 @@ class DaybookTestTest {
     }
 
     @Test
-    void whoLosesItsSessionGoesOnInAnother(Daybook daybook, TestCluster cluster) {
+    void aClientContinuesAfterItsSessionExpires(Daybook daybook, TestCluster cluster) {
         daybook.createIfMissing("orders");
         try (LogWriter writer = daybook.openWriter("orders")) {
             writer.append("one");
@@ -116,13 +111,13 @@ class DaybookTestTest {
     }
 
     @Test
-    void aBookieThatIsNotThereIsNamed(TestCluster cluster) {
+    void anUnknownBookieNumberIsReported(TestCluster cluster) {
         assertThatThrownBy(() -> cluster.bookie(4))
                 .hasMessageContaining("there is no bookie 4: this cluster has 0 to 3");
     }
 
     @Test
-    void aFailureSaysWhatTheClusterWasLike() {
+    void aFailureDescribesTheStateOfTheCluster() {
         Throwable[] failure = new Throwable[1];
         System.setProperty("daybook.testkit.failing", "true");
         try {
@@ -155,8 +150,6 @@ class DaybookTestTest {
             throw new IllegalStateException("on purpose");
         }
     }
-
-    
 
     private static Duration timed(Runnable work) {
         long start = io.daybook.base.time.SystemClock.INSTANCE.nanos();

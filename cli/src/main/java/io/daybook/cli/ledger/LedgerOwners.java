@@ -119,7 +119,7 @@ public final class LedgerOwners {
     public Usage find(LedgerId ledger, LedgerMetadata metadata) {
         byte[] path = metadata.custom().get(LedgerMetadata.NAMESPACE);
         String namespace = path == null ? "" : new String(path, StandardCharsets.UTF_8);
-        SegmentLedgers.Maker creator = SegmentLedgers.maker(metadata, namespace);
+        SegmentLedgers.Creator creator = SegmentLedgers.creator(metadata, namespace);
         if (creator == null) {
             return Usage.NONE;
         }

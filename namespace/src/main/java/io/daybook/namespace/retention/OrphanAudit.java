@@ -11,7 +11,7 @@ import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.writer.SegmentLedgers;
-import io.daybook.stream.writer.SegmentLedgers.Maker;
+import io.daybook.stream.writer.SegmentLedgers.Creator;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -63,7 +63,7 @@ final class OrphanAudit {
 
     private Promise<Void> auditLedger(LedgerId ledger) {
         return loop.adopt(ledgers.metadata(ledger))
-                .thenCompose(metadata -> isOrphan(ledger, SegmentLedgers.maker(metadata, namespace)))
+                .thenCompose(metadata -> isOrphan(ledger, SegmentLedgers.creator(metadata, namespace)))
                 .thenCompose(orphan -> orphan ? deleteIfEmpty(ledger) : loop.completed(null))
                 .recoverWith(Exception.class, failure -> {
                     // A ledger may have been deleted since it was listed.
@@ -79,7 +79,7 @@ final class OrphanAudit {
     }
 
     /** Decides whether a ledger is an orphan. {@code creator} is null if it does not belong to this namespace. */
-    private Promise<Boolean> isOrphan(LedgerId ledger, @Nullable Maker creator) {
+    private Promise<Boolean> isOrphan(LedgerId ledger, @Nullable Creator creator) {
         if (creator == null) {
             return loop.completed(false);
         }

@@ -14,9 +14,9 @@ final class AdaptiveCompression {
 
     private final Codec codec;
     // The number of batches to skip after the last failed attempt.
-    private int skip;
+    private int backoffBatches;
     // How many of those batches are still to be skipped.
-    private int left;
+    private int remainingSkips;
 
     AdaptiveCompression(Codec codec) {
         this.codec = codec;
@@ -24,16 +24,16 @@ final class AdaptiveCompression {
 
     /** Returns the codec to try on the next batch, or NONE to skip the attempt. */
     Codec next() {
-        if (left > 0) {
-            left--;
+        if (remainingSkips > 0) {
+            remainingSkips--;
             return Codec.NONE;
         }
         return codec;
     }
 
     /** Records whether an attempt made its batch smaller. */
-    void tried(boolean shrank) {
-        skip = shrank ? 0 : Math.min(SKIP_MAX, 2 * skip + 1);
-        left = skip;
+    void onAttempt(boolean shrank) {
+        backoffBatches = shrank ? 0 : Math.min(SKIP_MAX, 2 * backoffBatches + 1);
+        remainingSkips = backoffBatches;
     }
 }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class AppendRequest extends LoopFuture<AppendResult> {
     /** The value of {@link #firstOffset} while the request waits for free space in the queue. */
-    static final long WAITS_FOR_ROOM = -2;
+    static final long WAITING_FOR_SPACE = -2;
 
     final AppendOptions options;
     // An upper bound on the bytes that this request adds to a batch.
@@ -30,7 +30,7 @@ final class AppendRequest extends LoopFuture<AppendResult> {
     LogRecord single;
 
     @Nullable
-    List<LogRecord> several;
+    List<LogRecord> records;
 
     @Nullable
     // The next request that completes with the same batch.
@@ -42,31 +42,31 @@ final class AppendRequest extends LoopFuture<AppendResult> {
 
     @Nullable
     // If the request is a producer's duplicate, the result of the original append. Nothing is written then.
-    AppendResult known;
+    AppendResult duplicateResult;
 
     @Nullable
     // The control record of a barrier or fence.
-    ControlRecord note;
+    ControlRecord control;
 
     // Set when the records are encoded.
     long firstOffset;
     final int count;
 
-    AppendRequest(@Nullable LogRecord single, @Nullable List<LogRecord> several, AppendOptions options, int size) {
+    AppendRequest(@Nullable LogRecord single, @Nullable List<LogRecord> records, AppendOptions options, int size) {
         this.single = single;
-        this.several = several;
+        this.records = records;
         this.options = options;
         this.size = size;
-        this.count = single != null ? 1 : several == null ? 0 : several.size();
+        this.count = single != null ? 1 : records == null ? 0 : records.size();
     }
 
     /**
      * Creates a request without records. It completes after all earlier requests, and after {@code control} is
      * committed if that is not null.
      */
-    static AppendRequest flush(@Nullable ControlRecord note, AppendOptions options) {
+    static AppendRequest flush(@Nullable ControlRecord control, AppendOptions options) {
         AppendRequest flush = new AppendRequest(null, null, options, 0);
-        flush.note = note;
+        flush.control = control;
         return flush;
     }
 
@@ -75,7 +75,7 @@ final class AppendRequest extends LoopFuture<AppendResult> {
         if (one != null) {
             return one;
         }
-        List<LogRecord> list = several;
+        List<LogRecord> list = records;
         if (list == null) {
             throw new IllegalStateException("the records of this request have already been encoded");
         }
@@ -85,17 +85,17 @@ final class AppendRequest extends LoopFuture<AppendResult> {
     /** Returns the records if the caller passed them in encoded form, and otherwise null. */
     @Nullable
     EncodedRecords encodedRecords() {
-        return several instanceof EncodedRecords encoded ? encoded : null;
+        return records instanceof EncodedRecords encoded ? encoded : null;
     }
 
     /** Returns whether this request has records that must be written. */
-    boolean stores() {
-        return count > 0 && refusal == null && known == null;
+    boolean writesRecords() {
+        return count > 0 && refusal == null && duplicateResult == null;
     }
 
     void encoded(long offset) {
         firstOffset = offset;
         single = null;
-        several = null;
+        records = null;
     }
 }

@@ -22,18 +22,18 @@ final class AttemptLookup {
      * @param firstOffset the offset at which the current owner started to append
      */
     static Optional<AppendResult> find(
-            AppendAttempt attempt, StreamMetadata record, WriterEnvironment env, long firstOffset) {
+            AppendAttempt attempt, StreamMetadata metadata, WriterEnvironment env, long firstOffset) {
         long offset = attempt.firstOffset();
-        boolean in = attempt.epoch() == env.mutations().epoch();
+        boolean stored = attempt.epoch() == env.mutations().epoch();
         if (offset < firstOffset) {
             // The offset belongs to a segment of an earlier owner.
-            in = holder(offset, record, env).epoch() == attempt.epoch();
+            stored = segmentContaining(offset, metadata, env).epoch() == attempt.epoch();
         }
-        return in ? Optional.of(new AppendResult(offset, offset + attempt.count() - 1, 0, true)) : Optional.empty();
+        return stored ? Optional.of(new AppendResult(offset, offset + attempt.count() - 1, 0, true)) : Optional.empty();
     }
 
-    private static SegmentInfo holder(long offset, StreamMetadata record, WriterEnvironment env) {
-        for (SegmentInfo segment : record.segments()) {
+    private static SegmentInfo segmentContaining(long offset, StreamMetadata metadata, WriterEnvironment env) {
+        for (SegmentInfo segment : metadata.segments()) {
             if (segment.ended() && segment.startOffset() <= offset && offset < segment.endOffset()) {
                 if (segment.state() == SegmentInfo.State.LOST) {
                     throw new StreamException.DataLost(
@@ -44,8 +44,8 @@ final class AttemptLookup {
             }
         }
         throw new StreamException.OffsetTruncated(
-                record.head(),
+                metadata.head(),
                 "cannot determine whether the append at offset %d of stream %s was stored: the stream has been truncated to offset %d"
-                        .formatted(offset, env.name(), record.head()));
+                        .formatted(offset, env.name(), metadata.head()));
     }
 }

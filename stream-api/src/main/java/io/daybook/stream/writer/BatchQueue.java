@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
 final class BatchQueue {
     private static final int SIZE_HINT_MAX = 1 << 18;
     // Extra buffer capacity for the header and framing of a batch.
-    private static final int ROOM = 256;
-    private static final int WHOLE_BYTES_MIN = 16 << 10;
+    private static final int OVERHEAD_BYTES = 256;
+    private static final int PREENCODED_BYTES_MIN = 16 << 10;
 
     private final WriterEnvironment env;
-    private final boolean ownTxids;
+    private final boolean applicationTxids;
     private final int targetBytes;
 
     /** Retention cannot split a batch, so appends are not merged beyond what a size limit allows for a segment. */
@@ -35,7 +35,7 @@ final class BatchQueue {
     // The batch that is being filled.
     private @Nullable PendingBatch open;
     // The closed batches, oldest first. Allocated on first use.
-    private @Nullable ArrayDeque<PendingBatch> full;
+    private @Nullable ArrayDeque<PendingBatch> closed;
     // The most recently created batch, even if it has been sent.
     private @Nullable PendingBatch newest;
     // The initial buffer size for the next batch. The batches of a stream tend to have similar sizes.
@@ -45,7 +45,7 @@ final class BatchQueue {
     /** Creates a queue for a stream whose current fencing token is {@code fence}. */
     BatchQueue(WriterEnvironment env, long fence) {
         this.env = env;
-        this.ownTxids = env.config().txidMode() == TxidMode.APPLICATION;
+        this.applicationTxids = env.config().txidMode() == TxidMode.APPLICATION;
         this.targetBytes = (int)
                 Math.min(Integer.MAX_VALUE, env.settings().targetBatchSize().bytes());
         this.mergedBytesMax =
@@ -59,11 +59,11 @@ final class BatchQueue {
     }
 
     boolean isEmpty() {
-        return open == null && (full == null || full.isEmpty());
+        return open == null && (closed == null || closed.isEmpty());
     }
 
     /** Returns whether the open batch has reached the target size. */
-    boolean isLarge() {
+    boolean isTargetSizeReached() {
         return open != null && open.size() >= targetBytes;
     }
 
@@ -74,27 +74,28 @@ final class BatchQueue {
     boolean add(AppendRequest request, long offset) {
         long next = Math.max(fence, request.options.fence());
         if (open != null
-                && (next > fence || !open.takes(request, (int) Math.min(env.batchBytesMax(), mergedBytesMax)))) {
-            shelve();
+                && (next > fence || !open.fits(request, (int) Math.min(env.batchBytesMax(), mergedBytesMax)))) {
+            closeOpenBatch();
         }
         fence = next;
         EncodedRecords encoded = request.encodedRecords();
-        if (encoded != null && isStoredAsItIs(encoded.body())) {
-            shelve();
+        if (encoded != null && canStoreUnchanged(encoded.body())) {
+            closeOpenBatch();
             ProducerSequence producer = request.options.producer();
-            PendingBatch whole =
+            PendingBatch preencoded =
                     new PendingBatch(stamp -> encoded.batch(offset, producer, stamp, env.allocator()), fence);
-            whole.carry(request, offset);
-            shelf().add(whole);
-            newest = whole;
+            preencoded.addEncodedRequest(request, offset);
+            closedBatches().add(preencoded);
+            newest = preencoded;
             return true;
         }
         PendingBatch batch = open;
         boolean first = batch == null;
         if (batch == null) {
             ProducerSequence producer = request.options.producer();
-            int size = Math.max(sizeHint, request.size + ROOM);
-            batch = new PendingBatch(new OpenBatch(env.allocator(), offset, ownTxids, producer != null, size), fence);
+            int size = Math.max(sizeHint, request.size + OVERHEAD_BYTES);
+            batch = new PendingBatch(
+                    new OpenBatch(env.allocator(), offset, applicationTxids, producer != null, size), fence);
             open = batch;
             newest = batch;
         }
@@ -106,8 +107,8 @@ final class BatchQueue {
      * Returns whether pre-encoded records can be stored as a batch of their own, without re-encoding. Small ones would
      * create many small entries, and a client must not override the stream's codec.
      */
-    private boolean isStoredAsItIs(EncodedBody body) {
-        return body.plainLength() >= WHOLE_BYTES_MIN
+    private boolean canStoreUnchanged(EncodedBody body) {
+        return body.plainLength() >= PREENCODED_BYTES_MIN
                 && body.codec() == env.config().codec();
     }
 
@@ -116,26 +117,26 @@ final class BatchQueue {
      * newest unsent batch if possible. A control batch with {@code control} is added if there is no unsent batch, or if
      * the request raises the fencing token.
      */
-    void add(AppendRequest request, ControlRecord note, long offset) {
+    void add(AppendRequest request, ControlRecord control, long offset) {
         boolean raises = request.options.fence() > fence;
         PendingBatch last = newest;
         if (raises || last == null || last.sent()) {
             fence = Math.max(fence, request.options.fence());
-            shelve();
-            last = new PendingBatch(stamp -> ControlRecord.encode(note, offset, stamp, env.allocator()), fence);
-            shelf().add(last);
+            closeOpenBatch();
+            last = new PendingBatch(stamp -> ControlRecord.encode(control, offset, stamp, env.allocator()), fence);
+            closedBatches().add(last);
             newest = last;
         }
-        last.follow(request);
+        last.addRequest(request);
     }
 
     /** Makes {@code request} complete after all earlier requests. Returns false if those have all completed already. */
-    boolean follow(AppendRequest request) {
+    boolean completeAfterPending(AppendRequest request) {
         PendingBatch before = newest;
-        if (before == null || before.answered()) {
+        if (before == null || before.completed()) {
             return false;
         }
-        before.follow(request);
+        before.addRequest(request);
         return true;
     }
 
@@ -144,9 +145,9 @@ final class BatchQueue {
      * is returned only if {@code allowPartial} is true.
      */
     @Nullable
-    PendingBatch next(boolean notFull) {
-        PendingBatch batch = full == null ? null : full.poll();
-        if (batch == null && open != null && (notFull || isLarge())) {
+    PendingBatch next(boolean allowPartial) {
+        PendingBatch batch = closed == null ? null : closed.poll();
+        if (batch == null && open != null && (allowPartial || isTargetSizeReached())) {
             batch = open;
             onFilled(batch);
         }
@@ -163,23 +164,23 @@ final class BatchQueue {
     }
 
     /** Closes the open batch, if there is one, so that it accepts no more records. */
-    private void shelve() {
+    private void closeOpenBatch() {
         PendingBatch batch = open;
         if (batch != null) {
-            shelf().add(batch);
+            closedBatches().add(batch);
             onFilled(batch);
         }
     }
 
-    private ArrayDeque<PendingBatch> shelf() {
-        if (full == null) {
-            full = new ArrayDeque<>();
+    private ArrayDeque<PendingBatch> closedBatches() {
+        if (closed == null) {
+            closed = new ArrayDeque<>();
         }
-        return full;
+        return closed;
     }
 
     private void onFilled(PendingBatch batch) {
         open = null;
-        sizeHint = Math.min(batch.size() + ROOM, SIZE_HINT_MAX);
+        sizeHint = Math.min(batch.size() + OVERHEAD_BYTES, SIZE_HINT_MAX);
     }
 }

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * the {@link RequestQueue}. All other state is confined to that loop, which also runs the ledger writers.
  */
 final class BatchingWriter implements StreamWriter {
-    private static final Duration ANSWER_PATIENCE = Duration.ofSeconds(30);
+    private static final Duration METADATA_READ_TIMEOUT = Duration.ofSeconds(30);
 
     private final WriterEnvironment env;
     private final Loop loop;
@@ -52,7 +52,7 @@ final class BatchingWriter implements StreamWriter {
     private final BatchQueue batches;
     private final SegmentChain chain;
     private final RecordLimits limits;
-    private final boolean ownTxids;
+    private final boolean applicationTxids;
     private final boolean stopOnRefusal;
     private final boolean ordered;
     // The offset at which this writer started to append.
@@ -67,8 +67,8 @@ final class BatchingWriter implements StreamWriter {
     // Whether partial batches are sent without waiting, until the batch queue is empty.
     private boolean flushing;
     // Whether the open batch has waited for the configured linger time.
-    private boolean lingered;
-    private Loop.@Nullable Timer lingering;
+    private boolean lingerExpired;
+    private Loop.@Nullable Timer lingerTimer;
     private boolean closing;
     // Whether the close in progress also seals the stream.
     private boolean sealing;
@@ -81,11 +81,11 @@ final class BatchingWriter implements StreamWriter {
     // The offset for the next record. Written only by the loop.
     private final AtomicLong assignedOffset;
     // Creates the failure for new requests after a call of close, seal or abort. Set by the calling thread.
-    private volatile @Nullable Function<Outcome, StreamException> leaving;
+    private volatile @Nullable Function<Outcome, StreamException> closeRequested;
     // With stopOnRefusal, the first failure of an append that was refused before it was queued.
     private volatile @Nullable StreamException stoppedBy;
     // The future that closed() returned last.
-    private volatile @Nullable CompletableFuture<Void> told;
+    private volatile @Nullable CompletableFuture<Void> lastClosedFuture;
 
     BatchingWriter(WriterEnvironment env, StreamMetadata record, TailState tail, WriterOptions options) {
         this.env = env;
@@ -96,7 +96,7 @@ final class BatchingWriter implements StreamWriter {
         this.batches = new BatchQueue(env, tail.fence());
         this.chain = new SegmentChain(env, record, tail, this::sendWaiting, this::onEnd);
         this.limits = new RecordLimits(env);
-        this.ownTxids = env.config().txidMode() == TxidMode.APPLICATION;
+        this.applicationTxids = env.config().txidMode() == TxidMode.APPLICATION;
         this.inflightMin = env.settings().inflightBatchesMin();
         this.ended = loop.promise();
         this.closed = loop.promise();
@@ -104,7 +104,8 @@ final class BatchingWriter implements StreamWriter {
         this.firstOffset = tail.nextOffset();
         this.assignedOffset = new AtomicLong(tail.nextOffset());
         // The promise also fails when the loop shuts down, and the chain must then stop too.
-ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closedFailure(Outcome.UNKNOWN), false));
+        ended.whenComplete(
+                (done, loopEnded) -> chain.end(env::closedFailure, env.closedFailure(Outcome.UNKNOWN), false));
     }
 
     // ---- methods for any thread
@@ -116,7 +117,7 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
         try {
             size = limits.size(record);
         } catch (StreamException refused) {
-            return CompletableFuture.failedFuture(noteRefusal(refused));
+            return CompletableFuture.failedFuture(recordRefusal(refused));
         }
         return offer(new AppendRequest(record, null, AppendOptions.DEFAULT, size));
     }
@@ -126,14 +127,14 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
         Objects.requireNonNull(options, "the append options must not be null");
         List<LogRecord> all = records instanceof EncodedRecords ? records : List.copyOf(records);
         if (all.isEmpty()) {
-            return CompletableFuture.failedFuture(noteRefusal(
+            return CompletableFuture.failedFuture(recordRefusal(
                     new StreamException.Invalid("an append to stream %s has no records".formatted(env.name()))));
         }
         int size;
         try {
             size = limits.size(all, options);
         } catch (StreamException refused) {
-            return CompletableFuture.failedFuture(noteRefusal(refused));
+            return CompletableFuture.failedFuture(recordRefusal(refused));
         }
         return offer(new AppendRequest(null, all, options, size));
     }
@@ -176,7 +177,7 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
     @Override
     public CompletableFuture<Long> lastSequence(long producer) {
         Promise<Long> last = loop.promise();
-        behindAll(last, () -> last.complete(env.producers().lastStored(producer)));
+        afterBarrier(last, () -> last.complete(env.producers().lastStored(producer)));
         return last;
     }
 
@@ -189,15 +190,20 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
                     "%s was not sent to stream %s before epoch %d".formatted(attempt, env.name(), epoch())));
             return resolved;
         }
-        behindAll(
+        afterBarrier(
                 resolved,
-                () -> Futures.whenDone(env.records().read(env.deadline(ANSWER_PATIENCE)), loop, (record, failure) -> {
-                    try {
-                        complete(resolved, record, now -> AttemptLookup.find(attempt, now, env, firstOffset), failure);
-                    } catch (StreamException untold) {
-                        resolved.completeExceptionally(untold);
-                    }
-                }));
+                () -> Futures.whenDone(
+                        env.metadataStore().read(env.deadline(METADATA_READ_TIMEOUT)), loop, (record, failure) -> {
+                            try {
+                                complete(
+                                        resolved,
+                                        record,
+                                        now -> AttemptLookup.find(attempt, now, env, firstOffset),
+                                        failure);
+                            } catch (StreamException undecidable) {
+                                resolved.completeExceptionally(undecidable);
+                            }
+                        }));
         return resolved;
     }
 
@@ -205,12 +211,12 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
      * Runs {@code then} on the loop after a barrier, so that a fenced writer does not report stale state. Fails
      * {@code result} if the barrier fails.
      */
-    private void behindAll(Promise<?> answer, Runnable then) {
+    private void afterBarrier(Promise<?> result, Runnable then) {
         Futures.whenDone(offer(barrierRequest()), loop, (known, failure) -> {
             if (failure == null) {
                 loop.run(then);
             } else {
-                answer.completeExceptionally(failure);
+                result.completeExceptionally(failure);
             }
         });
     }
@@ -227,7 +233,7 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
     @Override
     public CompletableFuture<Void> roll() {
         Promise<Void> rolled = loop.promise();
-        boolean taken = post(() -> {
+        boolean posted = post(() -> {
             drain();
             if (refusal != null) {
                 rolled.completeExceptionally(refusal.apply(Outcome.NOT_APPLIED));
@@ -238,7 +244,7 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
                 chain.roll(rolled);
             }
         });
-        return taken ? rolled : CompletableFuture.failedFuture(env.closedFailure(Outcome.NOT_APPLIED));
+        return posted ? rolled : CompletableFuture.failedFuture(env.closedFailure(Outcome.NOT_APPLIED));
     }
 
     @Override
@@ -263,19 +269,19 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
 
     @Override
     public CompletableFuture<Void> close() {
-        refuseLater(env::closedFailure);
-        boolean taken = post(() -> leave(false));
-        return taken || closed.isDone()
+        rejectNewRequests(env::closedFailure);
+        boolean posted = post(() -> beginClose(false));
+        return posted || closed.isDone()
                 ? closed.copy()
                 : CompletableFuture.failedFuture(env.closedFailure(Outcome.UNKNOWN));
     }
 
     @Override
     public CompletableFuture<Void> seal() {
-        refuseLater(env::sealedFailure);
+        rejectNewRequests(env::sealedFailure);
         Promise<Void> sealed = loop.promise();
-        boolean taken = post(() -> {
-            leave(true);
+        boolean posted = post(() -> {
+            beginClose(true);
             if (sealing) {
                 Futures.whenDone(closed, loop, (done, failure) -> {
                     if (failure == null) {
@@ -286,54 +292,54 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
                 });
             } else {
                 // The writer was already closed, or has lost the stream.
-                Function<Outcome, StreamException> why = refusal == null ? env::closedFailure : refusal;
-                sealed.completeExceptionally(why.apply(Outcome.NOT_APPLIED));
+                Function<Outcome, StreamException> failureFactory = refusal == null ? env::closedFailure : refusal;
+                sealed.completeExceptionally(failureFactory.apply(Outcome.NOT_APPLIED));
             }
         });
-        return taken ? sealed : CompletableFuture.failedFuture(env.closedFailure(Outcome.NOT_APPLIED));
+        return posted ? sealed : CompletableFuture.failedFuture(env.closedFailure(Outcome.NOT_APPLIED));
     }
 
-    private void leave(boolean forGood) {
+    private void beginClose(boolean seal) {
         drain();
         if (refusal == null) {
-            refusal = forGood ? env::sealedFailure : env::closedFailure;
+            refusal = seal ? env::sealedFailure : env::closedFailure;
             closing = true;
-            sealing = forGood;
+            sealing = seal;
             pump();
         }
     }
 
     @Override
     public void abort() {
-        Function<Outcome, StreamException> why = outcome -> new StreamException.Closed(
+        Function<Outcome, StreamException> failureFactory = outcome -> new StreamException.Closed(
                 outcome, "the writer of stream %s was aborted; open another".formatted(env.name()));
-        refuseLater(why);
+        rejectNewRequests(failureFactory);
         post(() -> {
             drain();
-            chain.end(why, null, true);
+            chain.end(failureFactory, null, true);
         });
     }
 
     @Override
     public CompletableFuture<Void> closed() {
-        CompletableFuture<Void> last = told;
+        CompletableFuture<Void> last = lastClosedFuture;
         // A caller that waits needs its own future, which it may cancel. Callers that only poll share one, so that they
         // do not accumulate.
         if (last == null || last.isDone() || last.getNumberOfDependents() > 0) {
             last = outcomeOf(ended);
-            told = last;
+            lastClosedFuture = last;
         }
         return last;
     }
 
     /** Makes all later requests fail. They still complete after the earlier requests. */
-    private void refuseLater(Function<Outcome, StreamException> why) {
-        if (leaving == null) {
-            leaving = why;
+    private void rejectNewRequests(Function<Outcome, StreamException> failureFactory) {
+        if (closeRequested == null) {
+            closeRequested = failureFactory;
         }
     }
 
-    private StreamException noteRefusal(StreamException refused) {
+    private StreamException recordRefusal(StreamException refused) {
         if (stopOnRefusal && stoppedBy == null) {
             stoppedBy = refused;
         }
@@ -350,16 +356,16 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
         try {
             admitted = ordered && request.count > 0 && awaitSpace();
         } catch (StreamException.Interrupted interrupted) {
-            request.completeExceptionally(noteRefusal(interrupted));
+            request.completeExceptionally(recordRefusal(interrupted));
             return request;
         }
-        Function<Outcome, StreamException> why = leaving;
-        if (why != null) {
-            request.refusal = why.apply(Outcome.NOT_APPLIED);
+        Function<Outcome, StreamException> failureFactory = closeRequested;
+        if (failureFactory != null) {
+            request.refusal = failureFactory.apply(Outcome.NOT_APPLIED);
         }
         try {
             if (!queue.offer(request, admitted)) {
-                request.completeExceptionally(noteRefusal(new StreamException.Throttled(
+                request.completeExceptionally(recordRefusal(new StreamException.Throttled(
                         "an append to stream %s was refused: the queue is full (%s per writer, a quarter of the heap for all writers); wait for writable() before each append"
                                 .formatted(env.name(), env.settings().queueSizeMax()))));
             }
@@ -374,7 +380,7 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
 
     /** Blocks until the queue has free space, if the calling thread may block. Returns whether there is space. */
     private boolean awaitSpace() {
-        return queue.roomy() || (!loop.inLoop() && OrderedMode.awaitSpace(queue.writable()));
+        return queue.hasSpace() || (!loop.inLoop() && OrderedMode.awaitSpace(queue.writable()));
     }
 
     /** Submits {@code task} to the loop. Returns false if the loop has shut down, which also stops this writer. */
@@ -389,15 +395,15 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
 
     /** Returns a new future that completes like {@code shared}, without wrapping its failure. */
     private CompletableFuture<Void> outcomeOf(CompletableFuture<?> shared) {
-        CompletableFuture<Void> own = shared.isDone() ? new CompletableFuture<>() : loop.promise();
+        CompletableFuture<Void> copy = shared.isDone() ? new CompletableFuture<>() : loop.promise();
         shared.whenComplete((value, failure) -> {
             if (failure == null) {
-                own.complete(null);
+                copy.complete(null);
             } else {
-                own.completeExceptionally(failure);
+                copy.completeExceptionally(failure);
             }
         });
-        return own;
+        return copy;
     }
 
     // ---- on the loop: from requests to batches
@@ -416,9 +422,9 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
         chain.onBroken(bug);
     }
 
-    private void accept(AppendRequest request, @Nullable Function<Outcome, StreamException> why) {
+    private void accept(AppendRequest request, @Nullable Function<Outcome, StreamException> failureFactory) {
         try {
-            place(request, why);
+            process(request, failureFactory);
         } catch (RuntimeException bug) {
             // The request may be in neither the queue nor a batch, so stopping the writer would not fail it.
             onBroken(bug);
@@ -430,30 +436,31 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
         return Objects.requireNonNull(refusal, "the writer has not ended").apply(outcome);
     }
 
-    private void place(AppendRequest request, @Nullable Function<Outcome, StreamException> why) {
+    private void process(AppendRequest request, @Nullable Function<Outcome, StreamException> failureFactory) {
         if (request.refusal == null) {
-            request.refusal = why != null ? why.apply(Outcome.NOT_APPLIED) : checkInOrder(request);
+            request.refusal =
+                    failureFactory != null ? failureFactory.apply(Outcome.NOT_APPLIED) : checkInOrder(request);
         }
-        if (request.stores()) {
+        if (request.writesRecords()) {
             assign(request);
-            if (batches.isLarge()) {
+            if (batches.isTargetSizeReached()) {
                 send();
             }
         } else if (request.count > 0 || request.refusal != null) {
             queue.release(request.size);
-            if (request.known != null) {
+            if (request.duplicateResult != null) {
                 // Acknowledge a duplicate only after a write to the bookies, because the stream may have been deleted
                 // since the original append.
-                place(barrierRequest(), null);
+                process(barrierRequest(), null);
             }
-            follow(request);
+            completeInOrder(request);
         } else {
             flushing = true;
             request.firstOffset = assignedOffset.get();
-            if (request.note == null) {
-                follow(request);
+            if (request.control == null) {
+                completeInOrder(request);
             } else {
-                batches.add(request, request.note, request.firstOffset);
+                batches.add(request, request.control, request.firstOffset);
                 chain.start();
             }
         }
@@ -462,12 +469,12 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
     /** Checks the conditions of a request. In ordered mode, also rejects every append after a rejected one. */
     private @Nullable StreamException checkInOrder(AppendRequest request) {
         if (!ordered || request.count == 0) {
-            return violated(request);
+            return checkConditions(request);
         }
         if (firstRejection != null) {
             return OrderedMode.stopped(env.name(), firstRejection);
         }
-        firstRejection = violated(request);
+        firstRejection = checkConditions(request);
         return firstRejection;
     }
 
@@ -475,19 +482,20 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
      * Checks the producer sequence number, fencing token, expected offset and txids of a request against the earlier
      * requests. Returns the failure, or null if the request is acceptable.
      */
-    private @Nullable StreamException violated(AppendRequest request) {
+    private @Nullable StreamException checkConditions(AppendRequest request) {
         ProducerSequence number = request.options.producer();
         if (number != null) {
             StreamException refused = env.producers().refusal(number, env.name());
-            request.known = refused == null ? env.producers().known(number) : null;
-            if (refused != null || request.known != null) {
+            request.duplicateResult = refused == null ? env.producers().findDuplicate(number) : null;
+            if (refused != null || request.duplicateResult != null) {
                 return refused;
             }
         }
         long fence = request.options.fence();
         if (fence == AppendOptions.NO_FENCE && request.count > 0 && env.config().fenceRequired()) {
             return new StreamException.Invalid(
-                    "stream %s requires a fence on every append; set one with AppendOptions.withFence".formatted(env.name()));
+                    "stream %s requires a fence on every append; set one with AppendOptions.withFence"
+                            .formatted(env.name()));
         }
         if (fence != AppendOptions.NO_FENCE && fence < batches.fence()) {
             return new StreamException.FenceRejected(
@@ -502,7 +510,7 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
                     next,
                     "an append to stream %s expected offset %d but would get %d".formatted(env.name(), expected, next));
         }
-        if (ownTxids) {
+        if (applicationTxids) {
             long last = assignedTxid;
             // Encoded records are already ordered among themselves, so only the first is checked.
             EncodedRecords encoded = request.encodedRecords();
@@ -521,14 +529,14 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
     }
 
     /** Completes a request that writes nothing, after all earlier requests have completed. */
-    private void follow(AppendRequest request) {
-        if (batches.follow(request)) {
+    private void completeInOrder(AppendRequest request) {
+        if (batches.completeAfterPending(request)) {
             return;
         }
         if (request.refusal != null) {
             request.completeExceptionally(request.refusal);
-        } else if (request.known != null) {
-            request.complete(request.known);
+        } else if (request.duplicateResult != null) {
+            request.complete(request.duplicateResult);
         } else {
             long next = assignedOffset.get();
             request.complete(new AppendResult(next, next - 1, 0));
@@ -542,7 +550,7 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
         if (producer != null) {
             env.producers().assign(producer, offset, request.count);
         }
-        if (ownTxids) {
+        if (applicationTxids) {
             EncodedRecords encoded = request.encodedRecords();
             assignedTxid = encoded == null
                     ? request.record(request.count - 1).txid()
@@ -558,10 +566,10 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
     }
 
     private void linger() {
-        if (lingering == null && !env.settings().linger().isZero()) {
-            lingering = loop.schedule(env.settings().linger().toNanos(), () -> {
-                lingering = null;
-                lingered = true;
+        if (lingerTimer == null && !env.settings().linger().isZero()) {
+            lingerTimer = loop.schedule(env.settings().linger().toNanos(), () -> {
+                lingerTimer = null;
+                lingerExpired = true;
                 pump();
             });
         }
@@ -575,9 +583,9 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
         do {
             send();
             admitted = false;
-            for (AppendRequest p = queue.admitted(); p != null; p = queue.admitted()) {
+            for (AppendRequest request = queue.admitNext(); request != null; request = queue.admitNext()) {
                 // The request was submitted before the close, so the close does not reject it.
-                accept(p, closing ? null : refusal);
+                accept(request, closing ? null : refusal);
                 admitted = true;
             }
         } while (admitted);
@@ -594,19 +602,19 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
 
     private void send() {
         while (!batches.isEmpty()) {
-            if (!chain.hasRoom()) {
+            if (!chain.canSend()) {
                 return;
             }
-            PendingBatch batch = batches.next(closing || flushing || lingered || chain.inFlight() < inflightMin);
+            PendingBatch batch = batches.next(closing || flushing || lingerExpired || chain.inFlight() < inflightMin);
             if (batch == null) {
                 return;
             }
-            lingered = false;
+            lingerExpired = false;
             try {
                 chain.send(batch);
             } catch (RuntimeException bug) {
                 onBroken(bug);
-                if (!batch.answered()) {
+                if (!batch.completed()) {
                     // The batch had not reached the segment, so stopping the writer did not fail it.
                     batch.fail(this::endFailure, Outcome.NOT_APPLIED);
                 }
@@ -614,26 +622,26 @@ ended.whenComplete((done, loopEnded) -> chain.end(env::closedFailure, env.closed
             queue.release(batch.requestBytes());
         }
         flushing = false;
-        lingered = false;
+        lingerExpired = false;
     }
 
     // ---- stopping
 
     /** Called when the chain has stopped and failed the batches in flight. Fails all unsent requests, in order. */
-    private void onEnd(Function<Outcome, StreamException> why, @Nullable StreamException failure) {
-        refusal = why;
+    private void onEnd(Function<Outcome, StreamException> failureFactory, @Nullable StreamException failure) {
+        refusal = failureFactory;
         closing = false;
-        if (lingering != null) {
-            lingering.cancel();
+        if (lingerTimer != null) {
+            lingerTimer.cancel();
         }
         for (PendingBatch batch : batches.takeAll()) {
             queue.release(batch.requestBytes());
-            batch.fail(why, Outcome.NOT_APPLIED);
+            batch.fail(failureFactory, Outcome.NOT_APPLIED);
         }
         drain();
-        for (AppendRequest p = queue.expelled(); p != null; p = queue.expelled()) {
+        for (AppendRequest request = queue.removeWaiting(); request != null; request = queue.removeWaiting()) {
             // These requests were waiting for space in the queue.
-            p.completeExceptionally(why.apply(Outcome.NOT_APPLIED));
+            request.completeExceptionally(failureFactory.apply(Outcome.NOT_APPLIED));
         }
         for (Promise<Void> promise : List.of(ended, closed)) {
             if (failure == null) {

@@ -33,7 +33,7 @@ final class Claims {
     }
 
     /** Returns whether {@code owner} is a claim of this process whose caller has not given up. */
-    boolean stands(StreamOwner owner) {
+    boolean isActive(StreamOwner owner) {
         CompletableFuture<?> caller = callers.get(owner);
         return caller != null && !caller.isCompletedExceptionally();
     }

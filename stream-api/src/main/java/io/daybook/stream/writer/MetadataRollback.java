@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param startOffset the first offset of that segment, or {@link SegmentInfo#UNKNOWN} if it was only prepared
  * @param onlyReopened true if no segment is missing, and this one is merely listed as open again
  */
-record MetadataRollback(long segment, long startOffset, boolean onlyItsEnd) {
+record MetadataRollback(long segment, long startOffset, boolean onlyReopened) {
 
     /**
      * Compares two versions of the metadata, and returns null if {@code current} has lost nothing. The read of

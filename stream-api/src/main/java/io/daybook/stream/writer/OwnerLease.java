@@ -49,36 +49,36 @@ final class OwnerLease {
     }
 
     private final OwnerMutations mutations;
-    private final StreamMetadataHandle records;
+    private final StreamMetadataHandle store;
     private final Loop loop;
     private final long leaseNanos;
     private final ArrayDeque<Runnable> waiting = new ArrayDeque<>(0);
 
     // The start of the last metadata read that confirmed the ownership.
-    private long askedNanos;
+    private long confirmedNanos;
     private Loop.@Nullable Timer timer;
     private boolean ended;
 
     /** Creates a lease that starts at {@code claimedNanos}, which must be a time before the stream was claimed. */
-    OwnerLease(OwnerMutations mutations, StreamMetadataHandle records, Loop loop, Duration lease, long claimedNanos) {
+    OwnerLease(OwnerMutations mutations, StreamMetadataHandle store, Loop loop, Duration lease, long claimedNanos) {
         this.mutations = mutations;
-        this.records = records;
+        this.store = store;
         this.loop = loop;
         this.leaseNanos = lease.toNanos();
-        this.askedNanos = claimedNanos;
+        this.confirmedNanos = claimedNanos;
     }
 
     /** Renews the lease periodically until it ends. */
     void start(Listener listener) {
-        renewIn(askedNanos + leaseNanos / RENEWALS - loop.clock().nanos(), listener);
+        renewIn(confirmedNanos + leaseNanos / RENEWALS - loop.clock().nanos(), listener);
     }
 
     private void renewIn(long nanos, Listener listener) {
         timer = loop.schedule(Math.max(0, nanos), () -> renew(listener));
     }
 
-    boolean holds() {
-        return loop.clock().nanos() - askedNanos < leaseNanos;
+    boolean isValid() {
+        return loop.clock().nanos() - confirmedNanos < leaseNanos;
     }
 
     /** Runs {@code then} after a renewal has made the lease valid again. It never runs if the lease ends first. */
@@ -87,29 +87,29 @@ final class OwnerLease {
     }
 
     private void renew(Listener listener) {
-        long asked = loop.clock().nanos();
+        long readStartNanos = loop.clock().nanos();
         Deadline deadline = Deadline.after(loop.clock(), Duration.ofNanos(leaseNanos / RENEWALS));
         StreamMetadata known = listener.knownMetadata();
-        Futures.whenDone(records.read(deadline), loop, (record, failure) -> {
+        Futures.whenDone(store.read(deadline), loop, (metadata, failure) -> {
             if (ended) {
                 return;
             }
-            StreamException refusal = record != null
-                    ? mutations.ownerRefusal(record)
+            StreamException refusal = metadata != null
+                    ? mutations.ownerRefusal(metadata)
                     : failure instanceof StreamException.Deleted deleted ? deleted : null;
-            MetadataRollback rollback = record == null ? null : MetadataRollback.between(known, record);
+            MetadataRollback rollback = metadata == null ? null : MetadataRollback.between(known, metadata);
             if (rollback != null) {
                 listener.onRolledBack(rollback);
             } else if (refusal != null) {
                 listener.onRefused(refusal);
             } else if (failure == null) {
-                askedNanos = asked;
+                confirmedNanos = readStartNanos;
                 start(listener);
-                while (holds() && !waiting.isEmpty()) {
+                while (isValid() && !waiting.isEmpty()) {
                     waiting.remove().run();
                 }
                 listener.onRenewed();
-            } else if (holds() || isOutage(failure)) {
+            } else if (isValid() || isOutage(failure)) {
                 renewIn(Math.min(RETRY_BACKOFF_NANOS, leaseNanos / RENEWALS), listener);
             } else {
                 listener.onUnreadable(failure);

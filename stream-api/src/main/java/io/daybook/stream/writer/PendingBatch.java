@@ -42,7 +42,7 @@ final class PendingBatch {
     // Creates the batch when it is sealed, if its content is fixed; otherwise null.
     private @Nullable Function<BatchStamp, RecordBatch> whole;
     // Whether this is a start marker, end marker or producer snapshot, which is valid only in its own segment.
-    private final boolean ofSegment;
+    private final boolean segmentSpecific;
     // The stream's fencing token after this batch.
     private final long fence;
     private @Nullable RecordBatch sealed;
@@ -53,19 +53,19 @@ final class PendingBatch {
     private @Nullable AppendRequest last;
     // The space that the requests occupy in the request queue.
     private long requestBytes;
-    private boolean answered;
+    private boolean completed;
 
     /** Creates a batch to which records will be added. */
     PendingBatch(OpenBatch filling, long fence) {
         this.filling = filling;
-        this.ofSegment = false;
+        this.segmentSpecific = false;
         this.fence = fence;
     }
 
     /** Creates a batch with fixed content: a barrier, a fence, or pre-encoded records. */
     PendingBatch(Function<BatchStamp, RecordBatch> whole, long fence) {
         this.whole = whole;
-        this.ofSegment = false;
+        this.segmentSpecific = false;
         this.fence = fence;
     }
 
@@ -73,7 +73,7 @@ final class PendingBatch {
     PendingBatch(RecordBatch control) {
         this.sealed = control;
         this.after = TailState.after(control.header());
-        this.ofSegment = true;
+        this.segmentSpecific = true;
         this.fence = control.header().fence();
     }
 
@@ -94,18 +94,18 @@ final class PendingBatch {
                 batch.add(request.record(i));
             }
         }
-        carry(request, offset);
+        addEncodedRequest(request, offset);
     }
 
     /** Registers a request whose records are already in this batch, starting at {@code offset}. */
-    void carry(AppendRequest request, long offset) {
+    void addEncodedRequest(AppendRequest request, long offset) {
         request.encoded(offset);
         requestBytes += request.size;
-        follow(request);
+        addRequest(request);
     }
 
     /** Adds a request to the end of the list of requests that complete with this batch. */
-    void follow(AppendRequest request) {
+    void addRequest(AppendRequest request) {
         request.next = null;
         AppendRequest end = last;
         if (end == null) {
@@ -117,7 +117,7 @@ final class PendingBatch {
     }
 
     /** Returns whether the records of {@code request} can be added without exceeding {@code bytesMax}. */
-    boolean takes(AppendRequest request, int bytesMax) {
+    boolean fits(AppendRequest request, int bytesMax) {
         return filling != null && filling.fits(request.options.producer(), request.count, request.size, bytesMax);
     }
 
@@ -133,7 +133,7 @@ final class PendingBatch {
 
     /** Returns whether this batch has been passed to a segment. A barrier can share only a batch that has not. */
     boolean sent() {
-        return sealed != null || answered;
+        return sealed != null || completed;
     }
 
     /** Returns the space that the requests occupy in the request queue. */
@@ -143,10 +143,10 @@ final class PendingBatch {
 
     /** Seals the batch. {@code compression} decides whether to try to compress it. */
     void seal(BatchStamp stamp, AdaptiveCompression compression) {
-        Function<BatchStamp, RecordBatch> made = whole;
-        if (made != null) {
+        Function<BatchStamp, RecordBatch> factory = whole;
+        if (factory != null) {
             whole = null;
-            sealed = made.apply(stamp);
+            sealed = factory.apply(stamp);
             after = TailState.after(sealed.header());
             return;
         }
@@ -154,7 +154,7 @@ final class PendingBatch {
         Codec codec = batch.compressible() ? compression.next() : Codec.NONE;
         BatchHeader header = seal(stamp, codec);
         if (codec != Codec.NONE) {
-            compression.tried(header.codec() != Codec.NONE);
+            compression.onAttempt(header.codec() != Codec.NONE);
         }
     }
 
@@ -191,8 +191,8 @@ final class PendingBatch {
     }
 
     /** Returns whether this is a control batch that is valid only in its own segment. */
-    boolean ofSegment() {
-        return ofSegment;
+    boolean segmentSpecific() {
+        return segmentSpecific;
     }
 
     /**
@@ -211,7 +211,7 @@ final class PendingBatch {
      * offsets and timestamp, and a request is never split. This object becomes the last part, because later requests
      * may be waiting for it.
      */
-    List<PendingBatch> divide(int bytesMax, ByteBufAllocator allocator) {
+    List<PendingBatch> split(int bytesMax, ByteBufAllocator allocator) {
         if (size() <= bytesMax || first == last) {
             return List.of(this);
         }
@@ -223,8 +223,8 @@ final class PendingBatch {
         AppendRequest request = first;
         while (request != null) {
             AppendRequest following = request.next;
-            boolean stored = request.stores();
-            if (part == null || stored && !part.takes(request, bytesMax)) {
+            boolean stored = request.writesRecords();
+            if (part == null || stored && !part.fits(request, bytesMax)) {
                 // Each part starts with a request that has records.
                 part = new PendingBatch(
                         new OpenBatch(
@@ -246,7 +246,7 @@ final class PendingBatch {
                     part.filling().add(record.content());
                 }
             }
-            part.follow(request);
+            part.addRequest(request);
             request = following;
         }
         BatchStamp stamp = new BatchStamp(
@@ -269,26 +269,27 @@ final class PendingBatch {
     // ---- completion
 
     /** Returns whether the requests of this batch have completed. */
-    boolean answered() {
-        return answered;
+    boolean completed() {
+        return completed;
     }
 
     /** Completes the requests in order, after the batch has been stored. */
     void complete() {
         long timestamp = header().timestamp();
         release();
-        for (AppendRequest p = takeRequests(); p != null; ) {
-            AppendRequest following = p.next;
-            p.next = null;
-            StreamException refusal = p.refusal;
+        for (AppendRequest request = takeRequests(); request != null; ) {
+            AppendRequest following = request.next;
+            request.next = null;
+            StreamException refusal = request.refusal;
             if (refusal != null) {
-                p.completeExceptionally(refusal);
-            } else if (p.known != null) {
-                p.complete(p.known);
+                request.completeExceptionally(refusal);
+            } else if (request.duplicateResult != null) {
+                request.complete(request.duplicateResult);
             } else {
-                p.complete(new AppendResult(p.firstOffset, p.firstOffset + p.count - 1, timestamp));
+                request.complete(
+                        new AppendResult(request.firstOffset, request.firstOffset + request.count - 1, timestamp));
             }
-            p = following;
+            request = following;
         }
     }
 
@@ -296,24 +297,26 @@ final class PendingBatch {
      * Fails the requests in order. A rejected request is reported as NOT_APPLIED, and the others with {@code outcome}.
      * An append with an unknown outcome gets an {@link AppendAttempt}, so that a later writer can resolve it.
      */
-    void fail(Function<Outcome, StreamException> why, Outcome outcome) {
+    void fail(Function<Outcome, StreamException> failureFactory, Outcome outcome) {
         release();
-        for (AppendRequest p = takeRequests(); p != null; ) {
-            AppendRequest following = p.next;
-            p.next = null;
-            if (p.refusal != null) {
-                p.completeExceptionally(why.apply(Outcome.NOT_APPLIED));
-            } else if (p.known != null) {
+        for (AppendRequest request = takeRequests(); request != null; ) {
+            AppendRequest following = request.next;
+            request.next = null;
+            if (request.refusal != null) {
+                request.completeExceptionally(failureFactory.apply(Outcome.NOT_APPLIED));
+            } else if (request.duplicateResult != null) {
                 // A duplicate, whose original may well have been stored.
-                p.completeExceptionally(why.apply(Outcome.UNKNOWN));
-            } else if (p.count > 0 && outcome == Outcome.UNKNOWN) {
+                request.completeExceptionally(failureFactory.apply(Outcome.UNKNOWN));
+            } else if (request.count > 0 && outcome == Outcome.UNKNOWN) {
                 BatchHeader sent = header();
-                p.completeExceptionally(why.apply(outcome)
-                        .of(new AppendAttempt(new StreamId(sent.streamId()), sent.epoch(), p.firstOffset, p.count)));
+                request.completeExceptionally(failureFactory
+                        .apply(outcome)
+                        .of(new AppendAttempt(
+                                new StreamId(sent.streamId()), sent.epoch(), request.firstOffset, request.count)));
             } else {
-                p.completeExceptionally(why.apply(outcome));
+                request.completeExceptionally(failureFactory.apply(outcome));
             }
-            p = following;
+            request = following;
         }
     }
 
@@ -321,7 +324,7 @@ final class PendingBatch {
         AppendRequest chain = first;
         first = null;
         last = null;
-        answered = true;
+        completed = true;
         return chain;
     }
 

@@ -20,8 +20,8 @@ import java.util.concurrent.CompletableFuture;
  * <p>Thread safety: confined to the stream's loop.
  */
 final class ProducerReplay {
-    private static final int ENTRIES_AT_ONCE = 1_000;
-    private static final long BYTES_AT_ONCE = 4 << 20;
+    private static final int READ_ENTRIES_MAX = 1_000;
+    private static final long READ_BYTES_MAX = 4 << 20;
 
     private final LedgerReader reader;
     private final Loop loop;
@@ -51,31 +51,31 @@ final class ProducerReplay {
         long snapshot = header.snapshotEntry();
         ProducerReplay replay =
                 new ProducerReplay(reader, loop, clock, header.producersSinceSnapshot() ? last : snapshot);
-        replay.from(snapshot);
+        replay.replayFrom(snapshot);
         return replay.done;
     }
 
-    private void from(long entry) {
+    private void replayFrom(long entry) {
         if (entry > last) {
             done.complete(table);
             return;
         }
-        int count = (int) Math.min(ENTRIES_AT_ONCE, last - entry + 1);
-        CompletableFuture<LedgerEntries> some = entry <= reader.lastAddConfirmed()
-                ? reader.readBatch(entry, count, BYTES_AT_ONCE)
+        int count = (int) Math.min(READ_ENTRIES_MAX, last - entry + 1);
+        CompletableFuture<LedgerEntries> pendingRead = entry <= reader.lastAddConfirmed()
+                ? reader.readBatch(entry, count, READ_BYTES_MAX)
                 : reader.readUnconfirmed(entry, entry);
-        Futures.whenDone(some, loop, (entries, failure) -> {
+        Futures.whenDone(pendingRead, loop, (entries, failure) -> {
             if (entries == null) {
                 done.completeExceptionally(failure == null ? new IllegalStateException("no result") : failure);
                 return;
             }
             try (entries) {
                 entries.forEach(this::apply);
-            } catch (StreamException refused) {
-                done.completeExceptionally(refused);
+            } catch (StreamException unreadable) {
+                done.completeExceptionally(unreadable);
                 return;
             }
-            from(entry + entries.size());
+            replayFrom(entry + entries.size());
         });
     }
 

@@ -48,7 +48,7 @@ final class ProducerTable {
     private static final long RETRY_WINDOW_MILLIS = Duration.ofMinutes(5).toMillis();
 
     /** The number of a producer's last appends whose offsets are kept. */
-    private static final int RESULTS = 8;
+    private static final int RESULTS_PER_PRODUCER = 8;
 
     private static final Comparator<Producer> EVICTION_ORDER =
             Comparator.comparingLong(Producer::activity).thenComparingLong(producer -> producer.usedMillis);
@@ -108,7 +108,7 @@ final class ProducerTable {
          * because it has survived a restart.
          */
         long activity() {
-            return epoch > 0 ? RESULTS : Math.min(stored + 1, RESULTS);
+            return epoch > 0 ? RESULTS_PER_PRODUCER : Math.min(stored + 1, RESULTS_PER_PRODUCER);
         }
 
         boolean isIdleSince(long millis) {
@@ -122,7 +122,8 @@ final class ProducerTable {
                 last.appends++;
                 return;
             }
-            while (!runs.isEmpty() && runs.getFirst().sequence + runs.getFirst().appends <= stored - RESULTS) {
+            while (!runs.isEmpty()
+                    && runs.getFirst().sequence + runs.getFirst().appends <= stored - RESULTS_PER_PRODUCER) {
                 runs.removeFirst();
             }
             runs.add(new Run(sequence, offset, count));
@@ -185,7 +186,7 @@ final class ProducerTable {
      * {@link #refusal}.
      */
     @Nullable
-    AppendResult known(ProducerSequence number) {
+    AppendResult findDuplicate(ProducerSequence number) {
         Producer producer = find(number.producer());
         if (producer == null || number.epoch() > producer.epoch || number.sequence() > producer.assigned) {
             return null;
@@ -245,13 +246,13 @@ final class ProducerTable {
                         each);
             }
         }
-        stored(header, plausible(header.timestamp()));
+        stored(header, clampToRecent(header.timestamp()));
     }
 
     /**
      * Clamps a timestamp from an unchecked clock to the last five minutes, because that clock may have been far behind.
      */
-    private long plausible(long uncheckedMillis) {
+    private long clampToRecent(long uncheckedMillis) {
         long now = clock.latestMillis();
         return Math.max(now - RETRY_WINDOW_MILLIS, Math.min(now, uncheckedMillis));
     }
@@ -270,7 +271,7 @@ final class ProducerTable {
             Producer producer = new Producer(entry.getEpoch(), null);
             producer.usedMillis = entry.getChecked()
                     ? Math.min(entry.getLastUsedMs(), clock.latestMillis())
-                    : plausible(entry.getLastUsedMs());
+                    : clampToRecent(entry.getLastUsedMs());
             for (ProducerResult result : entry.getRecentList()) {
                 producer.assign(result.getSequence(), result.getFirstOffset(), result.getCount());
             }
@@ -295,10 +296,10 @@ final class ProducerTable {
         // The cached producer may expire below.
         latest = null;
         long nowMillis = clock.earliestMillis();
-        Map<Long, ProducerSequence> ahead = new LinkedHashMap<>();
+        Map<Long, ProducerSequence> lastInFlight = new LinkedHashMap<>();
         for (BatchHeader header : sent) {
             for (ProducerFrame frame : header.frames()) {
-                ahead.put(
+                lastInFlight.put(
                         frame.producerId(),
                         new ProducerSequence(frame.producerId(), frame.producerEpoch(), last(header, frame)));
             }
@@ -309,7 +310,7 @@ final class ProducerTable {
         for (Iterator<Map.Entry<Long, Producer>> all = producers.entrySet().iterator(); all.hasNext(); ) {
             Map.Entry<Long, Producer> each = all.next();
             Producer producer = each.getValue();
-            ProducerSequence last = ahead.get(each.getKey());
+            ProducerSequence last = lastInFlight.get(each.getKey());
             if (last == null
                     && producer.assigned == producer.stored
                     && nowMillis - producer.usedMillis > EXPIRY_MILLIS) {
@@ -325,7 +326,7 @@ final class ProducerTable {
                 long usedMillis = last == null ? producer.usedMillis : clock.latestMillis();
                 long sequence = last == null ? producer.stored : last.sequence();
                 boolean recent = usedMillis >= recentSinceMillis && withOffsets++ < PROTECTED_PRODUCERS;
-                entries.add(entry(each.getKey(), producer, sequence, usedMillis, recent ? RESULTS : 0));
+                entries.add(entry(each.getKey(), producer, sequence, usedMillis, recent ? RESULTS_PER_PRODUCER : 0));
             }
         }
         entries.sort(Comparator.comparingLong(ProducerEntry::getId));

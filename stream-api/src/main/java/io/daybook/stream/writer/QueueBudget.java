@@ -8,11 +8,11 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class QueueBudget {
     // The bytes in each queue that do not count towards the limit.
-    private static final long LITTLE = 512 * 1024;
+    private static final long EXEMPT_BYTES = 512 * 1024;
 
     private final long max;
     // The total of all queues, without their exempt bytes.
-    private final AtomicLong taken = new AtomicLong();
+    private final AtomicLong usedBytes = new AtomicLong();
 
     QueueBudget(long max) {
         this.max = max;
@@ -25,14 +25,14 @@ final class QueueBudget {
 
     /** Returns whether a queue that holds {@code bytes} may accept another request. */
     boolean allowsMore(long bytes) {
-        return bytes <= LITTLE || taken.get() < max;
+        return bytes <= EXEMPT_BYTES || usedBytes.get() < max;
     }
 
     /** Records that the size of one queue has changed from {@code before} to {@code after}. */
     void changed(long before, long after) {
-        long more = Math.max(after - LITTLE, 0) - Math.max(before - LITTLE, 0);
-        if (more != 0) {
-            taken.addAndGet(more);
+        long delta = Math.max(after - EXEMPT_BYTES, 0) - Math.max(before - EXEMPT_BYTES, 0);
+        if (delta != 0) {
+            usedBytes.addAndGet(delta);
         }
     }
 }

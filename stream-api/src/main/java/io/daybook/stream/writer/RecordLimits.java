@@ -16,11 +16,11 @@ import java.util.List;
  */
 final class RecordLimits {
     private final WriterEnvironment env;
-    private final boolean ownTxids;
+    private final boolean applicationTxids;
 
     RecordLimits(WriterEnvironment env) {
         this.env = env;
-        this.ownTxids = env.config().txidMode() == TxidMode.APPLICATION;
+        this.applicationTxids = env.config().txidMode() == TxidMode.APPLICATION;
     }
 
     /**
@@ -75,9 +75,9 @@ final class RecordLimits {
                     "a record of %d bytes for stream %s is over the limit of %d; nothing was sent"
                             .formatted(content, env.name(), recordBytesMax));
         }
-        if (ownTxids != hasTxid) {
+        if (applicationTxids != hasTxid) {
             throw new StreamException.Invalid(
-                    ownTxids
+                    applicationTxids
                             ? "stream %s requires a txid on every record".formatted(env.name())
                             : "stream %s assigns txids itself; append records without one".formatted(env.name()));
         }

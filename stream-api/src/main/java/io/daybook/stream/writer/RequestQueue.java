@@ -63,26 +63,26 @@ final class RequestQueue {
 
     /** Returns a future that completes when the queue is at most half full. */
     CompletableFuture<Void> writable() {
-        if (roomy()) {
+        if (hasSpace()) {
             return CompletableFuture.completedFuture(null);
         }
-        Promise<Void> room = loop.promise();
+        Promise<Void> space = loop.promise();
         try {
             loop.execute(() -> {
-                if (roomy()) {
-                    room.complete(null);
+                if (hasSpace()) {
+                    space.complete(null);
                 } else {
                     if (writableWaiters == null) {
                         writableWaiters = new ArrayDeque<>();
                     }
-                    writableWaiters.add(room);
+                    writableWaiters.add(space);
                 }
             });
         } catch (RejectedExecutionException loopEnded) {
             // The writer has stopped with its loop.
             return CompletableFuture.completedFuture(null);
         }
-        return room;
+        return space;
     }
 
     /** Removes and returns the newly submitted requests, oldest first. */
@@ -94,7 +94,7 @@ final class RequestQueue {
      * Puts a request from {@link #take} on the waiting list if there is no space for it yet. Returns true in that case.
      */
     boolean park(AppendRequest request) {
-        if (request.firstOffset != AppendRequest.WAITS_FOR_ROOM) {
+        if (request.firstOffset != AppendRequest.WAITING_FOR_SPACE) {
             return false;
         }
         if (waiting == null) {
@@ -115,7 +115,7 @@ final class RequestQueue {
 
     /** Admits and returns the oldest waiting request if there is space for it now. Otherwise returns null. */
     @Nullable
-    AppendRequest admitted() {
+    AppendRequest admitNext() {
         AppendRequest request = waiting == null ? null : waiting.peek();
         if (waiting == null || request == null || !fits(request)) {
             return null;
@@ -127,7 +127,7 @@ final class RequestQueue {
 
     /** Removes and returns the oldest waiting request, or null. Used when the writer stops. */
     @Nullable
-    AppendRequest expelled() {
+    AppendRequest removeWaiting() {
         AppendRequest request = waiting == null ? null : waiting.poll();
         if (request != null) {
             add(waitingBytes, -request.size);
@@ -138,14 +138,14 @@ final class RequestQueue {
     /** Frees space, and completes the pending {@link #writable} futures if the queue is now at most half full. */
     void release(long size) {
         add(bytes, -size);
-        if (writableWaiters != null && roomy()) {
+        if (writableWaiters != null && hasSpace()) {
             for (Promise<Void> waiter = writableWaiters.poll(); waiter != null; waiter = writableWaiters.poll()) {
                 waiter.complete(null);
             }
         }
     }
 
-    boolean roomy() {
+    boolean hasSpace() {
         long now = bytes.get();
         return now <= bytesMax / 2 && budget.allowsMore(now);
     }
@@ -165,7 +165,7 @@ final class RequestQueue {
         } else if (!request.options.mayWait() && size > 0 || !tryAdd(waitingBytes, size)) {
             return false;
         }
-        request.firstOffset = AppendRequest.WAITS_FOR_ROOM;
+        request.firstOffset = AppendRequest.WAITING_FOR_SPACE;
         return true;
     }
 

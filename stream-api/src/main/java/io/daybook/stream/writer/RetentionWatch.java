@@ -52,7 +52,7 @@ final class RetentionWatch {
                 () -> upToDate ? IDLE_INTERVAL : RETRY_INTERVAL,
                 this::read);
         // No initial read is needed: the owner's first metadata write, which opens a segment, triggers the watch.
-        this.watch = env.records().watch(reads::trigger);
+        this.watch = env.metadataStore().watch(reads::trigger);
     }
 
     RollLimits limits() {
@@ -67,7 +67,7 @@ final class RetentionWatch {
 
     private Promise<Void> read() {
         upToDate = false;
-        return env.records()
+        return env.metadataStore()
                 .read(env.deadline(READ_TIMEOUT))
                 .thenAccept(this::apply)
                 // OwnerLease handles a stream that was deleted or cannot be read.

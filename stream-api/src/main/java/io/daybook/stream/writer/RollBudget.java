@@ -14,23 +14,23 @@ public final class RollBudget {
 
     private final Clock clock;
     // The time up to which the allowance has been used. Each roll advances it by SPACING_NANOS.
-    private final AtomicLong paidUntil;
+    private final AtomicLong usedUntilNanos;
 
     public RollBudget(Clock clock) {
         this.clock = clock;
-        this.paidUntil = new AtomicLong(clock.nanos() - BURST_NANOS);
+        this.usedUntilNanos = new AtomicLong(clock.nanos() - BURST_NANOS);
     }
 
     /** Returns true and counts a roll if the limit allows one now. */
-    boolean tryTake() {
+    boolean tryAcquire() {
         while (true) {
             long now = clock.nanos();
-            long paid = paidUntil.get();
-            long from = Math.max(paid - now, -BURST_NANOS) + now;
+            long usedUntil = usedUntilNanos.get();
+            long from = Math.max(usedUntil - now, -BURST_NANOS) + now;
             if (from + SPACING_NANOS - now > 0) {
                 return false;
             }
-            if (paidUntil.compareAndSet(paid, from + SPACING_NANOS)) {
+            if (usedUntilNanos.compareAndSet(usedUntil, from + SPACING_NANOS)) {
                 return true;
             }
         }

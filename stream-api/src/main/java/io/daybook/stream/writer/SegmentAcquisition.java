@@ -40,9 +40,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the stream's loop.
  */
 final class SegmentAcquisition {
-    private static final long LOOK_AGAIN_NANOS = 1_000_000_000;
+    private static final long OWNER_POLL_INTERVAL_NANOS = 1_000_000_000;
 
-    private final StreamMetadataHandle records;
+    private final StreamMetadataHandle store;
     private final LedgerClient ledgers;
     private final Ownership ownership;
     private final WriterConfig settings;
@@ -56,7 +56,7 @@ final class SegmentAcquisition {
 
     // The deadline of the current attempt.
     private Deadline deadline;
-    private @Nullable Wait current;
+    private @Nullable OwnerWait current;
     // The owner of the most recent claim.
     private @Nullable StreamOwner self;
     private @Nullable OwnerMutations lastClaim;
@@ -66,7 +66,7 @@ final class SegmentAcquisition {
      * cancels it.
      */
     SegmentAcquisition(
-            StreamMetadataHandle records,
+            StreamMetadataHandle store,
             LedgerClient ledgers,
             Ownership ownership,
             WriterConfig settings,
@@ -75,7 +75,7 @@ final class SegmentAcquisition {
             CompletableFuture<?> caller,
             CheckedClock clock,
             Loop loop) {
-        this.records = records;
+        this.store = store;
         this.ledgers = ledgers;
         this.ownership = ownership;
         this.settings = settings;
@@ -92,46 +92,46 @@ final class SegmentAcquisition {
     /**
      * The result of an acquisition: the stream's metadata, the state to continue from, and the new owner's mutations.
      */
-    record Acquired(StreamMetadata record, SegmentRecovery.Tail tail, OwnerMutations mutations) {}
+    record Acquired(StreamMetadata metadata, SegmentRecovery.Tail tail, OwnerMutations mutations) {}
 
     /**
      * Starts the acquisition. The result can fail with Owned, SealedStream, Deleted, Unsupported, Unavailable, Corrupt
      * or OwnershipLost.
      */
     Promise<Acquired> start() {
-        look();
+        attempt();
         return acquired;
     }
 
-    private void look() {
-        Futures.whenDone(records.read(deadline), loop, (record, failure) -> {
-            if (record == null) {
+    private void attempt() {
+        Futures.whenDone(store.read(deadline), loop, (metadata, failure) -> {
+            if (metadata == null) {
                 fail(failure);
                 return;
             }
-            StreamException refusal = refusal(record);
-            StreamOwner owner = record.owner();
+            StreamException refusal = refusal(metadata);
+            StreamOwner owner = metadata.owner();
             if (refusal != null) {
                 fail(refusal);
             } else if (owner == null || options.mode() == WriterOptions.Mode.TAKE_OVER) {
-                claim(record);
+                claim(metadata);
             } else {
-                ask(record, owner);
+                checkOwner(metadata, owner);
             }
         });
     }
 
-    private void ask(StreamMetadata record, StreamOwner owner) {
-        Futures.whenDone(ownership.isLive(owner, record.id(), loop), loop, (live, failure) -> {
-            if (live != null && !live && !claims.stands(owner)) {
-                claim(record);
+    private void checkOwner(StreamMetadata metadata, StreamOwner owner) {
+        Futures.whenDone(ownership.isLive(owner, metadata.id(), loop), loop, (live, failure) -> {
+            if (live != null && !live && !claims.isActive(owner)) {
+                claim(metadata);
             } else if (options.mode() == WriterOptions.Mode.WAIT && !waitUntil.expired(loop.clock())) {
                 awaitChange(owner);
             } else if (live != null) {
                 fail(new StreamException.Owned(
                         owner,
                         "stream %s is owned by %s; wait until it is released, or take it over"
-                                .formatted(record.name(), owner)));
+                                .formatted(metadata.name(), owner)));
             } else {
                 fail(failure);
             }
@@ -139,53 +139,54 @@ final class SegmentAcquisition {
     }
 
     private void awaitChange(StreamOwner owner) {
-        Wait waiting = new Wait();
+        OwnerWait waiting = new OwnerWait();
         current = waiting;
-        waiting.watches.add(records.watch(waiting::over));
-        waiting.watches.add(ownership.watch(owner, waiting::over, loop));
-        long nanos = Math.max(1, Math.min(LOOK_AGAIN_NANOS, waitUntil.remainingNanos(loop.clock())));
-        waiting.timer = loop.schedule(nanos, waiting::over);
+        waiting.watches.add(store.watch(waiting::finishWait));
+        waiting.watches.add(ownership.watch(owner, waiting::finishWait, loop));
+        long nanos = Math.max(1, Math.min(OWNER_POLL_INTERVAL_NANOS, waitUntil.remainingNanos(loop.clock())));
+        waiting.timer = loop.schedule(nanos, waiting::finishWait);
     }
 
-    private void claim(StreamMetadata record) {
+    private void claim(StreamMetadata metadata) {
         StreamOwner next = claims.begin(clock.millis(), caller);
         self = next;
         OwnerMutations mutations = new OwnerMutations(
                 next,
-                record.epoch() + 1,
+                metadata.epoch() + 1,
                 settings.fencedDeleteDelay().toMillis(),
                 settings.readGrace().toMillis());
         lastClaim = mutations;
         deadline = Deadline.after(loop.clock(), settings.recoveryTimeout());
         // Read the tail state while the claim is being written. A stream that was released cleanly does not change
         // until it has a new owner.
-        Promise<SegmentRecovery.Tail> ahead =
-                record.unended().isEmpty() ? recovery(record).tailOfEnded() : null;
-        Futures.whenDone(records.change(mutations.claim(), deadline, () -> true), loop, (claimed, failure) -> {
+        Promise<SegmentRecovery.Tail> prefetchedTail =
+                metadata.unended().isEmpty() ? recovery(metadata).tailOfEnded() : null;
+        Futures.whenDone(store.change(mutations.claim(), deadline, () -> true), loop, (claimed, failure) -> {
             if (claimed != null) {
-                boolean same = claimed.segments().equals(record.segments())
-                        && claimed.tail().equals(record.tail());
-                new Recovery(claimed, mutations, same ? ahead : null).next();
+                boolean same = claimed.segments().equals(metadata.segments())
+                        && claimed.tail().equals(metadata.tail());
+                new Recovery(claimed, mutations, same ? prefetchedTail : null).next();
             } else if (failure instanceof StreamException.OwnershipLost) {
                 claims.end(next);
                 // Another process claimed the stream first, so start again.
-                look();
+                attempt();
             } else {
                 // The claim may have been written although its response was lost.
-                failOwned(failure, mutations);
+                releaseAndFail(failure, mutations);
             }
         });
     }
 
-    private SegmentRecovery recovery(StreamMetadata record) {
-        return new SegmentRecovery(ledgers, OpenOptions.DEFAULT.withLoop(loop), loop, clock, record);
+    private SegmentRecovery recovery(StreamMetadata metadata) {
+        return new SegmentRecovery(ledgers, OpenOptions.DEFAULT.withLoop(loop), loop, clock, metadata);
     }
 
-    private static @Nullable StreamException refusal(StreamMetadata record) {
-        StreamException ended = OwnerMutations.endedRefusal(record);
-        if (ended == null && !StreamMetadataFormat.writable(record)) {
+    private static @Nullable StreamException refusal(StreamMetadata metadata) {
+        StreamException ended = OwnerMutations.endedRefusal(metadata);
+        if (ended == null && !StreamMetadataFormat.writable(metadata)) {
             return new StreamException.Unsupported(
-                    "stream %s requires a writer feature that this version does not support; upgrade the client".formatted(record.name()),
+                    "stream %s requires a writer feature that this version does not support; upgrade the client"
+                            .formatted(metadata.name()),
                     null);
         }
         return ended;
@@ -201,15 +202,15 @@ final class SegmentAcquisition {
         if (mutations == null) {
             fail(failure);
         } else {
-            failOwned(failure, mutations);
+            releaseAndFail(failure, mutations);
         }
         return failure;
     }
 
     /** Fails after a claim. Releases the stream, so that its metadata does not name a process that is not writing. */
-    private void failOwned(@Nullable Throwable failure, OwnerMutations mutations) {
+    private void releaseAndFail(@Nullable Throwable failure, OwnerMutations mutations) {
         lastClaim = null;
-        StreamRecordUpdates.giveBack(records, mutations, loop);
+        OwnerMetadataUpdates.releaseStream(store, mutations, loop);
         fail(failure);
     }
 
@@ -231,11 +232,11 @@ final class SegmentAcquisition {
      * One wait for the current owner. It ends when the stream's metadata or the owner's registration changes, or after
      * a poll interval.
      */
-    private final class Wait {
+    private final class OwnerWait {
         private final List<MetaStore.Watch> watches = new ArrayList<>();
         private Loop.@Nullable Timer timer;
 
-        private void over() {
+        private void finishWait() {
             if (current != this) {
                 return;
             }
@@ -245,35 +246,38 @@ final class SegmentAcquisition {
                 timer.cancel();
             }
             deadline = Deadline.after(loop.clock(), settings.recoveryTimeout());
-            look();
+            attempt();
         }
     }
 
     /** Recovers the open segments of the previous owner in order, and determines the state at the tail. */
     private final class Recovery {
-        private static final long PAUSE_NANOS_MIN = 50_000_000;
-        private static final long PAUSE_NANOS_MAX = 2_000_000_000;
+        private static final long BACKOFF_NANOS_MIN = 50_000_000;
+        private static final long BACKOFF_NANOS_MAX = 2_000_000_000;
 
-        private final StreamMetadata record;
+        private final StreamMetadata metadata;
         private final OwnerMutations mutations;
         private final List<SegmentInfo> unended;
         private final List<SegmentEnding> endings = new ArrayList<>();
         private final SegmentRecovery recovery;
         // The read of the tail state that was started during the claim, if it is still valid.
-        private @Nullable Promise<SegmentRecovery.Tail> ahead;
+        private @Nullable Promise<SegmentRecovery.Tail> prefetchedTail;
         // The state after the last batch that recovery has found.
         private SegmentRecovery.@Nullable Tail tail;
         private long end;
         private long sealedOffset = -1;
-        private long pauseNanos = PAUSE_NANOS_MIN;
+        private long backoffNanos = BACKOFF_NANOS_MIN;
 
-        Recovery(StreamMetadata record, OwnerMutations mutations, @Nullable Promise<SegmentRecovery.Tail> ahead) {
-            this.record = record;
+        Recovery(
+                StreamMetadata metadata,
+                OwnerMutations mutations,
+                @Nullable Promise<SegmentRecovery.Tail> prefetchedTail) {
+            this.metadata = metadata;
             this.mutations = mutations;
-            this.unended = record.unended();
-            this.end = record.endOfEnded();
-            this.recovery = recovery(record);
-            this.ahead = ahead;
+            this.unended = metadata.unended();
+            this.end = metadata.endOfEnded();
+            this.recovery = recovery(metadata);
+            this.prefetchedTail = prefetchedTail;
         }
 
         void next() {
@@ -302,52 +306,52 @@ final class SegmentAcquisition {
                 finish(tail);
                 return;
             }
-            Promise<SegmentRecovery.Tail> looking = ahead == null ? recovery.tailOfEnded() : ahead;
-            ahead = null;
-            Futures.whenDone(looking, loop, (found, failure) -> {
+            Promise<SegmentRecovery.Tail> tailRead = prefetchedTail == null ? recovery.tailOfEnded() : prefetchedTail;
+            prefetchedTail = null;
+            Futures.whenDone(tailRead, loop, (found, failure) -> {
                 if (found != null) {
                     finish(found);
                 } else if (failure instanceof StreamException.DataLost lost) {
                     restartIfRewritten(lost);
                 } else {
-                    retry(record.lastEnded(), failure, this::findTail);
+                    retry(metadata.lastEnded(), failure, this::findTail);
                 }
             });
         }
 
         /** The janitor may have replaced and deleted the ledger of the last segment since the claim. */
         private void restartIfRewritten(StreamException lost) {
-            records.read(deadline)
+            store.read(deadline)
                     .onComplete(
                             latest -> {
                                 StreamException refusal = mutations.ownerRefusal(latest);
                                 if (refusal != null) {
                                     fail(refusal);
-                                } else if (latest.segments().equals(record.segments())) {
-                                    failOwned(lost, mutations);
+                                } else if (latest.segments().equals(metadata.segments())) {
+                                    releaseAndFail(lost, mutations);
                                 } else {
                                     new Recovery(latest, mutations, null).next();
                                 }
                             },
-                            unread -> failOwned(unread, mutations));
+                            readFailure -> releaseAndFail(readFailure, mutations));
         }
 
-        private void finish(SegmentRecovery.Tail behind) {
+        private void finish(SegmentRecovery.Tail finalTail) {
             if (unended.isEmpty()) {
-                acquired.complete(new Acquired(record, behind, mutations));
+                acquired.complete(new Acquired(metadata, finalTail, mutations));
                 return;
             }
-            Promise<StreamMetadata> finished = records.change(
-                    mutations.finishRecovery(endings, behind.state(), sealedOffset, clock.latestMillis()),
+            Promise<StreamMetadata> finished = store.change(
+                    mutations.finishRecovery(endings, finalTail.state(), sealedOffset, clock.latestMillis()),
                     deadline,
                     () -> true);
             Futures.whenDone(finished, loop, (changed, failure) -> {
                 if (changed == null) {
-                    failOwned(failure, mutations);
+                    releaseAndFail(failure, mutations);
                 } else if (sealedOffset >= 0) {
                     fail(OwnerMutations.endedRefusal(changed));
                 } else {
-                    acquired.complete(new Acquired(changed, behind, mutations));
+                    acquired.complete(new Acquired(changed, finalTail, mutations));
                 }
             });
         }
@@ -359,22 +363,22 @@ final class SegmentAcquisition {
         private void retry(@Nullable SegmentInfo segment, @Nullable Throwable failure, Runnable step) {
             if (failure instanceof StreamException) {
                 // Retrying does not help with damaged or lost data.
-                failOwned(failure, mutations);
+                releaseAndFail(failure, mutations);
             } else if (deadline.expired(loop.clock())) {
-                failOwned(
+                releaseAndFail(
                         new StreamException.Unavailable(
                                 Outcome.NOT_APPLIED,
                                 "stream %s could not be recovered within %s: %s%s"
                                         .formatted(
-                                                record.name(),
+                                                metadata.name(),
                                                 Durations.format(settings.recoveryTimeout()),
                                                 failure == null ? "no response" : failure.getMessage(),
                                                 recovery.advice(segment, failure)),
                                 failure),
                         mutations);
             } else {
-                loop.schedule(pauseNanos, step);
-                pauseNanos = Math.min(PAUSE_NANOS_MAX, pauseNanos * 2);
+                loop.schedule(backoffNanos, step);
+                backoffNanos = Math.min(BACKOFF_NANOS_MAX, backoffNanos * 2);
             }
         }
     }

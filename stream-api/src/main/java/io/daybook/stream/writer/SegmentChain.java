@@ -60,17 +60,17 @@ import org.slf4j.LoggerFactory;
  */
 final class SegmentChain implements OwnerLease.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentChain.class);
-    private static final long ROLL_PAUSE_NANOS = 1_000_000_000;
-    private static final long REPAIR_PAUSE_NANOS_MIN = 50_000_000;
-    private static final long REPAIR_PAUSE_NANOS_MAX = 5_000_000_000L;
+    private static final long ROLL_RETRY_NANOS = 1_000_000_000;
+    private static final long REPAIR_BACKOFF_NANOS_MIN = 50_000_000;
+    private static final long REPAIR_BACKOFF_NANOS_MAX = 5_000_000_000L;
     private static final Duration OWNER_CHECK_TIMEOUT = Duration.ofSeconds(5);
 
     private final WriterEnvironment env;
     private final Loop loop;
-    private final StreamRecordUpdates updates;
+    private final OwnerMetadataUpdates updates;
     private final SegmentLedgers ledgers;
     private final RetentionWatch retention;
-    private final Runnable onRoom;
+    private final Runnable onCapacity;
     private final BiConsumer<Function<Outcome, StreamException>, @Nullable StreamException> onEnd;
     private final AdaptiveCompression compression;
     // Written only by the loop.
@@ -90,18 +90,18 @@ final class SegmentChain implements OwnerLease.Listener {
     private @Nullable Runnable afterEndMarker;
     private @Nullable Successor successor;
     // Whether a background task is creating a successor, or storing the end of the previous segment.
-    private boolean recordBusy;
+    private boolean metadataBusy;
     // The pending results of explicit roll() calls.
     private final ArrayDeque<Promise<Void>> rolls = new ArrayDeque<>(0);
     private long rollPausedUntil;
     private Loop.@Nullable Timer rollTimer;
     // The deadline for all repairs since the last successful write; null if there has been no repair since.
-    private @Nullable Deadline repairUntil;
-    private long repairPauseNanos;
+    private @Nullable Deadline repairDeadline;
+    private long repairBackoffNanos;
     // A recovered segment that will be replaced when the background metadata task has finished.
-    private @Nullable SegmentWriter unreplaced;
+    private @Nullable SegmentWriter awaitingReplacement;
     // The batches that a failed ledger did not store, which will be sent to the next segment.
-    private List<PendingBatch> unsaved = List.of();
+    private List<PendingBatch> batchesToResend = List.of();
 
     /**
      * Creates a chain that continues the stream after {@code tail}.
@@ -112,15 +112,15 @@ final class SegmentChain implements OwnerLease.Listener {
      */
     SegmentChain(
             WriterEnvironment env,
-            StreamMetadata record,
+            StreamMetadata metadata,
             TailState tail,
-            Runnable onRoom,
+            Runnable onCapacity,
             BiConsumer<Function<Outcome, StreamException>, @Nullable StreamException> onEnd) {
         this.env = env;
         this.loop = env.loop();
-        this.updates = new StreamRecordUpdates(env.records(), loop, record, this::onRefused);
+        this.updates = new OwnerMetadataUpdates(env.metadataStore(), loop, metadata, this::onRefused);
         this.ledgers = new SegmentLedgers(env, updates);
-        this.onRoom = onRoom;
+        this.onCapacity = onCapacity;
         this.onEnd = onEnd;
         this.compression = new AdaptiveCompression(env.config().codec());
         this.committedOffset = new AtomicLong(tail.nextOffset());
@@ -128,7 +128,7 @@ final class SegmentChain implements OwnerLease.Listener {
         this.inflightBytesMax = env.settings().inflightSizeMax().bytes();
         this.sent = tail;
         this.rollPausedUntil = loop.clock().nanos();
-        this.retention = new RetentionWatch(env, record, this::onNewLimits, this::onTruncated);
+        this.retention = new RetentionWatch(env, metadata, this::onNewLimits, this::onTruncated);
         env.lease().start(this);
     }
 
@@ -154,7 +154,7 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     /** Returns whether another batch can be sent now. */
-    boolean hasRoom() {
+    boolean canSend() {
         SegmentWriter to = current;
         return state == State.WRITING
                 && to != null
@@ -226,25 +226,25 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     /** Makes {@code next} the current segment, and resends the batches that a failed ledger did not store. */
-    private void goOnIn(Successor next) {
+    private void switchTo(Successor next) {
         SegmentWriter segment = new SegmentWriter(
                 env, next, committed(), retention.limits(), committedOffset, this::onStored, this::onFailed);
-        next.ledger().onWritable(() -> loop.run(onRoom));
+        next.ledger().onWritable(() -> loop.run(onCapacity));
         watchLedger(segment);
         successor = null;
         current = segment;
         env.metrics().segments.increment();
         state = State.WRITING;
         segment.sendStart();
-        List<PendingBatch> again = unsaved;
-        unsaved = List.of();
-        again.forEach(segment::sendAgain);
+        List<PendingBatch> resend = batchesToResend;
+        batchesToResend = List.of();
+        resend.forEach(segment::resend);
         considerRollIn(segment.nanosToNextAge(loop.clock().nanos()));
         for (Promise<Void> rolled = rolls.poll(); rolled != null; rolled = rolls.poll()) {
             // A new segment satisfies these calls, even if a repair created it.
             rolled.complete(null);
         }
-        onRoom.run();
+        onCapacity.run();
         closeIfIdle();
     }
 
@@ -291,24 +291,24 @@ final class SegmentChain implements OwnerLease.Listener {
     private void onStored(SegmentWriter segment, PendingBatch batch) {
         if (!batch.header().control()) {
             // Records were stored, so the repair has succeeded.
-            repairUntil = null;
+            repairDeadline = null;
         }
         Runnable next = afterEndMarker;
         if (next != null && segment.inFlight() == 0) {
             afterEndMarker = null;
             next.run();
         } else if (state == State.WRITING) {
-            onRoom.run();
+            onCapacity.run();
             if (segment.inFlight() == 0) {
                 // A small control entry counts as success only if no records are waiting.
-                repairUntil = null;
+                repairDeadline = null;
             }
             closeIfIdle();
         }
     }
 
     private void onFailed(SegmentWriter segment, LedgerException failure) {
-        if (isOver() || segment != current) {
+        if (hasEnded() || segment != current) {
             return;
         }
         if (SegmentLedgers.takenByOther(failure)) {
@@ -329,10 +329,10 @@ final class SegmentChain implements OwnerLease.Listener {
         Futures.whenDone(ledgers.open(old, committed()), loop, (next, failure) -> {
             if (next == null) {
                 giveUp("no new segment could be opened", failure);
-            } else if (isOver()) {
+            } else if (hasEnded()) {
                 next.ledger().abandon();
             } else {
-                goOnIn(next);
+                switchTo(next);
             }
         });
     }
@@ -341,25 +341,25 @@ final class SegmentChain implements OwnerLease.Listener {
 
     private void considerRoll() {
         SegmentWriter segment = current;
-        if (state != State.WRITING || segment == null || recordBusy || closing) {
+        if (state != State.WRITING || segment == null || metadataBusy || closing) {
             return;
         }
         long now = loop.clock().nanos();
         boolean paused = now - rollPausedUntil < 0;
         Successor ready = successor;
-        boolean asked = (!rolls.isEmpty() && segment.hasData()) || segment.rollRequired();
-        if (asked || segment.isFull(now)) {
-            if ((ready != null || !paused) && (asked || env.rollBudget().tryTake())) {
+        boolean forced = (!rolls.isEmpty() && segment.hasData()) || segment.rollRequired();
+        if (forced || segment.isFull(now)) {
+            if ((ready != null || !paused) && (forced || env.rollBudget().tryAcquire())) {
                 if (ready != null) {
-                    sendEnd(segment, ready, () -> goOnAndRecord(ready, segment));
+                    sendEnd(segment, ready, () -> switchThenUpdateMetadata(ready, segment));
                 } else {
-                    makeSuccessor(ledgers.create());
+                    awaitSuccessor(ledgers.create());
                 }
             } else {
-                considerRollIn(ROLL_PAUSE_NANOS);
+                considerRollIn(ROLL_RETRY_NANOS);
             }
         } else if (ready == null && !paused && segment.isHalfFull(now)) {
-            makeSuccessor(ledgers.prepare());
+            awaitSuccessor(ledgers.prepare());
         }
     }
 
@@ -385,52 +385,52 @@ final class SegmentChain implements OwnerLease.Listener {
         }
         SegmentWriter segment = segment();
         rollTimer = loop.schedule(nanos, () -> {
-            if (segment == current && !isOver()) {
+            if (segment == current && !hasEnded()) {
                 considerRoll();
-                considerRollIn(Math.max(segment.nanosToNextAge(loop.clock().nanos()), ROLL_PAUSE_NANOS));
+                considerRollIn(Math.max(segment.nanosToNextAge(loop.clock().nanos()), ROLL_RETRY_NANOS));
             }
         });
     }
 
     /** Waits in the background for a successor that is being created. Appends continue in the current segment. */
-    private void makeSuccessor(Promise<Successor> making) {
-        recordBusy = true;
-        Futures.whenDone(making, loop, (made, failure) -> {
-            if (made == null) {
+    private void awaitSuccessor(Promise<Successor> creation) {
+        metadataBusy = true;
+        Futures.whenDone(creation, loop, (created, failure) -> {
+            if (created == null) {
                 // Keep writing to the current segment, and try again later.
-                rollPausedUntil = loop.clock().nanos() + ROLL_PAUSE_NANOS;
-            } else if (isOver()) {
-                made.ledger().abandon();
-            } else if (made.listed()) {
-                successor = made;
+                rollPausedUntil = loop.clock().nanos() + ROLL_RETRY_NANOS;
+            } else if (hasEnded()) {
+                created.ledger().abandon();
+            } else if (created.listed()) {
+                successor = created;
             } else if (state != State.WRITING || closing || !segment().writable()) {
-                ledgers.discard(made.ledger());
+                ledgers.discard(created.ledger());
             } else {
                 // An unlisted successor is created only when the roll is due, so roll now.
-                successor = made;
-                recordBusy = false;
+                successor = created;
+                metadataBusy = false;
                 SegmentWriter old = segment();
-                sendEnd(old, null, () -> recordAndGoOn(made, old));
+                sendEnd(old, null, () -> updateMetadataThenSwitch(created, old));
                 return;
             }
-            onRecordIdle();
+            onMetadataIdle();
         });
     }
 
     /** Continues the steps that were waiting for the background metadata task. */
-    private void onRecordIdle() {
-        recordBusy = false;
-        SegmentWriter failed = unreplaced;
-        if (isOver()) {
+    private void onMetadataIdle() {
+        metadataBusy = false;
+        SegmentWriter failed = awaitingReplacement;
+        if (hasEnded()) {
             return;
         }
         if (failed != null) {
-            unreplaced = null;
+            awaitingReplacement = null;
             replace(failed);
             return;
         }
         if (!rolls.isEmpty() || rollPausedUntil - loop.clock().nanos() > 0) {
-            considerRollIn(ROLL_PAUSE_NANOS);
+            considerRollIn(ROLL_RETRY_NANOS);
         }
         considerRoll();
         closeIfIdle();
@@ -450,35 +450,35 @@ final class SegmentChain implements OwnerLease.Listener {
         }
     }
 
-    private void goOnAndRecord(Successor listed, SegmentWriter old) {
+    private void switchThenUpdateMetadata(Successor listed, SegmentWriter old) {
         // Set first, because the batches that switchTo sends may make another roll due.
-        recordBusy = true;
-        goOnIn(listed);
+        metadataBusy = true;
+        switchTo(listed);
         if (!old.recovered()) {
             // Lets tailing readers see the end marker without waiting for the close of the ledger.
             old.ledger().advanceLastAddConfirmed();
         }
-        closeAndRecord(
+        closeAndUpdateMetadata(
                 old,
                 end -> env.mutations().completeRoll(end, listed.seq(), old.committed(), env.nowMillis()),
-                this::onRecordIdle);
+                this::onMetadataIdle);
     }
 
-    private void recordAndGoOn(Successor unlisted, SegmentWriter old) {
+    private void updateMetadataThenSwitch(Successor unlisted, SegmentWriter old) {
         state = State.SWITCHING;
-        closeAndRecord(
+        closeAndUpdateMetadata(
                 old,
                 end -> env.mutations()
                         .replaceSegment(
                                 end, unlisted.seq(), unlisted.ledger().ledger(), old.committed(), env.nowMillis()),
-                () -> goOnIn(unlisted));
+                () -> switchTo(unlisted));
     }
 
     /**
      * Closes the ledger of {@code ended}, applies the mutation that {@code change} creates for its end, and then runs
      * {@code then} unless the writer has stopped.
      */
-    private void closeAndRecord(SegmentWriter ended, Function<SegmentEnding, Mutation> change, Runnable then) {
+    private void closeAndUpdateMetadata(SegmentWriter ended, Function<SegmentEnding, Mutation> change, Runnable then) {
         Futures.whenDone(ledgers.close(ended), loop, (closed, failure) -> {
             if (failure == null) {
                 updateMetadata(() -> change.apply(ended.ending()), then);
@@ -491,10 +491,10 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     private void updateMetadata(Supplier<Mutation> change, Runnable then) {
-        Futures.whenDone(updates.submit(change), loop, (record, refused) -> {
-            if (record == null) {
+        Futures.whenDone(updates.submit(change), loop, (metadata, refused) -> {
+            if (metadata == null) {
                 giveUp("the stream's metadata could not be updated", refused);
-            } else if (!isOver()) {
+            } else if (!hasEnded()) {
                 then.run();
             }
         });
@@ -509,30 +509,30 @@ final class SegmentChain implements OwnerLease.Listener {
     private void repair(SegmentWriter failed) {
         state = State.REPAIRING;
         env.metrics().repairs.increment();
-        Deadline until = repairUntil;
+        Deadline until = repairDeadline;
         if (until != null) {
             // The previous repair did not help, so back off first.
             recoverLater(failed, until, null);
             return;
         }
-        Duration patience = env.settings().repairGiveUp();
-        Deadline first = env.deadline(patience);
-        repairUntil = first;
-        repairPauseNanos = REPAIR_PAUSE_NANOS_MIN;
-        loop.schedule(patience.toNanos(), () -> {
-            if (repairUntil == first) {
-                giveUp("nothing could be stored for %s".formatted(Durations.format(patience)), null);
+        Duration timeout = env.settings().repairGiveUp();
+        Deadline first = env.deadline(timeout);
+        repairDeadline = first;
+        repairBackoffNanos = REPAIR_BACKOFF_NANOS_MIN;
+        loop.schedule(timeout.toNanos(), () -> {
+            if (repairDeadline == first) {
+                giveUp("nothing could be stored for %s".formatted(Durations.format(timeout)), null);
             }
         });
         recover(failed, first);
     }
 
     private void recover(SegmentWriter failed, Deadline until) {
-        if (isOver()) {
+        if (hasEnded()) {
             return;
         }
         Futures.whenDone(ledgers.recover(failed), loop, (lastEntry, failure) -> {
-            if (isOver()) {
+            if (hasEnded()) {
                 return;
             }
             if (lastEntry != null) {
@@ -572,8 +572,8 @@ final class SegmentChain implements OwnerLease.Listener {
             giveUp("ledger %s failed and could not be recovered".formatted(ledger), failure);
             return;
         }
-        loop.schedule(repairPauseNanos, () -> recover(failed, until));
-        repairPauseNanos = Math.min(REPAIR_PAUSE_NANOS_MAX, repairPauseNanos * 2);
+        loop.schedule(repairBackoffNanos, () -> recover(failed, until));
+        repairBackoffNanos = Math.min(REPAIR_BACKOFF_NANOS_MAX, repairBackoffNanos * 2);
     }
 
     private void onRecovered(SegmentWriter failed, long lastEntry) {
@@ -583,11 +583,11 @@ final class SegmentChain implements OwnerLease.Listener {
             // The end marker was stored, and no batch follows it, so the roll or close has already continued.
             return;
         }
-        unsaved = rest;
+        batchesToResend = rest;
         afterEndMarker = null;
         dropUnlistedSuccessor();
-        if (recordBusy) {
-            unreplaced = failed;
+        if (metadataBusy) {
+            awaitingReplacement = failed;
         } else {
             replace(failed);
         }
@@ -596,7 +596,7 @@ final class SegmentChain implements OwnerLease.Listener {
     private void replace(SegmentWriter failed) {
         Successor listed = successor;
         if (listed != null) {
-            goOnAndRecord(listed, failed);
+            switchThenUpdateMetadata(listed, failed);
         } else {
             open(failed);
         }
@@ -613,17 +613,17 @@ final class SegmentChain implements OwnerLease.Listener {
 
     private void closeIfIdle() {
         SegmentWriter last = current;
-        if (!closing || recordBusy) {
+        if (!closing || metadataBusy) {
             return;
         }
         if (last == null && state == State.EMPTY) {
             release();
-            updateMetadata(() -> lastChange(null), this::endInGoodOrder);
+            updateMetadata(() -> lastChange(null), this::endGracefully);
         } else if (last != null && state == State.WRITING && last.inFlight() == 0) {
             last.sendSnapshot(sent);
             sendEnd(last, null, () -> {
                 release();
-                closeAndRecord(last, this::lastChange, this::endInGoodOrder);
+                closeAndUpdateMetadata(last, this::lastChange, this::endGracefully);
             });
         }
     }
@@ -643,21 +643,21 @@ final class SegmentChain implements OwnerLease.Listener {
                 : env.mutations().release(last, committed(), false, env.nowMillis());
     }
 
-    private void endInGoodOrder() {
+    private void endGracefully() {
         end(sealing ? env::sealedFailure : env::closedFailure, null, false);
     }
 
-    private boolean isOver() {
+    private boolean hasEnded() {
         return state == State.ENDED;
     }
 
     /** Runs {@code then} if the stream's metadata still names this writer, and ends the writer otherwise. */
     private void ifStillOwner(Runnable then) {
-        if (isOver()) {
+        if (hasEnded()) {
             return;
         }
         StreamMetadata known = knownMetadata();
-        Promise<StreamMetadata> read = env.records().read(env.deadline(OWNER_CHECK_TIMEOUT));
+        Promise<StreamMetadata> read = env.metadataStore().read(env.deadline(OWNER_CHECK_TIMEOUT));
         Async.withTimeout(loop, OWNER_CHECK_TIMEOUT, "reading the stream's metadata", read)
                 .onComplete(
                         metadata -> {
@@ -667,7 +667,7 @@ final class SegmentChain implements OwnerLease.Listener {
                                 onRolledBack(rollback);
                             } else if (refusal != null) {
                                 onRefused(refusal);
-                            } else if (!isOver()) {
+                            } else if (!hasEnded()) {
                                 then.run();
                             }
                         },
@@ -676,12 +676,12 @@ final class SegmentChain implements OwnerLease.Listener {
 
     @Override
     public StreamMetadata knownMetadata() {
-        return updates.record();
+        return updates.metadata();
     }
 
     @Override
     public void onRolledBack(MetadataRollback rollback) {
-        if (rollback.onlyItsEnd()) {
+        if (rollback.onlyReopened()) {
             // No record is lost: the next owner or the janitor recovers all segments that are listed as open.
             giveUp(
                     "the metadata went back to an earlier state, as after a restore, in which segment %d is open"
@@ -708,19 +708,19 @@ final class SegmentChain implements OwnerLease.Listener {
             onRefused(deleted);
             return;
         }
-        Function<Outcome, StreamException> why = outcome -> new StreamException.OwnershipLost(
+        Function<Outcome, StreamException> failureFactory = outcome -> new StreamException.OwnershipLost(
                 outcome,
                 null,
                 "stream %s: another process closed the ledger of epoch %d, and the owner is unknown (%s); open a new writer to continue"
                         .formatted(env.name(), env.mutations().epoch(), failure.getMessage()));
-        end(why, why.apply(Outcome.NOT_APPLIED), true);
+        end(failureFactory, failureFactory.apply(Outcome.NOT_APPLIED), true);
     }
 
     /** Stops the writer because the stream has another owner, or is sealed or deleted. */
     @Override
     public void onRefused(StreamException refusal) {
-        Function<Outcome, StreamException> why = outcome -> WriterEnvironment.refused(refusal, outcome);
-        end(why, why.apply(Outcome.NOT_APPLIED), false);
+        Function<Outcome, StreamException> failureFactory = outcome -> WriterEnvironment.refused(refusal, outcome);
+        end(failureFactory, failureFactory.apply(Outcome.NOT_APPLIED), false);
     }
 
     @Override
@@ -738,16 +738,16 @@ final class SegmentChain implements OwnerLease.Listener {
      * Stops the writer with Unavailable, and releases the stream without closing its segment. The next owner recovers
      * that segment.
      */
-    private void giveUp(String what, @Nullable Throwable cause) {
-        if (isOver()) {
+    private void giveUp(String reason, @Nullable Throwable cause) {
+        if (hasEnded()) {
             return;
         }
-        Function<Outcome, StreamException> why = outcome -> new StreamException.Unavailable(
+        Function<Outcome, StreamException> failureFactory = outcome -> new StreamException.Unavailable(
                 outcome,
                 "the writer of stream %s gave up, since %s%s; open another"
-                        .formatted(env.name(), what, cause == null ? "" : ": " + cause.getMessage()),
+                        .formatted(env.name(), reason, cause == null ? "" : ": " + cause.getMessage()),
                 cause);
-        end(why, why.apply(Outcome.UNKNOWN), true);
+        end(failureFactory, failureFactory.apply(Outcome.UNKNOWN), true);
     }
 
     /**
@@ -758,7 +758,10 @@ final class SegmentChain implements OwnerLease.Listener {
      * @param releaseStream whether to remove this owner from the metadata without closing the segment. The next owner
      *     then recovers the segment without waiting for this process to exit.
      */
-    void end(Function<Outcome, StreamException> why, @Nullable StreamException told, boolean unfinished) {
+    void end(
+            Function<Outcome, StreamException> failureFactory,
+            @Nullable StreamException closeFailure,
+            boolean releaseStream) {
         if (state == State.ENDED) {
             return;
         }
@@ -769,20 +772,20 @@ final class SegmentChain implements OwnerLease.Listener {
             successor.ledger().abandon();
         }
         for (Promise<Void> rolled = rolls.poll(); rolled != null; rolled = rolls.poll()) {
-            rolled.completeExceptionally(why.apply(Outcome.NOT_APPLIED));
+            rolled.completeExceptionally(failureFactory.apply(Outcome.NOT_APPLIED));
         }
-        List<PendingBatch> inFlight = new ArrayList<>(unsaved);
-        unsaved = List.of();
+        List<PendingBatch> inFlight = new ArrayList<>(batchesToResend);
+        batchesToResend = List.of();
         if (current != null) {
             inFlight.addAll(current.giveUp());
             current.ledger().onWritable(null);
             current.ledger().abandon();
         }
-        inFlight.forEach(batch -> batch.fail(why, Outcome.UNKNOWN));
-        if (unfinished) {
-            StreamRecordUpdates.giveBack(env.records(), env.mutations(), loop);
+        inFlight.forEach(batch -> batch.fail(failureFactory, Outcome.UNKNOWN));
+        if (releaseStream) {
+            OwnerMetadataUpdates.releaseStream(env.metadataStore(), env.mutations(), loop);
         }
-        onEnd.accept(why, told);
+        onEnd.accept(failureFactory, closeFailure);
     }
 
     private void stop() {

@@ -44,17 +44,17 @@ public final class SegmentLedgers {
     // The keys of a ledger's custom metadata.
     private static final String STREAM = "daybook.stream";
     private static final String EPOCH = "daybook.epoch";
-    private static final long OPEN_PAUSE_NANOS_MIN = 50_000_000;
-    private static final long OPEN_PAUSE_NANOS_MAX = 2_000_000_000;
-    private static final long CLOSE_PAUSE_NANOS = 200_000_000;
+    private static final long OPEN_BACKOFF_NANOS_MIN = 50_000_000;
+    private static final long OPEN_BACKOFF_NANOS_MAX = 2_000_000_000;
+    private static final long CLOSE_RETRY_NANOS = 200_000_000;
 
     private final WriterEnvironment env;
     private final Loop loop;
-    private final StreamRecordUpdates updates;
+    private final OwnerMetadataUpdates updates;
     private final OpenOptions options;
     private boolean stopped;
 
-    SegmentLedgers(WriterEnvironment env, StreamRecordUpdates updates) {
+    SegmentLedgers(WriterEnvironment env, OwnerMetadataUpdates updates) {
         this.env = env;
         this.loop = env.loop();
         this.updates = updates;
@@ -74,34 +74,38 @@ public final class SegmentLedgers {
      */
     Promise<Successor> open(@Nullable SegmentWriter old, TailState from) {
         Promise<Successor> opened = loop.promise();
-        open(old, from, env.deadline(env.settings().repairGiveUp()), OPEN_PAUSE_NANOS_MIN, opened);
+        open(old, from, env.deadline(env.settings().repairGiveUp()), OPEN_BACKOFF_NANOS_MIN, opened);
         return opened;
     }
 
     private void open(
-            @Nullable SegmentWriter old, TailState from, Deadline deadline, long pause, Promise<Successor> opened) {
-        Futures.whenDone(create(), loop, (made, failure) -> {
-            if (made == null) {
-                boolean firstAttempt = pause == OPEN_PAUSE_NANOS_MIN;
+            @Nullable SegmentWriter old,
+            TailState from,
+            Deadline deadline,
+            long backoffNanos,
+            Promise<Successor> opened) {
+        Futures.whenDone(create(), loop, (created, failure) -> {
+            if (created == null) {
+                boolean firstAttempt = backoffNanos == OPEN_BACKOFF_NANOS_MIN;
                 if (firstAttempt && !stopped && failure != null) {
                     LOG.warn(
                             "stream={} cannot open a segment; appends wait while it retries: {}",
                             env.name(),
                             failure.getMessage());
                 }
-                openLater(old, from, deadline, pause, opened, failure);
+                openLater(old, from, deadline, backoffNanos, opened, failure);
                 return;
             }
-            LedgerId ledger = made.ledger().ledger();
+            LedgerId ledger = created.ledger().ledger();
             Promise<StreamMetadata> listed = updates.submit(() -> old == null
-                    ? env.mutations().openSegment(made.seq(), ledger, from.nextOffset(), env.nowMillis())
-                    : env.mutations().replaceSegment(old.ending(), made.seq(), ledger, from, env.nowMillis()));
-            Futures.whenDone(listed, loop, (record, refused) -> {
-                if (record == null) {
-                    discard(made.ledger());
-                    openLater(old, from, deadline, pause, opened, refused);
+                    ? env.mutations().openSegment(created.seq(), ledger, from.nextOffset(), env.nowMillis())
+                    : env.mutations().replaceSegment(old.ending(), created.seq(), ledger, from, env.nowMillis()));
+            Futures.whenDone(listed, loop, (streamMetadata, refused) -> {
+                if (streamMetadata == null) {
+                    discard(created.ledger());
+                    openLater(old, from, deadline, backoffNanos, opened, refused);
                 } else {
-                    opened.complete(new Successor(made.seq(), made.ledger(), true));
+                    opened.complete(new Successor(created.seq(), created.ledger(), true));
                 }
             });
         });
@@ -111,37 +115,38 @@ public final class SegmentLedgers {
             @Nullable SegmentWriter old,
             TailState from,
             Deadline deadline,
-            long pause,
+            long backoffNanos,
             Promise<Successor> opened,
             @Nullable Throwable failure) {
         if (stopped || deadline.expired(loop.clock())) {
             opened.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
         } else {
-            long next = Math.min(OPEN_PAUSE_NANOS_MAX, pause * 2);
-            loop.schedule(pause, () -> open(old, from, deadline, next, opened));
+            long next = Math.min(OPEN_BACKOFF_NANOS_MAX, backoffNanos * 2);
+            loop.schedule(backoffNanos, () -> open(old, from, deadline, next, opened));
         }
     }
 
     /** Creates a ledger and lists it as the next segment, ahead of a roll. Does not retry. */
     Promise<Successor> prepare() {
         Promise<Successor> prepared = loop.promise();
-        Futures.whenDone(create(), loop, (made, failure) -> {
-            if (made == null) {
+        Futures.whenDone(create(), loop, (created, failure) -> {
+            if (created == null) {
                 prepared.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
                 return;
             }
-            LedgerWriter ledger = made.ledger();
+            LedgerWriter ledger = created.ledger();
             // Makes the bookies load the ledger's metadata now. Otherwise the first records would wait for that,
             // possibly during a ZooKeeper outage.
             ledger.advanceLastAddConfirmed();
             Promise<StreamMetadata> listed =
-                    updates.submit(() -> env.mutations().addNext(made.seq(), ledger.ledger(), env.nowMillis()));
-            Futures.whenDone(listed, loop, (record, refused) -> {
-                if (record == null) {
+                    updates.submit(() -> env.mutations().addNext(created.seq(), ledger.ledger(), env.nowMillis()));
+            Futures.whenDone(listed, loop, (streamMetadata, refused) -> {
+                if (streamMetadata == null) {
                     discard(ledger);
-                    prepared.completeExceptionally(refused == null ? new IllegalStateException("no response") : refused);
+                    prepared.completeExceptionally(
+                            refused == null ? new IllegalStateException("no response") : refused);
                 } else {
-                    prepared.complete(new Successor(made.seq(), ledger, true));
+                    prepared.complete(new Successor(created.seq(), ledger, true));
                 }
             });
         });
@@ -153,26 +158,26 @@ public final class SegmentLedgers {
      * reconstructed from its ledgers. Does not retry.
      */
     Promise<Successor> create() {
-        long seq = updates.record().nextSeq();
-        LedgerOptions marked = options(
+        long seq = updates.metadata().nextSeq();
+        LedgerOptions ledgerOptions = options(
                         env.namespace(),
                         env.stream(),
                         env.config(),
                         seq,
                         env.mutations().epoch())
                 .withLoop(loop);
-        Promise<Successor> made = loop.promise();
-        Futures.whenDone(env.ledgers().create(marked), loop, (ledger, failure) -> {
+        Promise<Successor> created = loop.promise();
+        Futures.whenDone(env.ledgers().create(ledgerOptions), loop, (ledger, failure) -> {
             if (ledger == null) {
-                made.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
+                created.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
             } else if (stopped) {
                 discard(ledger);
-                made.completeExceptionally(writerEnded());
+                created.completeExceptionally(writerEnded());
             } else {
-                made.complete(new Successor(seq, ledger, false));
+                created.complete(new Successor(seq, ledger, false));
             }
         });
-        return made;
+        return created;
     }
 
     /** Returns the options of a segment's ledger, with the custom metadata that names the segment. */
@@ -183,11 +188,11 @@ public final class SegmentLedgers {
                 .withPassword(Password.EMPTY)
                 .withCustom(Map.of(
                         STREAM,
-                        number(stream.value()),
+                        toBytes(stream.value()),
                         "daybook.seq",
-                        number(seq),
+                        toBytes(seq),
                         EPOCH,
-                        number(epoch),
+                        toBytes(epoch),
                         LedgerMetadata.NAMESPACE,
                         namespace.getBytes(UTF_8)));
     }
@@ -225,7 +230,7 @@ public final class SegmentLedgers {
                 return;
             }
             if (last == null) {
-                loop.schedule(CLOSE_PAUSE_NANOS, () -> closeByRecovery(segment, closed));
+                loop.schedule(CLOSE_RETRY_NANOS, () -> closeByRecovery(segment, closed));
                 return;
             }
             checkEnd(segment, last);
@@ -299,11 +304,11 @@ public final class SegmentLedgers {
     void discard(LedgerWriter ledger) {
         ledger.abandon();
         LedgerId id = ledger.ledger();
-        Futures.whenDone(updates.read(), loop, (record, failure) -> {
-            if (record != null && !record.references(id)) {
-                Futures.whenDone(env.ledgers().delete(id, options), loop, (deleted, undeleted) -> {
-                    if (undeleted != null) {
-                        LOG.warn("an unused ledger was not deleted: {} ledger={}", undeleted.getMessage(), id);
+        Futures.whenDone(updates.read(), loop, (streamMetadata, failure) -> {
+            if (streamMetadata != null && !streamMetadata.references(id)) {
+                Futures.whenDone(env.ledgers().delete(id, options), loop, (deleted, deleteFailure) -> {
+                    if (deleteFailure != null) {
+                        LOG.warn("an unused ledger was not deleted: {} ledger={}", deleteFailure.getMessage(), id);
                     }
                 });
             } else if (failure != null) {
@@ -325,7 +330,7 @@ public final class SegmentLedgers {
      */
     public static CompletableFuture<LedgerReader> takeOver(
             LedgerClient ledgers, StreamId stream, SegmentInfo segment, OpenOptions options) {
-        return ifOf(stream, segment.ledger(), ledgers, () -> ledgers.openAndRecover(segment.ledger(), options));
+        return ifOwnedBy(stream, segment.ledger(), ledgers, () -> ledgers.openAndRecover(segment.ledger(), options));
     }
 
     /**
@@ -334,7 +339,7 @@ public final class SegmentLedgers {
      */
     public static CompletableFuture<Void> delete(
             LedgerClient ledgers, StreamId stream, LedgerId ledger, OpenOptions options) {
-        return ifOf(stream, ledger, ledgers, () -> ledgers.deleteUnrecoverable(ledger, options))
+        return ifOwnedBy(stream, ledger, ledgers, () -> ledgers.deleteUnrecoverable(ledger, options))
                 .handle((deleted, failure) -> {
                     if (failure != null && !(Futures.cause(failure) instanceof LedgerException.NoSuchLedger)) {
                         throw new CompletionException(Futures.cause(failure));
@@ -344,19 +349,19 @@ public final class SegmentLedgers {
     }
 
     /** The stream for which a ledger was created, and the ownership epoch of the writer that created it. */
-    public record Maker(StreamId stream, long epoch) {}
+    public record Creator(StreamId stream, long epoch) {}
 
     /**
      * Returns the creator of a ledger. Returns null if the ledger was not created for a stream of {@code namespace}, or
      * was created by a version that does not record the namespace.
      */
-    public static @Nullable Maker maker(LedgerMetadata metadata, String namespace) {
+    public static @Nullable Creator creator(LedgerMetadata metadata, String namespace) {
         Map<String, byte[]> custom = metadata.custom();
         byte[] stream = custom.get(STREAM);
         byte[] epoch = custom.get(EPOCH);
-        boolean ours = Arrays.equals(custom.get(LedgerMetadata.NAMESPACE), namespace.getBytes(UTF_8));
-        return ours && stream != null && epoch != null
-                ? new Maker(
+        boolean sameNamespace = Arrays.equals(custom.get(LedgerMetadata.NAMESPACE), namespace.getBytes(UTF_8));
+        return sameNamespace && stream != null && epoch != null
+                ? new Creator(
                         new StreamId(ByteBuffer.wrap(stream).getLong()),
                         ByteBuffer.wrap(epoch).getLong())
                 : null;
@@ -367,17 +372,17 @@ public final class SegmentLedgers {
      * Stream metadata can outlive a cluster that is initialized again at the same ZooKeeper path. Ledger ids then
      * restart at 0, so the id in a segment may refer to a ledger that another stream is using.
      */
-    private static <T> CompletableFuture<T> ifOf(
+    private static <T> CompletableFuture<T> ifOwnedBy(
             StreamId stream, LedgerId ledger, LedgerClient ledgers, Supplier<CompletableFuture<T>> step) {
         return ledgers.metadata(ledger)
-                .thenCompose(metadata -> Arrays.equals(metadata.custom().get(STREAM), number(stream.value()))
+                .thenCompose(metadata -> Arrays.equals(metadata.custom().get(STREAM), toBytes(stream.value()))
                         ? step.get()
                         : CompletableFuture.failedFuture(new LedgerException.NoSuchLedger(
                                 "ledger %s is gone: the ledger that now has this id belongs to another stream or application"
                                         .formatted(ledger))));
     }
 
-    private static byte[] number(long value) {
+    private static byte[] toBytes(long value) {
         return ByteBuffer.allocate(Long.BYTES).putLong(value).array();
     }
 }

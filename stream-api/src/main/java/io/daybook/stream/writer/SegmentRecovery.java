@@ -45,16 +45,16 @@ final class SegmentRecovery {
     private final OpenOptions options;
     private final Loop loop;
     private final CheckedClock clock;
-    private final StreamMetadata record;
+    private final StreamMetadata metadata;
     private final Deadline lostProducersDeadline;
 
-    SegmentRecovery(LedgerClient ledgers, OpenOptions options, Loop loop, CheckedClock clock, StreamMetadata record) {
+    SegmentRecovery(LedgerClient ledgers, OpenOptions options, Loop loop, CheckedClock clock, StreamMetadata metadata) {
         this.clock = clock;
         this.lostProducersDeadline = Deadline.after(clock, LOST_PRODUCERS_TIMEOUT);
         this.ledgers = ledgers;
         this.options = options;
         this.loop = loop;
-        this.record = record;
+        this.metadata = metadata;
     }
 
     /**
@@ -64,35 +64,36 @@ final class SegmentRecovery {
      * @param last the state after the segment's last batch, or null if its ledger is empty
      * @param sealedOffset the offset at which the segment seals the stream, or −1
      */
-    record Found(SegmentEnding ending, @Nullable Tail last, long sealedOffset) {}
+    record RecoveredSegment(SegmentEnding ending, @Nullable Tail last, long sealedOffset) {}
 
     /** The state that the next batch continues from. */
     record Tail(TailState state, ProducerTable producers) {}
 
     /** Fences and closes the ledger of {@code segment}, which must start at offset {@code start}. */
-    Promise<Found> recover(SegmentInfo segment, long start) {
-        Promise<Found> found = loop.promise();
-        Futures.whenDone(SegmentLedgers.takeOver(ledgers, record.id(), segment, options), loop, (reader, failure) -> {
+    Promise<RecoveredSegment> recover(SegmentInfo segment, long start) {
+        Promise<RecoveredSegment> found = loop.promise();
+        Futures.whenDone(SegmentLedgers.takeOver(ledgers, metadata.id(), segment, options), loop, (reader, failure) -> {
             if (reader == null) {
-                found.completeExceptionally(unlessGone(segment, failure));
+                found.completeExceptionally(translateFailure(segment, failure));
                 return;
             }
             long last = reader.lastAddConfirmed();
             if (last < 0) {
                 reader.close();
-                found.complete(
-                        new Found(new SegmentEnding(segment.seq(), start, start, -1, 0, 0, 0, 0, true), null, -1));
+                found.complete(new RecoveredSegment(
+                        new SegmentEnding(segment.seq(), start, start, -1, 0, 0, 0, 0, true), null, -1));
                 return;
             }
             long length = reader.metadata().length();
-            CompletableFuture<Found> examined = bothEnds(reader, last).thenCompose(ends -> {
-                try (ends) {
-                    return examine(segment, start, last, length, ends, reader);
-                }
-            });
-            Futures.whenDone(examined, loop, (result, unread) -> {
+            CompletableFuture<RecoveredSegment> examined = readFirstAndLast(reader, last)
+                    .thenCompose(ends -> {
+                        try (ends) {
+                            return examine(segment, start, last, length, ends, reader);
+                        }
+                    });
+            Futures.whenDone(examined, loop, (result, readFailure) -> {
                 reader.close();
-                complete(found, result, segment, unread);
+                complete(found, result, segment, readFailure);
             });
         });
         return found;
@@ -102,13 +103,13 @@ final class SegmentRecovery {
         if (value != null) {
             promise.complete(value);
         } else {
-            promise.completeExceptionally(unlessGone(segment, failure));
+            promise.completeExceptionally(translateFailure(segment, failure));
         }
     }
 
     /** Finds the state after the last closed or lost segment, or the initial state if there is none. */
     Promise<Tail> tailOfEnded() {
-        SegmentInfo last = record.lastEnded();
+        SegmentInfo last = metadata.lastEnded();
         if (last != null && last.state() == SegmentInfo.State.LOST) {
             // The segment with the producer snapshot may be on the same lost bookies, and must not block the stream.
             return Retry.until(
@@ -120,9 +121,9 @@ final class SegmentRecovery {
                     .recover(Exception.class, failure -> {
                         LOG.warn(
                                 "stream {} forgets its producers, because segment {} is lost; a retried append may be stored twice",
-                                record.name(),
+                                metadata.name(),
                                 last.seq());
-                        LOG.debug("cannot read the producers of stream {}", record.name(), failure);
+                        LOG.debug("cannot read the producers of stream {}", metadata.name(), failure);
                         return recordedTail(new ProducerTable(clock));
                     });
         }
@@ -139,18 +140,19 @@ final class SegmentRecovery {
                     ? loop.completed(recordedTail(new ProducerTable(clock)))
                     : tailOfClosed(segment);
         }
-        int index = record.segments().indexOf(segment);
-        while (index > 0 && record.segments().get(index).state() == SegmentInfo.State.LOST) {
+        int index = metadata.segments().indexOf(segment);
+        while (index > 0 && metadata.segments().get(index).state() == SegmentInfo.State.LOST) {
             index--;
         }
-        SegmentInfo source = record.segments().get(index);
+        SegmentInfo source = metadata.segments().get(index);
         return (source.state() == SegmentInfo.State.LOST ? tailAt(source, 0) : tailAfter(source))
                 .thenApply(found -> recordedTail(found.producers()));
     }
 
     private Tail recordedTail(ProducerTable producers) {
-        TailState known = record.tail();
-        return new Tail(new TailState(record.endOfEnded(), known.timestamp(), known.txid(), known.fence()), producers);
+        TailState known = metadata.tail();
+        return new Tail(
+                new TailState(metadata.endOfEnded(), known.timestamp(), known.txid(), known.fence()), producers);
     }
 
     /**
@@ -189,7 +191,7 @@ final class SegmentRecovery {
                 .thenCompose(reader -> loop.adopt(reader.readUnconfirmed(entry, entry))
                         .thenCompose(entries -> tailAt(segment, entry, entries, reader))
                         .whenComplete((tail, failure) -> reader.close()))
-                .recoverWith(LedgerException.class, failure -> loop.failed(unlessGone(segment, failure)));
+                .recoverWith(LedgerException.class, failure -> loop.failed(translateFailure(segment, failure)));
     }
 
     private Promise<Tail> tailAt(SegmentInfo segment, long entry, LedgerEntries entries, LedgerReader reader) {
@@ -199,7 +201,7 @@ final class SegmentRecovery {
             long expected = segment.state() == SegmentInfo.State.LOST ? segment.startOffset() : segment.endOffset();
             require(
                     segment,
-                    header.streamId() == record.id().value() && header.endOffset() == expected,
+                    header.streamId() == metadata.id().value() && header.endOffset() == expected,
                     "its entry %d ends at %d".formatted(entry, header.endOffset()));
             TailState state = TailState.after(header);
             // A later segment without records may have raised the fencing token, and is no longer listed.
@@ -207,13 +209,13 @@ final class SegmentRecovery {
                     state.nextOffset(),
                     Math.max(state.timestamp(), segment.maxTimestamp()),
                     state.txid(),
-                    Math.max(state.fence(), record.tail().fence()));
+                    Math.max(state.fence(), metadata.tail().fence()));
             return ProducerReplay.read(reader, loop, clock, header, entry)
                     .thenApply(producers -> new Tail(fenced, producers));
         }
     }
 
-    private CompletableFuture<LedgerEntries> bothEnds(LedgerReader reader, long last) {
+    private CompletableFuture<LedgerEntries> readFirstAndLast(LedgerReader reader, long last) {
         CompletableFuture<LedgerEntries> first = reader.read(0, 0);
         return last == 0
                 ? first
@@ -227,7 +229,7 @@ final class SegmentRecovery {
                 }));
     }
 
-    private CompletableFuture<Found> examine(
+    private CompletableFuture<RecoveredSegment> examine(
             SegmentInfo segment, long start, long lastEntry, long length, LedgerEntries ends, LedgerReader reader) {
         long startTimestamp;
         long startBytes = ends.entries().get(0).length();
@@ -236,7 +238,7 @@ final class SegmentRecovery {
             require(
                     segment,
                     opening instanceof ControlRecord.SegmentStart s
-                            && s.streamId() == record.id().value()
+                            && s.streamId() == metadata.id().value()
                             && s.seq() == segment.seq()
                             && s.from().nextOffset() == start,
                     "its first entry is not the start of this segment at offset " + start);
@@ -246,7 +248,7 @@ final class SegmentRecovery {
             BatchHeader header = last.header();
             require(
                     segment,
-                    header.streamId() == record.id().value()
+                    header.streamId() == metadata.id().value()
                             && header.seq() == segment.seq()
                             && header.endOffset() >= start,
                     "its last entry belongs to another stream or segment: " + last);
@@ -256,7 +258,7 @@ final class SegmentRecovery {
                 if (control instanceof ControlRecord.Unknown unknown) {
                     throw new StreamException.Unsupported(
                             "%s of stream %s ends with a control batch of type %d; recover it with a newer version"
-                                    .formatted(segment, record.name(), unknown.type()),
+                                    .formatted(segment, metadata.name(), unknown.type()),
                             null);
                 }
                 sealedOffset = control instanceof ControlRecord.Seal seal ? seal.sealedOffset() : -1;
@@ -276,7 +278,7 @@ final class SegmentRecovery {
                     startBytes);
             long sealed = sealedOffset;
             return ProducerReplay.read(reader, loop, clock, header, lastEntry)
-                    .thenApply(producers -> new Found(ending, new Tail(state, producers), sealed));
+                    .thenApply(producers -> new RecoveredSegment(ending, new Tail(state, producers), sealed));
         }
     }
 
@@ -284,10 +286,11 @@ final class SegmentRecovery {
         return RecordBatch.parse(entries.entries().get(index).payload().retainedSlice());
     }
 
-    private void require(SegmentInfo segment, boolean ok, String what) {
+    private void require(SegmentInfo segment, boolean ok, String problem) {
         if (!ok) {
             throw new StreamException.Corrupt(
-                    "%s of stream %s is damaged: %s%s".formatted(segment, record.name(), what, advice(segment)), null);
+                    "%s of stream %s is damaged: %s%s".formatted(segment, metadata.name(), problem, advice(segment)),
+                    null);
         }
     }
 
@@ -304,17 +307,17 @@ final class SegmentRecovery {
      */
     private String advice(SegmentInfo segment) {
         SegmentInfo culprit =
-                segment.state() == SegmentInfo.State.NEXT ? record.unended().get(0) : segment;
+                segment.state() == SegmentInfo.State.NEXT ? metadata.unended().get(0) : segment;
         return culprit.state() == SegmentInfo.State.NEXT
                 ? ""
                 : "; if the data is gone, as after a disk loss or a metadata restore, save the records that can still be read, then give the segment up: 'daybook stream force-close %s --segment %d'"
-                        .formatted(record.name(), culprit.seq());
+                        .formatted(metadata.name(), culprit.seq());
     }
 
-    private Throwable unlessGone(SegmentInfo segment, @Nullable Throwable failure) {
+    private Throwable translateFailure(SegmentInfo segment, @Nullable Throwable failure) {
         if (failure instanceof LedgerException.NoSuchLedger || failure instanceof LedgerException.DataLost) {
             return new StreamException.DataLost("%s of stream %s cannot be recovered: %s%s"
-                    .formatted(segment, record.name(), failure.getMessage(), advice(segment)));
+                    .formatted(segment, metadata.name(), failure.getMessage(), advice(segment)));
         }
         return failure == null ? new IllegalStateException("no response") : failure;
     }

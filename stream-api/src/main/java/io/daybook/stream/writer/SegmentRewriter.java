@@ -146,8 +146,9 @@ public final class SegmentRewriter {
     }
 
     private Promise<StreamMetadata> replace(TailState from, Tail tail, Function<Copy, Promise<Void>> fill) {
-        var marked = SegmentLedgers.options(namespace, stream.id(), stream.config(), segment.seq(), segment.epoch());
-        return loop.adopt(ledgers.create(marked.withLoop(loop))).thenCompose(ledger -> {
+        var ledgerOptions =
+                SegmentLedgers.options(namespace, stream.id(), stream.config(), segment.seq(), segment.epoch());
+        return loop.adopt(ledgers.create(ledgerOptions.withLoop(loop))).thenCompose(ledger -> {
             LedgerId id = ledger.ledger();
             Copy copy = new Copy(ledger, from);
             return change(mutations.beginRewrite(id, clock.latestMillis()))
@@ -272,7 +273,9 @@ public final class SegmentRewriter {
             return append(ControlRecord.encode(control, state.nextOffset(), stamp, ALLOCATOR));
         }
 
-        /** Takes ownership of {@code batch}. Completes when the ledger has accepted it, which is before it is stored. */
+        /**
+         * Takes ownership of {@code batch}. Completes when the ledger has accepted it, which is before it is stored.
+         */
         private Promise<Void> append(RecordBatch batch) {
             return Retry.<Void>until(
                             loop,

@@ -30,7 +30,7 @@ final class SegmentWriter {
     // The segment rolls when ensemble changes have created more fragments than this.
     private static final int FRAGMENTS_MAX = 16;
     private static final long ENTRIES_MAX = (1L << 31) - (1 << 16);
-    private static final int LOOK_EVERY_ENTRIES = 64;
+    private static final int ROLL_CHECK_INTERVAL_ENTRIES = 64;
     // The interval between producer snapshots, which limits how much the next owner must replay.
     private static final long SNAPSHOT_EVERY_BYTES = 32 << 20;
 
@@ -48,8 +48,8 @@ final class SegmentWriter {
 
     private RollLimits limits;
     // When the segment reaches its age limit, and half of it, on the loop's clock.
-    private long tooOldNanos;
-    private long halfOldNanos;
+    private long ageLimitNanos;
+    private long halfAgeLimitNanos;
 
     // The head of the linked list of batches in flight.
     private @Nullable PendingBatch oldest;
@@ -61,7 +61,7 @@ final class SegmentWriter {
     // The number of entries that were passed to this writer, including unsent ones.
     private long entries;
     // The number of entries that the ledger has accepted.
-    private long entriesTaken;
+    private long entriesAccepted;
     // The size of all batches that were passed to this writer.
     private long bytes;
     // The size of those batches that have records.
@@ -75,7 +75,7 @@ final class SegmentWriter {
     // The value of bytes when that snapshot was sent.
     private long snapshotBytes;
     // Whether a batch after that snapshot has producer sequence numbers.
-    private boolean producersSince;
+    private boolean producersSinceSnapshot;
 
     private TailState committed;
     // The id of the last committed entry.
@@ -92,7 +92,7 @@ final class SegmentWriter {
     // Whether the segment must roll regardless of its size and age.
     private boolean rollDue;
     // The number of batches that bookies have acknowledged, but that wait for the renewal of the owner's lease.
-    private int held;
+    private int awaitingLease;
 
     /**
      * Creates the writer of a segment that continues the stream from the state {@code from}.
@@ -103,7 +103,7 @@ final class SegmentWriter {
      */
     SegmentWriter(
             WriterEnvironment env,
-            Successor place,
+            Successor segment,
             TailState from,
             RollLimits limits,
             AtomicLong committedOffset,
@@ -111,8 +111,8 @@ final class SegmentWriter {
             BiConsumer<SegmentWriter, LedgerException> onFailed) {
         this.env = env;
         this.loop = env.loop();
-        this.seq = place.seq();
-        this.ledger = place.ledger();
+        this.seq = segment.seq();
+        this.ledger = segment.ledger();
         this.from = from;
         this.committed = from;
         this.committedOffset = committedOffset;
@@ -129,8 +129,8 @@ final class SegmentWriter {
         limits = next;
         long tenth = next.ageNanos() / 10;
         long age = next.ageNanos() + Long.remainderUnsigned(ageJitter, 2 * tenth) - tenth;
-        tooOldNanos = openedNanos + age;
-        halfOldNanos = openedNanos + age / 2;
+        ageLimitNanos = openedNanos + age;
+        halfAgeLimitNanos = openedNanos + age / 2;
     }
 
     LedgerWriter ledger() {
@@ -141,7 +141,7 @@ final class SegmentWriter {
 
     /** Returns whether another batch can be sent. */
     boolean writable() {
-        return !failed && held == 0 && unsent == null && ledger.writable();
+        return !failed && awaitingLease == 0 && unsent == null && ledger.writable();
     }
 
     /** Returns the header fields for a batch that is sent now. */
@@ -151,7 +151,7 @@ final class SegmentWriter {
                 seq,
                 env.mutations().epoch(),
                 snapshotEntry,
-                producersSince,
+                producersSinceSnapshot,
                 timestamp,
                 txid,
                 fence);
@@ -174,7 +174,7 @@ final class SegmentWriter {
      * last batch that was sent.
      */
     void sendSnapshot(TailState last) {
-        if (!producersSince) {
+        if (!producersSinceSnapshot) {
             return;
         }
         List<BatchHeader> sent = new ArrayList<>(inFlight);
@@ -185,7 +185,7 @@ final class SegmentWriter {
         sendControl(new ControlRecord.Snapshot(env.producers().snapshot(sent)), last);
         snapshotEntry = (int) entry;
         snapshotBytes = bytes;
-        producersSince = false;
+        producersSinceSnapshot = false;
     }
 
     /** Sends the marker that seals the stream after {@code last}. */
@@ -207,9 +207,12 @@ final class SegmentWriter {
                 last);
     }
 
-    private void sendControl(ControlRecord what, TailState before) {
+    private void sendControl(ControlRecord control, TailState before) {
         append(new PendingBatch(ControlRecord.encode(
-                what, before.nextOffset(), stamp(before.timestamp(), before.txid(), before.fence()), env.allocator())));
+                control,
+                before.nextOffset(),
+                stamp(before.timestamp(), before.txid(), before.fence()),
+                env.allocator())));
     }
 
     /** Sends a sealed batch, and takes ownership of it. */
@@ -219,19 +222,19 @@ final class SegmentWriter {
             append(batch);
         } else {
             // Bookies were restarted with a lower size limit after the batch was filled.
-            batch.divide(batchBytesMax, env.allocator()).forEach(this::append);
+            batch.split(batchBytesMax, env.allocator()).forEach(this::append);
         }
-        if (producersSince && bytes - snapshotBytes >= SNAPSHOT_EVERY_BYTES) {
+        if (producersSinceSnapshot && bytes - snapshotBytes >= SNAPSHOT_EVERY_BYTES) {
             sendSnapshot(batch.after());
         }
     }
 
     /** Sends a batch that a failed segment did not store, with the same records, offsets and timestamp. */
-    void sendAgain(PendingBatch batch) {
-        if (batch.ofSegment()) {
+    void resend(PendingBatch batch) {
+        if (batch.segmentSpecific()) {
             batch.release();
         } else {
-            batch.moveTo(seq, producersSince, env.allocator());
+            batch.moveTo(seq, producersSinceSnapshot, env.allocator());
             send(batch);
         }
     }
@@ -250,23 +253,23 @@ final class SegmentWriter {
      * treated like the other batches in flight.
      */
     private void sendUnsent() {
-        boolean room = true;
-        while (room && unsent != null && !failed && !sending) {
+        boolean accepted = true;
+        while (accepted && unsent != null && !failed && !sending) {
             PendingBatch batch = unsent;
             unsent = batch.next;
-            handOver(batch, entriesTaken++);
-            room = unsent != batch;
+            appendToLedger(batch, entriesAccepted++);
+            accepted = unsent != batch;
         }
     }
 
-    private void handOver(PendingBatch batch, long entry) {
+    private void appendToLedger(PendingBatch batch, long entry) {
         sending = true;
         Futures.whenDone(ledger.append(batch.frame()), loop, (id, failure) -> {
             if (failure instanceof LedgerException.WindowFull) {
                 // The ledger refused the entry immediately, and is otherwise unchanged.
                 unsent = batch;
-                entriesTaken = entry;
-                if (entry == lastEntry + 1 + held) {
+                entriesAccepted = entry;
+                if (entry == lastEntry + 1 + awaitingLease) {
                     // No pending acknowledgement will trigger the retry, because the last one arrived in the current
                     // task.
                     loop.execute(this::sendUnsent);
@@ -308,7 +311,7 @@ final class SegmentWriter {
      * size are checked only every few entries, and the age also has a timer.
      */
     boolean mayBeHalfFull() {
-        return isHalfSize() || entries % LOOK_EVERY_ENTRIES == 0;
+        return isHalfSize() || entries % ROLL_CHECK_INTERVAL_ENTRIES == 0;
     }
 
     private boolean isHalfSize() {
@@ -317,7 +320,7 @@ final class SegmentWriter {
 
     /** Returns whether the next segment should be prepared. */
     boolean isHalfFull(long nowNanos) {
-        return hasData && (isHalfSize() || nowNanos - halfOldNanos >= 0);
+        return hasData && (isHalfSize() || nowNanos - halfAgeLimitNanos >= 0);
     }
 
     /** Returns whether the segment should roll. */
@@ -326,7 +329,7 @@ final class SegmentWriter {
                 && (bytes >= limits.bytes()
                         || (recordBytes >= limits.recordBytes()
                                 && nowNanos - openedNanos >= limits.recordBytesDelayNanos())
-                        || nowNanos - tooOldNanos >= 0
+                        || nowNanos - ageLimitNanos >= 0
                         || entries >= ENTRIES_MAX
                         || ledger.metadata().fragments().size() > FRAGMENTS_MAX);
     }
@@ -345,7 +348,7 @@ final class SegmentWriter {
 
     /** Returns the time until the segment's age alone can make it half full or full. */
     long nanosToNextAge(long nowNanos) {
-        long byAge = (nowNanos - halfOldNanos < 0 ? halfOldNanos : tooOldNanos) - nowNanos;
+        long byAge = (nowNanos - halfAgeLimitNanos < 0 ? halfAgeLimitNanos : ageLimitNanos) - nowNanos;
         long bySize = openedNanos + limits.recordBytesDelayNanos() - nowNanos;
         return bySize > 0 ? Math.min(byAge, bySize) : byAge;
     }
@@ -367,7 +370,7 @@ final class SegmentWriter {
         failed = true;
         recovered = true;
         while (lastEntry < end) {
-            store();
+            commitOldest();
         }
         return giveUp();
     }
@@ -430,7 +433,7 @@ final class SegmentWriter {
             recordBytes += batch.size();
             appendedByMillis = env.nowMillis();
         }
-        producersSince |= !batch.header().frames().isEmpty();
+        producersSinceSnapshot |= !batch.header().frames().isEmpty();
     }
 
     private PendingBatch dequeue() {
@@ -453,21 +456,21 @@ final class SegmentWriter {
      * batch waits for its renewal.
      */
     private void confirm() {
-        if (held == 0 && env.lease().holds()) {
-            store();
-        } else if (held++ == 0) {
-            env.lease().await(this::storeHeld);
+        if (awaitingLease == 0 && env.lease().isValid()) {
+            commitOldest();
+        } else if (awaitingLease++ == 0) {
+            env.lease().await(this::commitAwaitingLease);
         }
     }
 
-    private void storeHeld() {
-        while (held > 0 && !recovered) {
-            held--;
-            store();
+    private void commitAwaitingLease() {
+        while (awaitingLease > 0 && !recovered) {
+            awaitingLease--;
+            commitOldest();
         }
     }
 
-    private void store() {
+    private void commitOldest() {
         PendingBatch batch = dequeue();
         committedBytes += batch.size();
         committedControlBytes += batch.header().control() ? batch.size() : 0;
@@ -489,7 +492,7 @@ final class SegmentWriter {
 
     /** Reports a failure of the ledger that occurred while no append was in flight. */
     void failIdle(LedgerException failure) {
-        fail(entriesTaken, failure);
+        fail(entriesAccepted, failure);
     }
 
     private void fail(long entry, Throwable failure) {
@@ -498,18 +501,19 @@ final class SegmentWriter {
             return;
         }
         failed = true;
-        LedgerException why = failure instanceof LedgerException known
+        LedgerException ledgerFailure = failure instanceof LedgerException known
                 ? known
                 : new LedgerException.ProtocolBroken(
                         LedgerException.Outcome.UNKNOWN,
-                        "the append of entry %d to ledger %s failed unexpectedly: %s".formatted(entry, ledger.ledger(), failure),
+                        "the append of entry %d to ledger %s failed unexpectedly: %s"
+                                .formatted(entry, ledger.ledger(), failure),
                         failure);
         if (sending) {
             // The append failed synchronously. Report it in a later task, because the caller may still be sending
             // batches.
-            loop.execute(() -> onFailed.accept(this, why));
+            loop.execute(() -> onFailed.accept(this, ledgerFailure));
         } else {
-            onFailed.accept(this, why);
+            onFailed.accept(this, ledgerFailure);
         }
     }
 }

@@ -80,12 +80,12 @@ public final class StreamWriters {
      * Warns if the last record has a timestamp in the future. Timestamps never decrease, so new records keep that
      * timestamp until the clock reaches it.
      */
-    private void warnOfClock(SegmentAcquisition.Acquired acquired) {
+    private void warnIfTailIsInFuture(SegmentAcquisition.Acquired acquired) {
         long ahead = acquired.tail().state().timestamp() - clock.millis();
         if (ahead > CLOCK_AHEAD_MAX.toMillis()) {
             LOG.warn(
                     "the last record of stream {} is from {} in the future; until then new records get the same time",
-                    acquired.record().name(),
+                    acquired.metadata().name(),
                     Durations.format(Duration.ofSeconds(ahead / 1_000)));
         }
     }
@@ -106,16 +106,16 @@ public final class StreamWriters {
         }
         loop.execute(() -> {
             StreamMetadataHandle records = new StreamMetadataHandle(store, stream, loop);
-            long asked = loop.clock().nanos();
+            long startNanos = loop.clock().nanos();
             SegmentAcquisition acquisition =
                     new SegmentAcquisition(records, ledgers, ownership, settings, options, claims, opened, clock, loop);
             loop.onFailure(bug -> {
                 LOG.error("stream={} cannot be acquired because of an internal error", stream, bug);
                 opened.completeExceptionally(acquisition.abort(bug));
             });
-            WriterMetrics meters = metrics.of(loops.of(stream.value()));
+            WriterMetrics writerMetrics = metrics.of(loops.of(stream.value()));
             Futures.whenDone(acquisition.start(), loop, (acquired, failure) -> {
-                meters.acquired(loop.clock().nanos() - asked, failure);
+                writerMetrics.acquired(loop.clock().nanos() - startNanos, failure);
                 if (acquired == null) {
                     opened.completeExceptionally(failure == null ? new IllegalStateException() : failure);
                     return;
@@ -123,24 +123,24 @@ public final class StreamWriters {
                 WriterEnvironment env = new WriterEnvironment(
                         ownership.namespace(),
                         stream,
-                        acquired.record().name(),
-                        acquired.record().config(),
+                        acquired.metadata().name(),
+                        acquired.metadata().config(),
                         settings,
                         ledgers,
                         records,
                         acquired.mutations(),
                         acquired.tail().producers(),
-                        new OwnerLease(acquired.mutations(), records, loop, settings.ownerLease(), asked),
+                        new OwnerLease(acquired.mutations(), records, loop, settings.ownerLease(), startNanos),
                         loop,
                         clock,
                         entropy,
                         rollBudget,
                         queueBudget,
                         allocator,
-                        meters);
-                warnOfClock(acquired);
+                        writerMetrics);
+                warnIfTailIsInFuture(acquired);
                 BatchingWriter writer = new BatchingWriter(
-                        env, acquired.record(), acquired.tail().state(), options);
+                        env, acquired.metadata(), acquired.tail().state(), options);
                 loop.onFailure(writer::onBroken);
                 writers.put(stream, writer);
                 writer.closed().whenComplete((done, lost) -> {

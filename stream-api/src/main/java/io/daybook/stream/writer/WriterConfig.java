@@ -40,12 +40,12 @@ public record WriterConfig(
         Duration readGrace,
         Duration ownerLease) {
 
-    private static final Duration LONGEST = Duration.ofDays(36_500);
+    private static final Duration DURATION_MAX = Duration.ofDays(36_500);
     private static final Duration UPKEEP_MIN = Duration.ofSeconds(1);
     private static final Duration UPKEEP_MAX = Duration.ofMinutes(1);
     private static final Duration LEASE_MIN = Duration.ofSeconds(1);
     // The fenced delete delay spans this many leases. Two are required; the others are a margin for clock skew.
-    private static final int LEASES = 6;
+    private static final int LEASES_PER_DELETE_DELAY = 6;
 
     /** The default settings. */
     public static final WriterConfig DEFAULT = new WriterConfig(
@@ -72,12 +72,14 @@ public record WriterConfig(
         Objects.requireNonNull(queueSizeMax, "queueSizeMax must not be null");
         for (Duration time : List.of(linger, recoveryTimeout, repairGiveUp, fencedDeleteDelay, readGrace, ownerLease)) {
             Check.argument(
-                    !time.isNegative() && time.compareTo(LONGEST) <= 0, "a duration of %s is outside 0 to 100 years", time);
+                    !time.isNegative() && time.compareTo(DURATION_MAX) <= 0,
+                    "a duration of %s is outside 0 to 100 years",
+                    time);
         }
     }
 
     private static Duration longestLease(Duration fencedDeleteDelay) {
-        Duration lease = fencedDeleteDelay.dividedBy(LEASES);
+        Duration lease = fencedDeleteDelay.dividedBy(LEASES_PER_DELETE_DELAY);
         return lease.compareTo(LEASE_MIN) < 0 ? LEASE_MIN : lease;
     }
 
@@ -156,8 +158,8 @@ public record WriterConfig(
      * minute.
      */
     public Duration upkeepInterval() {
-        Duration often = readGrace.compareTo(UPKEEP_MIN) < 0 ? UPKEEP_MIN : readGrace;
-        return often.compareTo(UPKEEP_MAX) > 0 ? UPKEEP_MAX : often;
+        Duration interval = readGrace.compareTo(UPKEEP_MIN) < 0 ? UPKEEP_MIN : readGrace;
+        return interval.compareTo(UPKEEP_MAX) > 0 ? UPKEEP_MAX : interval;
     }
 
     /**

@@ -22,7 +22,7 @@ record WriterEnvironment(
         StreamConfig config,
         WriterConfig settings,
         LedgerClient ledgers,
-        StreamMetadataHandle records,
+        StreamMetadataHandle metadataStore,
         OwnerMutations mutations,
         ProducerTable producers,
         OwnerLease lease,

@@ -13,7 +13,7 @@ final class WriterMetrics {
     private final Counter records;
     private final Counter bytes;
     private final Timer takeOvers;
-    private final FailureCounter refused;
+    private final FailureCounter takeOverFailures;
 
     /** The number of segments that were opened. */
     final Counter segments;
@@ -26,7 +26,7 @@ final class WriterMetrics {
         this.records = metrics.counter("daybook.stream.append.records");
         this.bytes = metrics.counter("daybook.stream.append.bytes");
         this.takeOvers = metrics.timer("daybook.stream.takeover.seconds");
-        this.refused = new FailureCounter(metrics, "daybook.stream.takeover.failures", StreamException.class);
+        this.takeOverFailures = new FailureCounter(metrics, "daybook.stream.takeover.failures", StreamException.class);
         this.segments = metrics.counter("daybook.stream.segments.opened");
         this.repairs = metrics.counter("daybook.stream.segments.repaired");
     }
@@ -45,7 +45,7 @@ final class WriterMetrics {
         if (failure == null) {
             takeOvers.record(nanos);
         } else {
-            refused.count(failure);
+            takeOverFailures.count(failure);
         }
     }
 }

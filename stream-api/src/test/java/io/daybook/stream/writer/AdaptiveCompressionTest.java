@@ -41,7 +41,7 @@ class AdaptiveCompressionTest {
         for (int i = 0; i < batches; i++) {
             if (compression.next() != Codec.NONE) {
                 attempts++;
-                compression.tried(shrinks);
+                compression.onAttempt(shrinks);
             }
         }
         return attempts;

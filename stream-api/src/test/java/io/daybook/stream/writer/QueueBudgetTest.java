@@ -18,7 +18,7 @@ class QueueBudgetTest {
     private final RequestQueue other = queue();
 
     @Test
-    void aFullBudgetLeavesEachWriterALittle() {
+    void anExhaustedBudgetStillAdmitsRequestsToNearlyEmptyQueues() {
         int taken = 0;
         while (full.offer(request(AppendOptions.DEFAULT), false)) {
             taken++;
@@ -40,10 +40,10 @@ class QueueBudgetTest {
     }
 
     @Test
-    void whatWaitsForRoomCountsAsWell() {
-        AppendOptions patient = AppendOptions.DEFAULT.withMayWait(true);
+    void requestsThatWaitForSpaceCountTowardsTheBudget() {
+        AppendOptions mayWait = AppendOptions.DEFAULT.withMayWait(true);
         int taken = 0;
-        while (full.offer(request(patient), false)) {
+        while (full.offer(request(mayWait), false)) {
             taken++;
         }
         assertThat(taken).isBetween(5, 8);

@@ -40,7 +40,10 @@ public final class ExactlyOnceCopy {
         }
     }
 
-    /** Copies up to {@code limit} records and returns without a final commit, as a crash would. Returns true at the tail. */
+    /**
+     * Copies up to {@code limit} records and returns without a final commit, as a crash would. Returns true at the
+     * tail.
+     */
     private static boolean copy(Daybook daybook, int limit) {
         try (LogReader orders = daybook.openReader("orders", "copier");
                 LogWriter copy = daybook.openWriter("orders-copy", WriterOptions.ORDERED)) {

@@ -308,22 +308,22 @@ final class AppendPipeline {
         boolean producerLost = first.sequence() > 0
                 && (failure instanceof StreamException.UnknownProducer
                         || (producerInherited && failure instanceof StreamException.SequenceGap));
-        List<Append> again = new ArrayList<>();
+        List<Append> requeued = new ArrayList<>();
         if (unknown) {
             inFlight.addFirst(first);
             failInDoubt(failure);
         } else if (producerLost) {
-            again.addAll(first.parts());
+            requeued.addAll(first.parts());
         } else if (first.parts().size() == 1) {
             fail(first.parts().get(0), failure);
         } else {
-            first.parts().forEach(part -> again.add(part.isolated()));
+            first.parts().forEach(part -> requeued.add(part.isolated()));
         }
         if (first.sequence() == WaitingAppends.NO_SEQUENCE && !unknown) {
             inDoubt = Math.max(0, inDoubt - 1);
             return;
         }
-        inFlight.forEach(batch -> again.addAll(batch.parts()));
+        inFlight.forEach(batch -> requeued.addAll(batch.parts()));
         inFlight.clear();
         inDoubt = 0;
         if (unknown || producerLost) {
@@ -331,7 +331,7 @@ final class AppendPipeline {
         } else {
             waiting.rewindTo(first.sequence());
         }
-        waiting.putBack(again);
+        waiting.putBack(requeued);
     }
 
     /** Fails all appends. Later ones use a new producer, because the requests in doubt may still be stored. */

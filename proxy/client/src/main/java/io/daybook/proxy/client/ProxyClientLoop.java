@@ -103,12 +103,12 @@ final class ProxyClientLoop extends TaskLoop {
      *
      * @param discard releases a result that arrives after the caller has cancelled
      */
-    <T extends @Nullable Object> Promise<T> call(Supplier<CompletableFuture<T>> operation, Consumer<T> unwanted) {
+    <T extends @Nullable Object> Promise<T> call(Supplier<CompletableFuture<T>> operation, Consumer<T> discard) {
         return submit(result -> operation.get().whenComplete((value, failure) -> {
             if (failure != null) {
                 result.completeExceptionally(Futures.cause(failure));
             } else if (!result.complete(value)) {
-                unwanted.accept(value);
+                discard.accept(value);
             }
         }));
     }

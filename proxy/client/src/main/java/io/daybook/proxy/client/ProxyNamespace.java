@@ -143,13 +143,13 @@ public final class ProxyNamespace implements Namespace {
 
     /** Starts {@code operation} on the loop, unless this client is closed. */
     <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation) {
-        return call(operation, unwanted -> {});
+        return call(operation, discard -> {});
     }
 
-    private <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation, Consumer<T> unwanted) {
+    private <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation, Consumer<T> discard) {
         return closed
                 ? CompletableFuture.failedFuture(ProxyClientLoop.closedFailure(Outcome.NOT_APPLIED))
-                : loop.call(operation, unwanted);
+                : loop.call(operation, discard);
     }
 
     private <T> CompletableFuture<T> admin(BiConsumer<AdminStub, StreamObserver<T>> request) {
@@ -217,28 +217,28 @@ public final class ProxyNamespace implements Namespace {
     }
 
     @Override
-    public CompletableFuture<List<String>> list(String prefix, String after, int most) {
+    public CompletableFuture<List<String>> list(String prefix, String after, int limit) {
         Objects.requireNonNull(prefix, "prefix must not be null; an empty one lists all streams");
         Objects.requireNonNull(after, "after must not be null; an empty one starts at the first name");
-        if (most < 1) {
+        if (limit < 1) {
             return CompletableFuture.failedFuture(
-                    new StreamException.Invalid("a page has 1 name or more, not %d".formatted(most)));
+                    new StreamException.Invalid("a page has 1 name or more, not %d".formatted(limit)));
         }
-        return call(() -> listPages(prefix, after, most, new ArrayList<>()));
+        return call(() -> listPages(prefix, after, limit, new ArrayList<>()));
     }
 
-    private CompletableFuture<List<String>> listPages(String prefix, String after, int most, List<String> names) {
+    private CompletableFuture<List<String>> listPages(String prefix, String after, int limit, List<String> names) {
         ListRequest request = ListRequest.newBuilder()
                 .setPrefix(prefix)
                 .setAfter(after)
-                .setLimit(Math.min(most - names.size(), PAGE_NAMES_MAX))
+                .setLimit(Math.min(limit - names.size(), PAGE_NAMES_MAX))
                 .build();
         return this.<ListResponse>admin((admin, response) -> admin.list(request, response))
                 .thenCompose(page -> {
                     names.addAll(page.getStreamsList());
-                    return page.getStreamsCount() < request.getLimit() || names.size() >= most
+                    return page.getStreamsCount() < request.getLimit() || names.size() >= limit
                             ? CompletableFuture.completedFuture(List.copyOf(names))
-                            : listPages(prefix, names.get(names.size() - 1), most, names);
+                            : listPages(prefix, names.get(names.size() - 1), limit, names);
                 });
     }
 

@@ -84,7 +84,9 @@ final class ProxyPool {
         return address == null ? any() : connectionTo(address);
     }
 
-    /** Returns null for a malformed URL and for another scheme, so that a redirect never leads from TLS to plaintext. */
+    /**
+     * Returns null for a malformed URL and for another scheme, so that a redirect never leads from TLS to plaintext.
+     */
     private @Nullable HostPort parse(String url) {
         String prefix = channels.urlPrefix();
         if (!url.startsWith(prefix) || !HostPort.isInUrl(url.substring(prefix.length()))) {

@@ -32,7 +32,7 @@ final class RetriedCall<T> {
     private int unavailable;
     private int unknownOutcomes;
     private int redirects;
-    private @Nullable StreamException doubt;
+    private @Nullable StreamException unknownOutcomeFailure;
 
     private RetriedCall(
             ProxyPool pool,
@@ -106,7 +106,7 @@ final class RetriedCall<T> {
     private void onUnavailable(ProxyConnection proxy, StreamException failure) {
         pool.avoid(proxy);
         if (failure.outcome() == Outcome.UNKNOWN) {
-            doubt = failure;
+            unknownOutcomeFailure = failure;
             unknownOutcomes++;
         }
         if (++unavailable < pool.size()) {
@@ -128,6 +128,6 @@ final class RetriedCall<T> {
 
     /** Fails the request. If any attempt had an unknown outcome, that failure is reported instead of the last one. */
     private void giveUp(StreamException failure) {
-        result.completeExceptionally(doubt == null ? failure : doubt);
+        result.completeExceptionally(unknownOutcomeFailure == null ? failure : unknownOutcomeFailure);
     }
 }

@@ -26,37 +26,37 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread safety: confined to the stream's loop.
  */
-final class StreamRecordUpdates {
-    private static final Logger LOG = LoggerFactory.getLogger(StreamRecordUpdates.class);
+final class OwnerMetadataUpdates {
+    private static final Logger LOG = LoggerFactory.getLogger(OwnerMetadataUpdates.class);
     private static final Backoff UNREADABLE_BACKOFF = Backoff.exponential(Duration.ofSeconds(1), Duration.ofMinutes(1));
-    private static final Duration PATIENCE = Duration.ofDays(36_500);
-    private static final Mutation NOTHING = new Mutation() {
+    private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
+    private static final Mutation READ_ONLY = new Mutation() {
         @Override
         public String name() {
             return "a read";
         }
 
         @Override
-        public @Nullable StreamException refusal(StreamMetadata record) {
+        public @Nullable StreamException refusal(StreamMetadata metadata) {
             return null;
         }
 
         @Override
-        public boolean done(StreamMetadata record) {
+        public boolean done(StreamMetadata metadata) {
             return true;
         }
 
         @Override
-        public StreamMetadata apply(StreamMetadata record) {
-            return record;
+        public StreamMetadata apply(StreamMetadata metadata) {
+            return metadata;
         }
     };
 
-    private final StreamMetadataHandle records;
+    private final StreamMetadataHandle store;
     private final Loop loop;
     private final Consumer<StreamException> onRefused;
     private final ArrayDeque<Job> jobs = new ArrayDeque<>();
-    private StreamMetadata record;
+    private StreamMetadata metadata;
     private boolean running;
     private boolean stopped;
 
@@ -64,16 +64,17 @@ final class StreamRecordUpdates {
      * Creates the queue. {@code onRefused} is called if an update finds that the stream has another owner, or is sealed
      * or deleted.
      */
-    StreamRecordUpdates(StreamMetadataHandle records, Loop loop, StreamMetadata record, Consumer<StreamException> onRefused) {
-        this.records = records;
+    OwnerMetadataUpdates(
+            StreamMetadataHandle store, Loop loop, StreamMetadata metadata, Consumer<StreamException> onRefused) {
+        this.store = store;
         this.loop = loop;
-        this.record = record;
+        this.metadata = metadata;
         this.onRefused = onRefused;
     }
 
     /** Returns the metadata as this owner last saw it. */
-    StreamMetadata record() {
-        return record;
+    StreamMetadata metadata() {
+        return metadata;
     }
 
     /**
@@ -81,15 +82,15 @@ final class StreamRecordUpdates {
      * finished.
      */
     Promise<StreamMetadata> submit(Supplier<Mutation> mutation) {
-        Promise<StreamMetadata> answer = loop.promise();
-        jobs.add(new Job(mutation, answer));
-        next();
-        return answer;
+        Promise<StreamMetadata> result = loop.promise();
+        jobs.add(new Job(mutation, result));
+        runNext();
+        return result;
     }
 
     /** Reads the metadata after all earlier updates have succeeded or failed. */
     Promise<StreamMetadata> read() {
-        return submit(() -> NOTHING);
+        return submit(() -> READ_ONLY);
     }
 
     /** Stops retrying updates. */
@@ -101,8 +102,8 @@ final class StreamRecordUpdates {
      * Removes the owner from the stream's metadata and changes nothing else. This is retried for as long as the process
      * lives, also while the metadata is unreadable, because until then other writers need force to take the stream.
      */
-    static void giveBack(StreamMetadataHandle records, OwnerMutations owner, Loop loop) {
-        Deadline never = Deadline.after(loop.clock(), PATIENCE);
+    static void releaseStream(StreamMetadataHandle store, OwnerMutations owner, Loop loop) {
+        Deadline never = Deadline.after(loop.clock(), NO_TIMEOUT);
         Mutation release =
                 owner.release(null, TailState.initial(0), true, loop.clock().millis());
         Retry.until(
@@ -111,13 +112,13 @@ final class StreamRecordUpdates {
                         UNREADABLE_BACKOFF,
                         failure -> failure instanceof StreamException.Corrupt
                                 || failure instanceof StreamException.Unsupported,
-                        () -> records.change(release, never, () -> true))
+                        () -> store.change(release, never, () -> true))
                 .onComplete(
                         released -> {},
                         failure -> LOG.debug("epoch {} was not released: {}", owner.epoch(), failure.getMessage()));
     }
 
-    private void next() {
+    private void runNext() {
         if (running) {
             return;
         }
@@ -127,23 +128,23 @@ final class StreamRecordUpdates {
         }
         running = true;
         Promise<StreamMetadata> change =
-                records.change(job.mutation().get(), Deadline.after(loop.clock(), PATIENCE), () -> !stopped);
+                store.change(job.mutation().get(), Deadline.after(loop.clock(), NO_TIMEOUT), () -> !stopped);
         Futures.whenDone(change, loop, (changed, failure) -> {
             running = false;
             if (failure == null && changed != null) {
-                record = changed;
-                job.answer().complete(changed);
+                metadata = changed;
+                job.result().complete(changed);
             } else {
                 if (failure instanceof StreamException.OwnershipLost
                         || failure instanceof StreamException.Deleted
                         || failure instanceof StreamException.SealedStream) {
                     onRefused.accept((StreamException) failure);
                 }
-                job.answer().completeExceptionally(failure == null ? new IllegalStateException() : failure);
+                job.result().completeExceptionally(failure == null ? new IllegalStateException() : failure);
             }
-            next();
+            runNext();
         });
     }
 
-    private record Job(Supplier<Mutation> mutation, Promise<StreamMetadata> answer) {}
+    private record Job(Supplier<Mutation> mutation, Promise<StreamMetadata> result) {}
 }
