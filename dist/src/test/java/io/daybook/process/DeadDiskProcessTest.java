@@ -115,7 +115,7 @@ class DeadDiskProcessTest {
                 writer.append(Unpooled.copyInt(7)).join();
                 Files.move(lost, directory.resolve("away"));
                 bookie.awaitError("storage directory " + lost + " has failed");
-                bookie.awaitError("goes on as incarnation");
+                bookie.awaitError("continues as incarnation");
 
                 LedgerWriter next = createOnceThereIsABookie(client);
                 assertThat(next.append(Unpooled.copyInt(8)).join()).isZero();

@@ -30,7 +30,7 @@ class ZooKeeperProcessTest {
 
             assertThat(zooKeeper.exitCode()).as(zooKeeper.errors()).isEqualTo(1);
             assertThat(zooKeeper.errors())
-                    .contains("daybook: the ZooKeeper server at 127.0.0.1:", "has ended by itself");
+                    .contains("daybook: the ZooKeeper server at 127.0.0.1:", "has stopped unexpectedly");
         }
     }
 }
