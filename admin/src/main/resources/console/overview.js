@@ -12,7 +12,7 @@ export function view({ overview, bookies }) {
     health(overview, bookies),
     overview.findings.length > 0 && findings(overview.findings),
     bookies && syncs(bookies.bookies, overview.findings),
-    bookies && [h("h2", null, "Load and disk space"), load(overview, bookies.bookies)],
+    bookies && [h("h2", null, "Load and disk space"), h("p.quiet", null, "Write rates count every copy. One ledger entry holds a batch of records."), load(overview, bookies.bookies)],
   ];
 }
 
@@ -75,8 +75,8 @@ function load(overview, bookies) {
   const sum = (of) => reports.reduce((total, report) => total + (of(report) ?? 0), 0);
   const fullest = fullestDisk(reports.flatMap((report) => report.directories ?? []));
   return properties(
-    ["Ledger entries written, all copies", `${count(sum((report) => report.received?.entriesPerSecond))}/s`],
-    ["Bytes written, all copies", `${bytes(sum((report) => report.received?.bytesPerSecond))}/s`],
+    ["Ledger entries written", `${count(sum((report) => report.received?.entriesPerSecond))}/s`],
+    ["Bytes written", `${bytes(sum((report) => report.received?.bytesPerSecond))}/s`],
     ["Fullest disk", fullest ? `${percent(fullest.freeBytes, fullest.totalBytes)} free` : "–"],
     ["Ledgers to repair", h("a", { href: "#/repair" }, count(overview.ledgersToRepair), overview.bookiesAtRisk > 0 && ` (${plural(overview.bookiesAtRisk, "bookie")} at risk)`)],
     ["Running operations", h("a", { href: "#/operations" }, count(overview.operations))],

@@ -15,7 +15,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The endpoints of {@link BookKeeperApi} that describe a bookie's files and disks. All methods block on the file system. */
+/**
+ * The endpoints of {@link BookKeeperApi} that describe a bookie's files and disks. All methods block on the file
+ * system.
+ */
 final class BookKeeperFileApi {
     private final Layout layout;
 

@@ -27,7 +27,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** The endpoints of {@link BookKeeperApi} that list and read ledgers. Unlike BookKeeper, they never reveal passwords. */
+/**
+ * The endpoints of {@link BookKeeperApi} that list and read ledgers. Unlike BookKeeper, they never reveal passwords.
+ */
 final class BookKeeperLedgerApi {
     private static final int LEDGERS_PER_PAGE = 100;
     private static final int ENTRIES_PER_PAGE = 1000;

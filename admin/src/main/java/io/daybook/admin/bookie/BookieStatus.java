@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The response of {@code /api/v2/bookie}: the state, disks and load of one bookie. Rates and latencies cover the last
- * minute. The fields are documented in openapi.json. Scripts and other servers read them, so they must never be renamed.
+ * minute. The fields are documented in openapi.json. Scripts and other servers read them, so they must never be
+ * renamed.
  */
 record BookieStatus(
         String id,

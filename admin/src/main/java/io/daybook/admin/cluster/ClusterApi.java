@@ -94,8 +94,8 @@ public final class ClusterApi implements HttpService, AutoCloseable {
     }
 
     /**
-     * Creates the API, which reads nothing until the first request. It runs on its own thread, so that a bug in it cannot
-     * stop the bookie or proxy.
+     * Creates the API, which reads nothing until the first request. It runs on its own thread, so that a bug in it
+     * cannot stop the bookie or proxy.
      *
      * @param store the cluster's metadata store, which the caller still has to close
      * @param servesStreams whether the same server has the stream API; the console then shows its stream pages

@@ -59,7 +59,9 @@ final class EventFeed {
         private boolean writePending;
     }
 
-    /** Returns a response that streams events until the client disconnects, or null if there are too many subscribers. */
+    /**
+     * Returns a response that streams events until the client disconnects, or null if there are too many subscribers.
+     */
     @Nullable
     HttpResponse subscribe() {
         if (subscribers.size() >= SUBSCRIBERS_MAX) {

@@ -28,8 +28,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the JSON responses below {@code /api/v2/ledgers}: the paginated list of ledgers, and the details of one ledger.
- * The responses never contain a ledger's password. Their fields are documented in openapi.json. Confined to its loop.
+ * Builds the JSON responses below {@code /api/v2/ledgers}: the paginated list of ledgers, and the details of one
+ * ledger. The responses never contain a ledger's password. Their fields are documented in openapi.json. Confined to its
+ * loop.
  */
 final class LedgerPages {
     /** How long the list of all ledger ids is cached, because listing them is slow in a large cluster. */
