@@ -2,8 +2,8 @@ package io.daybook.ledger.metadata;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.base.metrics.Counter;
-import io.daybook.base.metrics.MetersByLoop;
 import io.daybook.base.metrics.Metrics;
+import io.daybook.base.metrics.MetricsByLoop;
 import io.daybook.base.metrics.SlowCalls;
 import io.daybook.base.metrics.Timer;
 import io.daybook.base.seam.MetaException;
@@ -24,10 +24,10 @@ final class MetadataMetrics {
     private static final Set<MetaException.Kind> FAILURES =
             Set.of(MetaException.Kind.AMBIGUOUS, MetaException.Kind.UNAVAILABLE, MetaException.Kind.REFUSED);
 
-    private final MetersByLoop<LoopMetrics> byLoop;
+    private final MetricsByLoop<LoopMetrics> byLoop;
 
     MetadataMetrics(Metrics metrics, MetadataUri uri) {
-        this.byLoop = new MetersByLoop<>(() -> new LoopMetrics(
+        this.byLoop = new MetricsByLoop<>(() -> new LoopMetrics(
                 Arrays.stream(Call.values())
                         .map(call -> metrics.timer("daybook.metadata.seconds", "kind", call.label()))
                         .toList(),

@@ -12,7 +12,7 @@ class MetricsByLoopTest {
     void theViewsOfALoopShareItsMetrics() {
         SimWorld world = new SimWorld(1);
         Loop loop = world.node("a").loop("one");
-        MetersByLoop<Object> metrics = new MetersByLoop<>(Object::new);
+        MetricsByLoop<Object> metrics = new MetricsByLoop<>(Object::new);
 
         assertThat(metrics.of(new IsolatedLoop(loop)))
                 .isSameAs(metrics.of(new IsolatedLoop(loop)))

@@ -5,7 +5,7 @@ import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.metrics.MetersByLoop;
+import io.daybook.base.metrics.MetricsByLoop;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.stream.Gap;
@@ -35,7 +35,7 @@ public final class StreamReaders {
     private final ReaderConfig config;
     private final Loops loops;
     private final ToLongFunction<StreamId> knownTail;
-    private final MetersByLoop<ReaderMetrics> metrics;
+    private final MetricsByLoop<ReaderMetrics> metrics;
 
     /** Creates a factory whose readers run on {@code loops}, which must be the loops of {@code ledgers}. */
     public StreamReaders(StreamMetadataStore store, LedgerClient ledgers, ReaderConfig config, Loops loops) {
@@ -59,7 +59,7 @@ public final class StreamReaders {
         this.config = config;
         this.loops = loops;
         this.knownTail = knownTail;
-        this.metrics = new MetersByLoop<>(() -> new ReaderMetrics(ledgers.metrics()));
+        this.metrics = new MetricsByLoop<>(() -> new ReaderMetrics(ledgers.metrics()));
     }
 
     /** Returns the metadata and the committed tail. The tail includes every append acknowledged in this process. */

@@ -5,7 +5,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.metrics.MetersByLoop;
+import io.daybook.base.metrics.MetricsByLoop;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.Clock;
@@ -39,7 +39,7 @@ public final class StreamWriters {
     private final ByteBufAllocator allocator;
     private final RollBudget rollBudget;
     private final QueueBudget queueBudget = QueueBudget.ofHeap();
-    private final MetersByLoop<WriterMetrics> metrics;
+    private final MetricsByLoop<WriterMetrics> metrics;
     private final Claims claims;
     // The writers that are currently open.
     private final ConcurrentHashMap<StreamId, StreamWriter> writers = new ConcurrentHashMap<>();
@@ -66,7 +66,7 @@ public final class StreamWriters {
         this.clock = CheckedClock.of(clock);
         this.allocator = allocator;
         this.rollBudget = new RollBudget(clock);
-        this.metrics = new MetersByLoop<>(() -> new WriterMetrics(ledgers.metrics()));
+        this.metrics = new MetricsByLoop<>(() -> new WriterMetrics(ledgers.metrics()));
         this.claims = new Claims(ownership);
     }
 

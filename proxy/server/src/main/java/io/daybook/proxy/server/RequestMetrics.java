@@ -4,8 +4,8 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.logging.RequestLog;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.base.metrics.Gauge;
-import io.daybook.base.metrics.MetersByLoop;
 import io.daybook.base.metrics.Metrics;
+import io.daybook.base.metrics.MetricsByLoop;
 import io.daybook.base.metrics.Timer;
 import io.daybook.proxy.http.HttpApi;
 import io.grpc.MethodDescriptor;
@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
 final class RequestMetrics {
     private final Metrics metrics;
     private final Set<String> calls;
-    private final MetersByLoop<Meters> meters;
+    private final MetricsByLoop<Meters> meters;
 
     /** @param calls full names of the calls that are served, such as {@code daybook.Data/Append} */
     RequestMetrics(Metrics metrics, Set<String> calls) {
         this.metrics = metrics;
         this.calls = calls;
-        this.meters = new MetersByLoop<>(Meters::new);
+        this.meters = new MetricsByLoop<>(Meters::new);
     }
 
     /** A request has come; its session, if it begins one, counts until it ends. On the thread of its connection. */

@@ -13,11 +13,11 @@ import java.util.function.Supplier;
  *
  * @param <M> a class with the metrics as fields
  */
-public final class MetersByLoop<M> {
+public final class MetricsByLoop<M> {
     private final Map<Executor, M> byLoop = new ConcurrentHashMap<>();
     private final Supplier<M> factory;
 
-    public MetersByLoop(Supplier<M> factory) {
+    public MetricsByLoop(Supplier<M> factory) {
         this.factory = factory;
     }
 
