@@ -2,8 +2,8 @@ package io.daybook.bookie.membership;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Node;
@@ -17,27 +17,35 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a running bookie on the cluster's lists: in one of them as long as it runs, whatever becomes of sessions.
+ * Keeps a running bookie in the bookie registry, as either writable or read-only, across metadata sessions.
  *
- * <p>It compares what is registered with what should be, and acts on the difference: at the start, when it changes between writable and read-only, when its
- * session was renewed, when its node has vanished or was changed, and again after a failure. A node that another session owns, such as that of this bookie's
- * last process, is removed first ({@link EarlierRegistration}), unless its process lives: then this one must end ({@link #replaced}).
+ * <p>The registration is an ephemeral node. It is written at startup, when the bookie switches between writable and
+ * read-only, when the session is replaced, and when another process deletes or changes the node. A failed write is
+ * retried.
  *
- * <p>It must be given a store that knows another cluster from its own: out of that one the bookie stays, and goes on serving what it holds.
+ * <p>A node of another session, such as that of the bookie's previous process, is removed first
+ * ({@link EarlierRegistration}). If the process that owns that node is still alive, this bookie must not start, or must
+ * stop (see {@link #replaced}).
  *
- * <p><b>Threads.</b> All belongs to the loop, which promises complete on; public methods are called there.
+ * <p>The metadata store must reject operations if a different cluster appears at the same address. The bookie then
+ * stays unregistered, and continues to serve its ledgers.
+ *
+ * <p>Thread safety: confined to its loop. Instance methods must be called on that loop, and promises complete on it.
  */
 public final class Registration {
     private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
-    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    // ZooKeeper servers look for silent clients only so often
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(500);
+
+    /** The interval of the periodic check. It can be long, because watches report all changes. */
+    private static final Duration CHECK_INTERVAL = Duration.ofHours(1);
+
+    /** Added to the session timeout, because ZooKeeper servers only check for expired sessions periodically. */
     private static final Duration EXPIRY_MARGIN = Duration.ofSeconds(5);
 
     private final BookieId bookie;
@@ -47,17 +55,22 @@ public final class Registration {
     private final EarlierRegistration earlier;
     private final Supplier<Promise<Void>> precondition;
     private final Loop loop;
-    private final Deadline startUntil;
+    private final Deadline startDeadline;
     private final Promise<Registration> started;
     private final Promise<Refused> replaced;
+    private final PeriodicTask task;
     private final List<MetaStore.Watch> watches = new ArrayList<>();
 
-    private List<Promise<Void>> waiting = new ArrayList<>(); // for the next time that all is as it should be
-    private boolean readOnly; // as it should be
-    private boolean acting;
-    private boolean again; // something changed meanwhile
-    private @Nullable String problem; // as last logged
-    private Loop.@Nullable Timer retry;
+    /** The callers of {@link #readOnly(boolean)} that wait for the next successful registration. */
+    private List<Promise<Void>> waiters = new ArrayList<>();
+
+    /** The state that the registry should show. */
+    private boolean readOnly;
+
+    /** Whether the next run must write the registration. Otherwise it first checks the existing node. */
+    private boolean writeNeeded = true;
+
+    private @Nullable String lastLoggedProblem;
     private @Nullable Promise<Void> stopped;
 
     private Registration(
@@ -77,14 +90,17 @@ public final class Registration {
         this.store = store;
         this.earlier = new EarlierRegistration(bookie, info, registry, store, loop);
         this.loop = loop;
-        this.startUntil = Deadline.after(loop.clock(), sessionTimeout.plus(EXPIRY_MARGIN));
+        this.startDeadline = Deadline.after(loop.clock(), sessionTimeout.plus(EXPIRY_MARGIN));
         this.started = loop.promise();
         this.replaced = loop.promise();
+        this.task = new PeriodicTask(
+                loop, "the bookie's registration", () -> writeNeeded ? RETRY_BACKOFF : CHECK_INTERVAL, this::reconcile);
     }
 
     /**
-     * Registers. Completes once the bookie is on its list; fails with {@link Refused} when another process is there as the same bookie, and with {@link
-     * MetaException} when the store cannot be asked for {@code sessionTimeout}.
+     * Registers a bookie. The promise completes when the bookie is in the registry. It fails with {@link Refused} if
+     * another live process is registered with the same id, and with {@link MetaException} if the metadata store stays
+     * unavailable for longer than {@code sessionTimeout}.
      */
     public static Promise<Registration> start(
             BookieId bookie,
@@ -98,9 +114,9 @@ public final class Registration {
     }
 
     /**
-     * Registers, and waits for {@code precondition} before every write of the registration, also in later sessions.
+     * Registers a bookie, and waits for {@code precondition} each time before it registers, also in later sessions.
      *
-     * @param precondition called on {@code loop}; a failure is handled like one of the metadata store
+     * @param precondition called on {@code loop}; its failure is handled like a failure of the metadata store
      */
     public static Promise<Registration> start(
             BookieId bookie,
@@ -113,248 +129,196 @@ public final class Registration {
             Loop loop) {
         Registration registration =
                 new Registration(bookie, info, readOnly, registry, store, sessionTimeout, precondition, loop);
-        loop.run(registration::begin);
+        loop.run(registration::watchAndRegister);
         return registration.started;
     }
 
     /**
-     * Removes what earlier processes of this bookie left on the lists, which takes a moment, while the bookie makes itself ready. Completes whatever comes of it:
-     * {@link #start} sees to what is still there.
+     * Removes the registrations of this bookie's earlier processes. That can take more than a second, so the bookie
+     * calls this method early in its startup. The promise never fails: {@link #start} removes any node that remains.
      */
     public static Promise<Void> prepare(
             BookieId bookie, BookieServiceInfo info, BookieRegistry registry, MetaStore store, Loop loop) {
-        Promise<Void> prepared = loop.promise();
-        Futures.whenDone(
-                new EarlierRegistration(bookie, info, registry, store, loop).remove(), loop, (removed, failure) -> {
+        return new EarlierRegistration(bookie, info, registry, store, loop)
+                .remove()
+                .handle((removed, failure) -> {
                     LOG.debug("bookie {}: earlier registrations removed: {}", bookie, removed, failure);
-                    prepared.complete(null);
+                    return null;
                 });
-        return prepared;
     }
 
     /**
-     * Completes, with what to do, once another living process stands on the lists as this bookie, which was taken for dead or had lost its session. Clients go to that
-     * one now, and would miss there what this one still takes: it must end. Its next start decides whose directories count.
+     * Returns a promise that completes, with an explanation for the operator, if another live process has registered
+     * with this bookie's id. That can happen while this process is paused or has no session. This process must then
+     * exit: clients now use the other process, and would not find the entries that this one accepts. The identity check
+     * at the next start decides which copy of the directories is current.
      */
     public Promise<Refused> replaced() {
         return replaced;
     }
 
-    /** Whether it is, or is about to be, on the read-only list. */
+    /** Returns whether the bookie is registered as read-only, or is about to be. */
     public boolean readOnly() {
         return readOnly;
     }
 
-    /** Moves the bookie to the other list, if it is not there yet; completes once it has moved. */
+    /** Registers the bookie as read-only or writable. Completes when the registry shows the last requested state. */
     public Promise<Void> readOnly(boolean next) {
         readOnly = next;
-        Promise<Void> done = loop.promise();
-        waiting.add(done);
-        act();
-        return done;
+        Promise<Void> registered = loop.promise();
+        waiters.add(registered);
+        requestWrite();
+        return registered;
     }
 
-    /** Takes the bookie off the lists for good. Completes once it is off, or will be when the session ends. */
+    /**
+     * Unregisters the bookie permanently. The promise also completes if the node cannot be deleted; the node then
+     * expires with the session.
+     */
     public Promise<Void> stop() {
         if (stopped == null) {
-            stopped = loop.promise();
             watches.forEach(MetaStore.Watch::close);
-            watches.clear();
-            if (!acting) {
-                leave(stopped);
-            }
+            task.close();
+            stopped = task.stopped().thenCompose(idle -> unregister());
         }
         return stopped;
     }
 
-    private void begin() {
-        watches.add(store.watchSession(this::onSession, loop));
-        watches.add(store.watch(registry.path(bookie, false), this::onNode, loop));
-        watches.add(store.watch(registry.path(bookie, true), this::onNode, loop));
-        act();
+    private void watchAndRegister() {
+        watches.add(store.watchSession(this::onSessionChange, loop));
+        watches.add(store.watch(registry.path(bookie, false), task::trigger, loop));
+        watches.add(store.watch(registry.path(bookie, true), task::trigger, loop));
+        task.trigger();
     }
 
-    private void onSession(Session state) {
+    private void onSessionChange(Session state) {
         if (state == Session.RENEWED) {
             LOG.warn("the metadata session of bookie {} expired; registering again", bookie);
-            act();
+            requestWrite();
         }
+    }
+
+    private void requestWrite() {
+        writeNeeded = true;
+        task.trigger();
+    }
+
+    private Promise<Void> reconcile() {
+        Promise<Boolean> upToDate = writeNeeded ? loop.completed(false) : checkNode();
+        return upToDate.thenCompose(yes -> yes || task.isClosed() ? loop.<Void>completed(null) : register())
+                .exceptionally(failure -> {
+                    onFailure(Futures.cause(failure));
+                    return null;
+                });
     }
 
     /**
-     * One of the two nodes changed, perhaps by our own doing. What another wrote into ours is put right: that tells it that we live. It does not wait long, so this
-     * takes one plain read and one write; whatever else is found is looked at again with care.
+     * Completes with whether the node is up to date. Another process may have changed it to probe whether this process
+     * is alive. That process waits only briefly, so the change is reverted with one plain read and one write.
      */
-    private void onNode() {
-        if (stopped != null || acting) {
-            again = true;
-            return;
-        }
+    private Promise<Boolean> checkNode() {
         String path = registry.path(bookie, readOnly);
-        Futures.whenDone(store.get(path, loop), loop, (node, failure) -> {
-            if (stopped != null || acting) {
-                again = true;
-            } else if (node != null && isOwn(node) && !isRight(node)) {
-                putRight(path, node);
-            } else {
-                compare(path);
-            }
-        });
-    }
-
-    private void putRight(String path, Node changed) {
-        acting = true;
-        again = false;
-        Futures.whenDone(store.cas(path, info.encode(), changed.version(), loop), loop, (written, failure) -> {
-            acting = false;
-            if (stopped != null) {
-                leave(stopped);
-            } else if (failure != null || again) {
-                act();
-            }
-        });
-    }
-
-    private void compare(String path) {
-        Futures.whenDone(store.getLinearizable(path, loop), loop, (node, failure) -> {
-            if (failure == null && !(node != null && isOwn(node) && isRight(node))) {
-                act();
-            }
-        });
+        return store.get(path, loop)
+                .thenCompose(node -> node != null && isOwn(node) && !hasOwnData(node)
+                        ? store.cas(path, info.encode(), node.version(), loop).thenApply(reverted -> true)
+                        : store.getLinearizable(path, loop)
+                                .thenApply(latest -> latest != null && isOwn(latest) && hasOwnData(latest)))
+                .exceptionally(failure -> false);
     }
 
     private boolean isOwn(Node node) {
         return node.ephemeralOwner() == store.sessionId();
     }
 
-    private boolean isRight(Node node) {
+    private boolean hasOwnData(Node node) {
         return Arrays.equals(node.data(), info.encode());
     }
 
-    private void act() {
-        if (stopped != null) {
-            return;
-        }
-        if (acting) {
-            again = true;
-            return;
-        }
-        acting = true;
-        again = false;
-        boolean wanted = readOnly;
-        Promise<Boolean> moved = precondition.get().thenCompose(met -> registry.move(bookie, info, wanted, loop));
-        Futures.whenDone(moved, loop, (entered, failure) -> {
-            acting = false;
-            if (stopped != null) {
-                leave(stopped);
-            } else if (failure != null) {
-                failed(failure);
-            } else if (Boolean.TRUE.equals(entered)) {
-                entered(wanted);
-            } else {
-                held();
-            }
-        });
+    private Promise<Void> register() {
+        writeNeeded = false;
+        return precondition
+                .get()
+                .thenCompose(met -> registry.move(bookie, info, readOnly, loop))
+                .thenCompose(registered -> {
+                    if (registered && !writeNeeded && !task.isClosed()) {
+                        onRegistered();
+                    }
+                    return registered || task.isClosed() ? loop.completed(null) : removeOtherSession();
+                });
     }
 
-    private void entered(boolean asReadOnly) {
-        if (again || asReadOnly != readOnly) {
-            act(); // what was just done may be out of date
-            return;
-        }
-        problem = null;
-        List<Promise<Void>> done = waiting;
-        waiting = new ArrayList<>();
-        if (started.complete(this)) {
-            LOG.info("bookie {} is registered as {}", bookie, asReadOnly ? "read-only" : "writable");
-        }
-        done.forEach(promise -> promise.complete(null));
-    }
-
-    /** Another session is on the lists. */
-    private void held() {
-        acting = true;
-        Futures.whenDone(earlier.remove(), loop, (removed, failure) -> {
-            acting = false;
-            if (stopped != null) {
-                leave(stopped);
-            } else if (failure != null) {
-                failed(failure);
-            } else if (Boolean.TRUE.equals(removed)) {
-                act();
-            } else {
-                findTwin();
-            }
-        });
-    }
-
-    private void findTwin() {
-        acting = true;
-        Futures.whenDone(registry.find(bookie, loop), loop, (other, unknown) -> {
-            acting = false;
-            if (stopped != null) {
-                leave(stopped);
-            } else {
-                HostPort address = other == null ? null : other.address();
-                meetTwin(address == null ? "" : " at " + address);
-            }
-        });
-    }
-
-    private void meetTwin(String where) {
+    private void onRegistered() {
+        lastLoggedProblem = null;
+        List<Promise<Void>> satisfied = waiters;
+        waiters = new ArrayList<>();
         if (!started.isDone()) {
-            giveUp(new Refused(
-                    "another process is registered as bookie %s%s and goes on living; stop it, or if it is another machine, start this one with directories and a name of its own"
-                            .formatted(bookie, where)));
-            return;
+            LOG.info("bookie {} is registered as {}", bookie, readOnly ? "read-only" : "writable");
+            started.complete(this);
         }
-        stop();
-        replaced.complete(new Refused(
-                "another process is registered as bookie %s%s now and goes on living, so this one ends, since each would lack entries that the other takes; stop the one that is not wanted, and start the other again"
-                        .formatted(bookie, where)));
+        satisfied.forEach(waiter -> waiter.complete(null));
     }
 
-    private void failed(Throwable failure) {
-        boolean mayPass = failure instanceof MetaException refused
-                && (refused.kind() == MetaException.Kind.UNAVAILABLE || refused.kind() == MetaException.Kind.NO_NODE);
-        if (!started.isDone() && (!mayPass || startUntil.expired(loop.clock()))) {
-            giveUp(failure);
-            return;
-        }
-        warn(failure);
-        if (retry != null) {
-            retry.cancel();
-        }
-        retry = loop.schedule(RETRY_NANOS, this::act);
-    }
-
-    private void warn(Throwable failure) {
-        String why = String.valueOf(failure.getMessage());
-        if (!why.equals(problem)) {
-            problem = why;
-            LOG.warn(
-                    "bookie {} is not on the list of bookies, and goes on serving what it holds; it tries again: {}",
-                    bookie,
-                    why);
-        }
-    }
-
-    private void giveUp(Throwable failure) {
-        started.completeExceptionally(failure);
-        waiting.forEach(promise -> promise.completeExceptionally(failure));
-        waiting.clear();
-        stop();
-    }
-
-    private void leave(Promise<Void> left) {
-        waiting.forEach(
-                promise -> promise.completeExceptionally(new Refused("bookie %s is stopping".formatted(bookie))));
-        waiting.clear();
-        Futures.whenDone(registry.unregister(bookie, loop), loop, (off, failure) -> {
-            if (failure != null) {
-                LOG.warn("bookie {} stays on the list until its session ends: {}", bookie, failure.getMessage());
+    private Promise<Void> removeOtherSession() {
+        return earlier.remove().thenCompose(removed -> {
+            if (removed) {
+                requestWrite();
+                return loop.completed(null);
             }
-            left.complete(null);
+            // The address only improves the message, so the lookup may fail.
+            return registry.find(bookie, loop)
+                    .handle((other, failure) ->
+                            other == null || other.address() == null ? "" : " at " + other.address())
+                    .thenAccept(this::onDuplicateProcess);
+        });
+    }
+
+    private void onDuplicateProcess(String location) {
+        if (task.isClosed()) {
+            return;
+        }
+        String problem =
+                "another process is registered as bookie %s%s and is still running".formatted(bookie, location);
+        if (started.isDone()) {
+            stop();
+            replaced.complete(new Refused(problem + "; this process exits, because each would lack the entries that the"
+                    + " other accepts; stop the process that you do not want, and restart the other"));
+        } else {
+            failStart(new Refused(problem + "; stop it, or, if this is meant to be a second bookie, give this one its"
+                    + " own id and directories"));
+        }
+    }
+
+    private void onFailure(Throwable failure) {
+        if (task.isClosed()) {
+            return;
+        }
+        writeNeeded = true;
+        boolean retryable = failure instanceof MetaException meta
+                && (meta.kind() == MetaException.Kind.UNAVAILABLE || meta.kind() == MetaException.Kind.NO_NODE);
+        String problem = String.valueOf(failure.getMessage());
+        if (!started.isDone() && (!retryable || startDeadline.expired(loop.clock()))) {
+            failStart(failure);
+        } else if (!problem.equals(lastLoggedProblem)) {
+            lastLoggedProblem = problem;
+            LOG.warn(
+                    "bookie {} cannot register and will retry; it continues to serve its ledgers: {}", bookie, problem);
+        }
+    }
+
+    private void failStart(Throwable failure) {
+        started.completeExceptionally(failure);
+        stop();
+    }
+
+    private Promise<Void> unregister() {
+        waiters.forEach(waiter -> waiter.completeExceptionally(new Refused("bookie %s is stopping".formatted(bookie))));
+        waiters.clear();
+        return registry.unregister(bookie, loop).exceptionally(failure -> {
+            LOG.warn(
+                    "cannot unregister bookie {}; it stays registered until its session expires: {}",
+                    bookie,
+                    Futures.cause(failure).getMessage());
+            return null;
         });
     }
 }

@@ -157,7 +157,7 @@ final class RegistrationTest {
 
             assertThatThrownBy(() -> world.await(register(world.node("twin"), 2)))
                     .isInstanceOf(Refused.class)
-                    .hasMessageContaining("goes on living");
+                    .hasMessageContaining("is still running");
 
             assertThat(owner(false)).isEqualTo(before);
         }
