@@ -31,7 +31,7 @@ final class RestoreDetector {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreDetector.class);
 
     private final Identity identity;
-    private final Identity.Places places;
+    private final Identity.Context places;
     private final Heartbeats heartbeats;
     private final HeartbeatFiles files;
     private final RestoreReports reports;
@@ -57,7 +57,7 @@ final class RestoreDetector {
 
     RestoreDetector(
             Identity identity,
-            Identity.Places places,
+            Identity.Context places,
             RestoreReports reports,
             RestoreSurvey survey,
             LedgerGuard guard) {

@@ -92,7 +92,7 @@ public final class RestoreWatch {
      */
     public RestoreWatch(
             Identity identity,
-            Identity.Places places,
+            Identity.Context places,
             TieredEntryStore store,
             Loops serving,
             LedgerMetadataStore metadataStore,

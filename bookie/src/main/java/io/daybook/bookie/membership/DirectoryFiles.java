@@ -100,7 +100,7 @@ final class DirectoryFiles {
     }
 
     /** Returns one instance for each directory of {@code layout}. */
-    static List<DirectoryFiles> of(Layout layout, Identity.Places places) {
+    static List<DirectoryFiles> of(Layout layout, Identity.Context places) {
         return layout.all().stream()
                 .map(directory -> new DirectoryFiles(places.disk(), directory, places.loop()))
                 .toList();

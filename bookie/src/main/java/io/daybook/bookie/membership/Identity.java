@@ -30,7 +30,7 @@ public record Identity(BookieId bookie, long incarnation, boolean loss, Layout d
      * @param loop runs the methods of {@link Identity} and completes their promises
      * @param address the address at which clients will reach the bookie, or null if it is unknown
      */
-    public record Places(
+    public record Context(
             ClusterLayout cluster,
             MetaStore store,
             Disk disk,
@@ -39,7 +39,7 @@ public record Identity(BookieId bookie, long incarnation, boolean loss, Layout d
             @Nullable HostPort address) {
 
         /** Creates the context of a bookie whose address is unknown. */
-        public Places(ClusterLayout cluster, MetaStore store, Disk disk, Entropy entropy, Loop loop) {
+        public Context(ClusterLayout cluster, MetaStore store, Disk disk, Entropy entropy, Loop loop) {
             this(cluster, store, disk, entropy, loop, null);
         }
     }
@@ -66,7 +66,7 @@ public record Identity(BookieId bookie, long incarnation, boolean loss, Layout d
      * @param lossAccepted whether the bookie may start although a directory has lost data
      */
     public static Promise<Identity> establish(
-            @Nullable BookieId configured, Layout directories, boolean lossAccepted, Places context) {
+            @Nullable BookieId configured, Layout directories, boolean lossAccepted, Context context) {
         return configured == null
                 ? new IdentityLookup(directories, lossAccepted, context).establish()
                 : new IdentityCheck(configured, true, directories, lossAccepted, context).run();
@@ -76,7 +76,7 @@ public record Identity(BookieId bookie, long incarnation, boolean loss, Layout d
      * Finds the id that {@link #establish} would use for {@code directories} if no id were configured. Completes with
      * null if it would create a new bookie. Changes nothing.
      */
-    public static Promise<@Nullable BookieId> find(Layout directories, Places context) {
+    public static Promise<@Nullable BookieId> find(Layout directories, Context context) {
         return new IdentityLookup(directories, false, context).find();
     }
 
@@ -87,17 +87,17 @@ public record Identity(BookieId bookie, long incarnation, boolean loss, Layout d
      * <p>A directory without identity files gets them, with a new directory id. If the disk that it replaces is mounted
      * again later, the old id reveals that.
      */
-    public Promise<Void> beginIncrementIncarnation(Places context) {
+    public Promise<Void> beginIncrementIncarnation(Context context) {
         return new IdentityUpdate(this, context).begin();
     }
 
     /** Writes this identity back to metadata that was restored from a backup, unless the metadata is up to date. */
-    public Promise<Void> restore(Places context) {
+    public Promise<Void> restore(Context context) {
         return new IdentityRestore(bookie, directories, context).restore(incarnation);
     }
 
     /** Durably increments the incarnation, first in each directory and then in the metadata store. */
-    public Promise<Identity> incrementIncarnation(Places context) {
+    public Promise<Identity> incrementIncarnation(Context context) {
         return new IdentityUpdate(this, context).increment(false);
     }
 
@@ -113,7 +113,7 @@ public record Identity(BookieId bookie, long incarnation, boolean loss, Layout d
      * {@link BookieException.Refused} and nothing is changed. The directory's disk may have been unmounted, and the
      * empty mount point must not take over its identity.
      */
-    public Promise<Identity> incrementGeneration(Places context) {
+    public Promise<Identity> incrementGeneration(Context context) {
         return new IdentityUpdate(this, context).increment(true);
     }
 }

@@ -49,7 +49,7 @@ final class IdentityCheck {
     private final Entropy entropy;
     private final OperatorCommandStore commandStore;
     private final Loop loop;
-    private final Identity.Places context;
+    private final Identity.Context context;
     // The cookie that results from the configuration.
     private final Cookie cookie;
     private final List<DirectoryFiles> directories;
@@ -64,7 +64,7 @@ final class IdentityCheck {
      *
      * @param configured whether the id was configured, as opposed to found or generated
      */
-    IdentityCheck(BookieId bookie, boolean configured, Layout layout, boolean lossAccepted, Identity.Places context) {
+    IdentityCheck(BookieId bookie, boolean configured, Layout layout, boolean lossAccepted, Identity.Context context) {
         this.bookie = bookie;
         this.configured = configured;
         this.layout = layout;

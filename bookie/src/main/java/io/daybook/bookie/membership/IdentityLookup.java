@@ -39,7 +39,7 @@ final class IdentityLookup {
 
     private final Layout layout;
     private final boolean lossAccepted;
-    private final Identity.Places context;
+    private final Identity.Context context;
     private final ClusterLayout cluster;
     private final Loop loop;
     private final List<DirectoryFiles> directories;
@@ -53,7 +53,7 @@ final class IdentityLookup {
         }
     }
 
-    IdentityLookup(Layout layout, boolean lossAccepted, Identity.Places context) {
+    IdentityLookup(Layout layout, boolean lossAccepted, Identity.Context context) {
         this.layout = layout;
         this.lossAccepted = lossAccepted;
         this.context = context;

@@ -41,7 +41,7 @@ final class IdentityNodes {
     record Stored(
             @Nullable Versioned<Cookie> cookie, @Nullable Versioned<BookieIdentity> identity) {}
 
-    IdentityNodes(BookieId bookie, Identity.Places context) {
+    IdentityNodes(BookieId bookie, Identity.Context context) {
         this.bookie = bookie;
         this.store = context.store();
         this.writes = new ConditionalWrites(store);

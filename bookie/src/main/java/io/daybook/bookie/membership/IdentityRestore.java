@@ -37,13 +37,13 @@ final class IdentityRestore {
 
     private final BookieId bookie;
     private final Layout layout;
-    private final Identity.Places context;
+    private final Identity.Context context;
     private final IdentityNodes nodes;
     private final Loop loop;
 
     private record Directory(Cookie cookie, BookieIdentity identity) {}
 
-    IdentityRestore(BookieId bookie, Layout layout, Identity.Places context) {
+    IdentityRestore(BookieId bookie, Layout layout, Identity.Context context) {
         this.bookie = bookie;
         this.layout = layout;
         this.context = context;

@@ -40,7 +40,7 @@ final class IdentityUpdate {
     // The highest generation in any directory.
     private long generation;
 
-    IdentityUpdate(Identity identity, Identity.Places context) {
+    IdentityUpdate(Identity identity, Identity.Context context) {
         this.bookie = identity.bookie();
         this.layout = identity.directories();
         this.cookie = IdentityCheck.cookie(bookie, layout, context.cluster());

@@ -277,8 +277,8 @@ public final class BookieServer {
         });
     }
 
-    private Identity.Places places(SameClusterStore clusterStore) {
-        return new Identity.Places(
+    private Identity.Context places(SameClusterStore clusterStore) {
+        return new Identity.Context(
                 clusterStore.cluster(), clusterStore, seams.disk(), seams.entropy(), control, address());
     }
 

@@ -23,11 +23,11 @@ final class DataLossHandler {
     private static final Logger LOG = LoggerFactory.getLogger(DataLossHandler.class);
 
     private final Identity identity;
-    private final Identity.Places places;
+    private final Identity.Context places;
     private final Loops serving;
     private final Loop control;
 
-    DataLossHandler(Identity identity, Identity.Places places, Loops serving) {
+    DataLossHandler(Identity identity, Identity.Context places, Loops serving) {
         this.identity = identity;
         this.places = places;
         this.serving = serving;

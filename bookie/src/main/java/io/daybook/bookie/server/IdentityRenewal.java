@@ -19,14 +19,14 @@ final class IdentityRenewal {
     private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private final Identity identity;
-    private final Identity.Places places;
+    private final Identity.Context places;
     private final Loop loop;
     private Promise<Void> lastRenewal;
     private Loop.@Nullable Timer timer;
     // The last failure that was logged, so that it is not logged repeatedly.
     private @Nullable String lastLoggedFailure;
 
-    IdentityRenewal(Identity identity, Identity.Places places) {
+    IdentityRenewal(Identity identity, Identity.Context places) {
         this.identity = identity;
         this.places = places;
         this.loop = places.loop();

@@ -56,7 +56,7 @@ final class ClusterOnZooKeeperTest {
                     .isEqualTo(cluster);
 
             Layout layout = new Layout(directory.resolve("journal"), directory.resolve("data"));
-            var places = new Identity.Places(cluster, store, new FileDisk(List.of()), entropy, loop);
+            var places = new Identity.Context(cluster, store, new FileDisk(List.of()), entropy, loop);
             Identity made = Awaiting.real(Identity.establish(BOOKIE, layout, false, places));
             assertThat(Awaiting.real(Identity.establish(BOOKIE, layout, false, places)))
                     .isEqualTo(made);

@@ -165,8 +165,8 @@ final class IdentityLookupTest {
         return of.loop("meta");
     }
 
-    private Identity.Places places(SimNode of, String host, int port) {
-        return new Identity.Places(
+    private Identity.Context places(SimNode of, String host, int port) {
+        return new Identity.Context(
                 cluster, of.metaStore(), of.disk(), of.entropy(), loop(of), new HostPort(host, port));
     }
 

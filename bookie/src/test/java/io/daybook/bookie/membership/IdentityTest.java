@@ -402,8 +402,8 @@ final class IdentityTest {
         return Identity.establish(bookie, layout, lossAccepted, places(node, loop()));
     }
 
-    private Identity.Places places(SimNode of, Loop loop) {
-        return new Identity.Places(cluster, of.metaStore(), of.disk(), of.entropy(), loop);
+    private Identity.Context places(SimNode of, Loop loop) {
+        return new Identity.Context(cluster, of.metaStore(), of.disk(), of.entropy(), loop);
     }
 
     private Identity start(BookieId bookie, Layout layout) {

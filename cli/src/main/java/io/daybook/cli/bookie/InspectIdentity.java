@@ -115,7 +115,7 @@ final class InspectIdentity implements Callable<Integer> {
 
     private Verdict compare(StoppedBookie bookie, Connection connection) {
         BookieConfig config = bookie.config();
-        Identity.Places places = places(bookie, connection);
+        Identity.Context places = places(bookie, connection);
         BookieId id = config.id() != null
                 ? config.id()
                 : bookie.<@Nullable BookieId>await(() -> Identity.find(bookie.layout(), places));
@@ -133,14 +133,14 @@ final class InspectIdentity implements Callable<Integer> {
     }
 
     /** Returns the environment for a trial of the startup check, in which the metadata store is read-only. */
-    static Identity.Places places(StoppedBookie bookie, Connection connection) {
+    static Identity.Context places(StoppedBookie bookie, Connection connection) {
         BookieConfig config = bookie.config();
         ReadOnlyStore store = new ReadOnlyStore(connection.store());
         ClusterLayout cluster = bookie.await(() -> ClusterLayout.open(store, config.metadata(), bookie.loop()));
         HostPort address = config.bind().port() == 0
                 ? null
                 : new HostPort(config.advertised(), config.bind().port());
-        return new Identity.Places(cluster, store, bookie.disk(), new SecureEntropy(), bookie.loop(), address);
+        return new Identity.Context(cluster, store, bookie.disk(), new SecureEntropy(), bookie.loop(), address);
     }
 
     /** Reads a bookie's identity from the metadata. Returns null for an unknown bookie or a BookKeeper bookie. */
@@ -150,7 +150,7 @@ final class InspectIdentity implements Callable<Integer> {
         return node == null ? null : BookieIdentity.decode(node.data());
     }
 
-    private Verdict tryStart(@Nullable BookieId configured, StoppedBookie bookie, Identity.Places places) {
+    private Verdict tryStart(@Nullable BookieId configured, StoppedBookie bookie, Identity.Context places) {
         try {
             Identity identity = bookie.await(() -> Identity.establish(configured, bookie.layout(), false, places));
             return new Verdict(

@@ -75,7 +75,7 @@ final class RejoinCommand implements Callable<Integer> {
                 if (access.registry().members().find(bookie) != null) {
                     throw new CommandFailure(ExitCode.CONFLICT, "bookie %s is up; stop it first".formatted(bookie));
                 }
-                Identity.Places places = InspectIdentity.places(stopped, connection);
+                Identity.Context places = InspectIdentity.places(stopped, connection);
                 BookieIdentity known =
                         InspectIdentity.identity(bookie, connection.store(), places.cluster(), connection.loop());
                 if (known == null) {
@@ -111,7 +111,7 @@ final class RejoinCommand implements Callable<Integer> {
      * Returns whether the bookie would refuse to start because of lost data. Fails the command if there is another
      * reason.
      */
-    private static boolean lacksData(BookieId bookie, StoppedBookie stopped, Identity.Places places) {
+    private static boolean lacksData(BookieId bookie, StoppedBookie stopped, Identity.Context places) {
         if (refusal(bookie, false, stopped, places) == null) {
             return false;
         }
@@ -124,7 +124,7 @@ final class RejoinCommand implements Callable<Integer> {
 
     /** Returns the reason why the bookie would refuse to start, or null if it would start. */
     private static BookieException.@Nullable Refused refusal(
-            BookieId bookie, boolean lossAccepted, StoppedBookie stopped, Identity.Places places) {
+            BookieId bookie, boolean lossAccepted, StoppedBookie stopped, Identity.Context places) {
         try {
             stopped.await(() -> Identity.establish(bookie, stopped.layout(), lossAccepted, places));
             return null;
@@ -145,7 +145,7 @@ final class RejoinCommand implements Callable<Integer> {
      * Returns whether this configuration would start as {@code bookie}. After a disk loss, neither the configuration
      * nor the directories may contain its id.
      */
-    private static boolean startsAs(BookieId bookie, StoppedBookie stopped, Identity.Places places) {
+    private static boolean startsAs(BookieId bookie, StoppedBookie stopped, Identity.Context places) {
         BookieConfig config = stopped.config();
         return bookie.equals(
                 config.id() != null
