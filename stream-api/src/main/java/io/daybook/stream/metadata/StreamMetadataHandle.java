@@ -1,16 +1,21 @@
 package io.daybook.stream.metadata;
 
-import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.Retry;
 import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import java.time.Duration;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: belongs to one loop.
  */
 public final class StreamMetadataHandle {
-    private static final long BACKOFF_NANOS_MIN = 20_000_000;
-    private static final long BACKOFF_NANOS_MAX = 1_000_000_000;
+    private static final Backoff BACKOFF = Backoff.exponential(Duration.ofMillis(20), Duration.ofSeconds(1));
 
     private final StreamMetadataStore store;
     private final StreamId stream;
@@ -65,9 +69,12 @@ public final class StreamMetadataHandle {
      * Unavailable after {@code deadline}.
      */
     public Promise<StreamMetadata> read(Deadline deadline) {
-        Promise<StreamMetadata> result = loop.promise();
-        new Operation(null, deadline, () -> true, result).start();
-        return result;
+        return retry(
+                "a read",
+                Outcome.NOT_APPLIED,
+                deadline,
+                () -> true,
+                () -> readCurrent().thenApply(Versioned::value));
     }
 
     /**
@@ -76,9 +83,7 @@ public final class StreamMetadataHandle {
      * {@code keepRetrying} returns false.
      */
     public Promise<StreamMetadata> change(Mutation mutation, Deadline deadline, BooleanSupplier keepRetrying) {
-        Promise<StreamMetadata> result = loop.promise();
-        new Operation(mutation, deadline, keepRetrying, result).startFromCache(mutation);
-        return result;
+        return retry(mutation.name(), Outcome.UNKNOWN, deadline, keepRetrying, new Change(mutation)::attempt);
     }
 
     /** Calls {@code changed} soon after the metadata has changed. Spurious calls are possible. */
@@ -96,134 +101,100 @@ public final class StreamMetadataHandle {
         cachedSession = session;
     }
 
-    /** One read or change, with its retries. */
-    private final class Operation {
-        private final @Nullable Mutation mutation;
-        private final Deadline deadline;
-        private final BooleanSupplier keepRetrying;
-        private final Promise<StreamMetadata> result;
+    private Promise<StreamMetadata> retry(
+            String operation,
+            Outcome outcome,
+            Deadline deadline,
+            BooleanSupplier keepRetrying,
+            Supplier<Promise<StreamMetadata>> attempt) {
+        Predicate<Throwable> isRetryable = failure -> failure instanceof MetaException meta
+                && meta.kind() != Kind.REFUSED
+                && meta.kind() != Kind.NO_NODE
+                && keepRetrying.getAsBoolean();
+        return loop.adopt(Retry.until(loop, deadline, BACKOFF, isRetryable, attempt)
+                .recover(MetaException.class, failure -> {
+                    throw new StreamException.Unavailable(
+                            outcome,
+                            "%s failed on the metadata of stream %s: %s"
+                                    .formatted(operation, stream, failure.getMessage()),
+                            failure);
+                }));
+    }
 
-        // Whether a write of this operation had an unknown outcome.
-        private boolean ambiguous;
-        private long backoffNanos = BACKOFF_NANOS_MIN;
-
-        Operation(
-                @Nullable Mutation mutation,
-                Deadline deadline,
-                BooleanSupplier keepRetrying,
-                Promise<StreamMetadata> result) {
-            this.mutation = mutation;
-            this.deadline = deadline;
-            this.keepRetrying = keepRetrying;
-            this.result = result;
-        }
-
-        void startFromCache(Mutation toApply) {
-            Versioned<StreamMetadata> known = cached();
-            if (known == null || toApply.done(known.value()) || toApply.refusal(known.value()) != null) {
-                start();
-            } else {
-                write(toApply, known);
-            }
-        }
-
-        void start() {
-            long session = store.sessionId();
-            Promise<@Nullable Versioned<StreamMetadata>> read = store.readLinearizable(stream, loop);
-            Futures.whenDone(read, loop, (found, failure) -> {
-                if (failure != null) {
-                    retryOrFail(failure);
-                    return;
-                }
-                if (found == null) {
-                    cachedMetadata = null;
-                    result.completeExceptionally(new StreamException.Deleted(
-                            Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(stream)));
-                } else {
-                    Versioned<StreamMetadata> known = cached();
-                    if (known == null || known.version() < found.version()) {
-                        // Otherwise another operation has cached a newer version in the meantime.
-                        cache(found, session);
-                    }
-                    onRead(found);
-                }
-            });
-        }
-
-        private void onRead(Versioned<StreamMetadata> found) {
-            StreamMetadata current = found.value();
-            if (mutation == null) {
-                result.complete(current);
-                return;
-            }
-            if ((ambiguous || !mutation.doneOnlyIfAmbiguous()) && mutation.done(current)) {
-                @Nullable
-                // The change is applied, but this process may have lost the ownership since.
-                StreamException lost = mutation.doneOnlyIfAmbiguous() ? null : mutation.refusal(current);
-                if (lost == null) {
-                    result.complete(current);
-                } else {
-                    result.completeExceptionally(lost);
-                }
-                return;
-            }
-            @Nullable StreamException refusal = mutation.refusal(current);
-            if (refusal != null) {
-                result.completeExceptionally(refusal);
-                return;
-            }
-            write(mutation, found);
-        }
-
-        private void write(Mutation toApply, Versioned<StreamMetadata> found) {
-            StreamMetadata next;
-            try {
-                next = toApply.apply(found.value());
-            } catch (RuntimeException broken) {
-                // For example, the metadata was restored from a backup and the change does not fit it.
+    private Promise<Versioned<StreamMetadata>> readCurrent() {
+        long session = store.sessionId();
+        return store.readLinearizable(stream, loop).thenApply(found -> {
+            if (found == null) {
                 cachedMetadata = null;
-                result.completeExceptionally(new StreamException.Corrupt(
-                        "cannot apply %s to the metadata of stream %s: %s"
-                                .formatted(toApply.name(), found.value().name(), broken.getMessage()),
-                        broken));
-                return;
+                throw new StreamException.Deleted(Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(stream));
             }
-            long session = store.sessionId();
+            // Another operation may have cached a newer version in the meantime.
+            Versioned<StreamMetadata> known = cached();
+            if (known == null || known.version() < found.version()) {
+                cache(found, session);
+            }
+            return found;
+        });
+    }
+
+    /** One mutation, with the state that its attempts share. */
+    private final class Change {
+        private final Mutation mutation;
+        private boolean firstAttempt = true;
+
+        /** Whether an earlier write had an unknown outcome. */
+        private boolean ambiguous;
+
+        Change(Mutation mutation) {
+            this.mutation = mutation;
+        }
+
+        Promise<StreamMetadata> attempt() {
+            Versioned<StreamMetadata> known = firstAttempt ? cached() : null;
+            firstAttempt = false;
+            return known == null || mutation.done(known.value()) || mutation.refusal(known.value()) != null
+                    ? readCurrent().thenCompose(this::writeIfNeeded)
+                    : write(known);
+        }
+
+        private Promise<StreamMetadata> writeIfNeeded(Versioned<StreamMetadata> found) {
+            StreamMetadata current = found.value();
+            boolean done = (ambiguous || !mutation.doneOnlyIfAmbiguous()) && mutation.done(current);
+            // An applied change is rejected too if this process has lost the ownership since. A claim is the exception,
+            // because its own effect violates its precondition.
+            StreamException refusal = done && mutation.doneOnlyIfAmbiguous() ? null : mutation.refusal(current);
+            if (refusal != null) {
+                return loop.failed(refusal);
+            }
+            return done ? loop.completed(current) : write(found);
+        }
+
+        private Promise<StreamMetadata> write(Versioned<StreamMetadata> found) {
             // The cache is invalid until the outcome of the write is known.
             cachedMetadata = null;
-            Futures.whenDone(conditionalWrite.replace(next, found.version()), loop, (written, failure) -> {
-                if (written != null) {
-                    cache(written, session);
-                    result.complete(written.value());
-                } else if (failure instanceof MetaException meta) {
-                    switch (meta.kind()) {
-                        case BAD_VERSION, NO_NODE -> start();
-                        default -> {
-                            ambiguous |= meta.kind() == MetaException.Kind.AMBIGUOUS;
-                            retryOrFail(meta);
-                        }
-                    }
-                } else {
-                    result.completeExceptionally(failure == null ? new IllegalStateException("no response") : failure);
-                }
-            });
+            long session = store.sessionId();
+            return conditionalWrite
+                    .replace(apply(found.value()), found.version())
+                    .thenApply(written -> {
+                        cache(written, session);
+                        return written.value();
+                    })
+                    .recoverWith(MetaException.class, failure -> {
+                        ambiguous |= failure.kind() == Kind.AMBIGUOUS;
+                        boolean conflict = failure.kind() == Kind.BAD_VERSION || failure.kind() == Kind.NO_NODE;
+                        return conflict ? attempt() : loop.failed(failure);
+                    });
         }
 
-        private void retryOrFail(Throwable failure) {
-            boolean permanent = !(failure instanceof MetaException meta)
-                    || meta.kind() == MetaException.Kind.REFUSED
-                    || meta.kind() == MetaException.Kind.NO_NODE;
-            if (permanent && failure instanceof StreamException) {
-                result.completeExceptionally(failure);
-            } else if (permanent || deadline.expired(loop.clock()) || !keepRetrying.getAsBoolean()) {
-                result.completeExceptionally(new StreamException.Unavailable(
-                        mutation == null ? Outcome.NOT_APPLIED : Outcome.UNKNOWN,
-                        "%s failed on the metadata of stream %s: %s"
-                                .formatted(mutation == null ? "a read" : mutation.name(), stream, failure.getMessage()),
-                        failure));
-            } else {
-                loop.schedule(backoffNanos, this::start);
-                backoffNanos = Math.min(BACKOFF_NANOS_MAX, backoffNanos * 2);
+        private StreamMetadata apply(StreamMetadata current) {
+            try {
+                return mutation.apply(current);
+            } catch (RuntimeException broken) {
+                // For example, the metadata was restored from a backup and the change does not fit it.
+                throw new StreamException.Corrupt(
+                        "cannot apply %s to the metadata of stream %s: %s"
+                                .formatted(mutation.name(), current.name(), broken.getMessage()),
+                        broken);
             }
         }
     }
