@@ -49,7 +49,7 @@ final class BuilderValidationTest {
                         "streamRoot must be an absolute path",
                         () -> NamespaceConfig.builder().streamRoot("x")),
                 rejects(
-                        "'a/b' is not the name of a namespace",
+                        "'a/b' is not a valid namespace name",
                         () -> NamespaceConfig.builder().namespace("a/b")));
     }
 

@@ -49,7 +49,7 @@ class QuotasTest {
         assertThat(passed).hasSize(23).contains("second", "question");
         assertThat(refused)
                 .hasSize(9)
-                .containsOnly("10.0.0.1 appends more than this proxy may take; come again in a moment");
+                .containsOnly("the append rate of 10.0.0.1 exceeds a rate limit of this proxy; retry shortly");
     }
 
     @Test

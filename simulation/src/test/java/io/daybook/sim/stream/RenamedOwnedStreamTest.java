@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.daybook.base.exec.Loop;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.owned.Limits;
-import io.daybook.proxy.owned.OtherProxies;
 import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.stream.AppendOptions;
@@ -23,8 +22,12 @@ class RenamedOwnedStreamTest {
     private final Namespace others = world.process("others");
     private final Namespace namespace = world.process(PROXY);
     private final Loop loop = world.world.node(PROXY).loop("proxy");
-    private final OwnedStreams owned =
-            new OwnedStreams(namespace, Limits.idle(Duration.ofMinutes(1)), PROXY, OtherProxies.NONE, loop);
+    private final OwnedStreams owned = new OwnedStreams(
+            namespace,
+            Limits.idle(Duration.ofMinutes(1)),
+            PROXY,
+            new SimProxyLinks(world.world, world.world.random("links"), PROXY, address -> null, () -> true),
+            loop);
 
     @BeforeEach
     void own() {

@@ -7,7 +7,6 @@ import io.daybook.base.exec.Futures;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.owned.Appends;
 import io.daybook.proxy.owned.Limits;
-import io.daybook.proxy.owned.OtherProxies;
 import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.owned.StreamRequests;
@@ -45,7 +44,7 @@ class ReusedNamesTest {
             namespace,
             Limits.idle(Duration.ofMinutes(1)),
             PROXY,
-            OtherProxies.NONE,
+            new SimProxyLinks(world.world, world.world.random("links"), PROXY, address -> null, () -> true),
             world.world.node(PROXY).loop("proxy"));
     private final StreamRequests requests = new StreamRequests(namespace);
     private long id;

@@ -18,6 +18,7 @@ import io.daybook.stream.StreamReader;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -164,18 +165,21 @@ final class Follower implements StreamReader {
 
     private void awaitResponseMemory(Read read, Reservation reservation, long bytes) {
         busy = undelivered != null;
-        Futures.whenDone(
-                reservation.reserve(bytes, Duration.ofNanos(remainingNanos(read)), loop),
-                loop,
-                (granted, failure) -> loop.run(() -> {
-                    busy = false;
-                    closeReaderWhenIdle();
-                    if (Boolean.TRUE.equals(granted)) {
-                        serve(read, false);
-                    } else {
-                        complete(read, Records.NONE);
-                    }
-                }));
+        reserve(reservation, bytes, read, granted -> {
+            busy = false;
+            closeReaderWhenIdle();
+            if (granted) {
+                serve(read, false);
+            } else {
+                complete(read, Records.NONE);
+            }
+        });
+    }
+
+    /** Calls {@code next} with whether the memory was granted before the deadline of {@code read}. */
+    private void reserve(Reservation reservation, long bytes, Read read, Consumer<Boolean> next) {
+        loop.<Boolean>adopt(reservation.reserve(bytes, Duration.ofNanos(remainingNanos(read)), loop))
+                .onComplete(next, failure -> next.accept(false));
     }
 
     private void complete(Read read, Records records) {
@@ -278,19 +282,14 @@ final class Follower implements StreamReader {
             // Memory may have been reserved for records that the shared tail has evicted since.
             responseMemory.reservation().release();
         }
-        Futures.whenDone(
-                readerMemory.reserve(ProxyMemory.READER_BYTES, Duration.ofNanos(remainingNanos(read)), loop),
-                loop,
-                (granted, failure) -> loop.run(() -> {
-                    if (Boolean.TRUE.equals(granted) && closeReason == null) {
-                        Futures.whenDone(
-                                stream.openReader(StartPosition.offset(offset), options),
-                                loop,
-                                (opened, openFailure) -> loop.run(() -> onOpened(read, opened, openFailure)));
-                    } else {
-                        complete(read, Records.NONE);
-                    }
-                }));
+        reserve(readerMemory, ProxyMemory.READER_BYTES, read, granted -> {
+            if (granted && closeReason == null) {
+                Promise<StreamReader> opening = loop.adopt(stream.openReader(StartPosition.offset(offset), options));
+                Futures.whenDone(opening, loop, (opened, failure) -> onOpened(read, opened, failure));
+            } else {
+                complete(read, Records.NONE);
+            }
+        });
     }
 
     private void onOpened(Read read, @Nullable StreamReader opened, @Nullable Throwable failure) {
@@ -311,21 +310,19 @@ final class Follower implements StreamReader {
     private void readPrivately(StreamReader reader, Read read) {
         busy = true;
         Duration wait = Duration.ofNanos(Math.min(remainingNanos(read), PRIVATE_WAIT_NANOS));
-        Futures.whenDone(
-                reader.next(read.maxRecords(), read.maxBytes(), wait),
-                loop,
-                (records, failure) -> loop.run(() -> {
-                    busy = false;
-                    closeReaderWhenIdle();
-                    if (records == null) {
-                        fail(read, failure);
-                    } else if (closeReason != null || (records.equals(Records.NONE) && remainingNanos(read) > 0)) {
-                        serve(read, false);
-                    } else {
-                        undelivered = records.equals(Records.NONE) ? null : records;
-                        deliver(read, records, reader.offset());
-                    }
-                }));
+        Promise<Records> next = loop.adopt(reader.next(read.maxRecords(), read.maxBytes(), wait));
+        Futures.whenDone(next, loop, (records, failure) -> {
+            busy = false;
+            closeReaderWhenIdle();
+            if (records == null) {
+                fail(read, failure);
+            } else if (closeReason != null || (records.equals(Records.NONE) && remainingNanos(read) > 0)) {
+                serve(read, false);
+            } else {
+                undelivered = records.equals(Records.NONE) ? null : records;
+                deliver(read, records, reader.offset());
+            }
+        });
     }
 
     /** Starts the idle timeout, so that a client that stops reading does not keep prefetched records in memory. */

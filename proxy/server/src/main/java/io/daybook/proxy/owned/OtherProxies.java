@@ -2,12 +2,6 @@ package io.daybook.proxy.owned;
 
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.wire.ProxyState;
-import io.daybook.stream.AppendOptions;
-import io.daybook.stream.AppendResult;
-import io.daybook.stream.LogRecord;
-import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -20,29 +14,6 @@ public interface OtherProxies {
 
     /** How often a request can be forwarded. The limit ends loops while a stream moves between proxies. */
     int HOPS_MAX = 2;
-
-    /** The implementation for a proxy without peers, in which every call fails. */
-    OtherProxies NONE = new OtherProxies() {
-        @Override
-        public CompletableFuture<Void> take(String address, String stream, boolean handedOver) {
-            return unavailable();
-        }
-
-        @Override
-        public CompletableFuture<Void> give(String address, String stream, String to) {
-            return unavailable();
-        }
-
-        @Override
-        public CompletableFuture<ProxyState> state(String address) {
-            return unavailable();
-        }
-
-        private static <T> CompletableFuture<T> unavailable() {
-            return CompletableFuture.failedFuture(
-                    new StreamException.Unavailable(Outcome.UNKNOWN, "there is no other proxy", null));
-        }
-    };
 
     /**
      * Makes the proxy at {@code address} the owner of a stream that has none. Fails with Owned if another process owns
@@ -63,18 +34,7 @@ public interface OtherProxies {
      *
      * @param hops how many proxies have forwarded the session, including this one
      */
-    default Appends appends(String address, Target stream, int hops) {
-        return new Appends() {
-            @Override
-            public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
-                return CompletableFuture.failedFuture(new StreamException.Unavailable(
-                        Outcome.NOT_APPLIED, "cannot forward appends to the proxy at %s".formatted(address), null));
-            }
-
-            @Override
-            public void close() {}
-        };
-    }
+    Appends appends(String address, Target stream, int hops);
 
     /** Returns the state of the proxy at {@code address}. */
     CompletableFuture<ProxyState> state(String address);
