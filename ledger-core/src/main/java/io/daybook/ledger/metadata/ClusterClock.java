@@ -121,7 +121,9 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
         return clock;
     }
 
-    /** Checks the clock of {@code loop} once, for immediate use, and reports no skew. Fails with {@link MetaException}. */
+    /**
+     * Checks the clock of {@code loop} once, for immediate use, and reports no skew. Fails with {@link MetaException}.
+     */
     public static Promise<CheckedClock> checkOnce(MetaStore store, ClusterLayout cluster, Loop loop) {
         ClusterClock clock =
                 new ClusterClock(store, cluster.ownRoot(), "once", null, loop.clock(), loop, new Metrics());

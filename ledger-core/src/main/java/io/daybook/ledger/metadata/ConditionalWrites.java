@@ -38,8 +38,8 @@ public final class ConditionalWrites {
     }
 
     /**
-     * Creates a node. Completes with a conflict if the node exists, unless {@code ownWriteCheck} attributes it to this call.
-     * Fails with NO_NODE if the parent is missing.
+     * Creates a node. Completes with a conflict if the node exists, unless {@code ownWriteCheck} attributes it to this
+     * call. Fails with NO_NODE if the parent is missing.
      */
     public Promise<WriteOutcome> create(String path, byte[] data, Mode mode, OwnWriteCheck ownWriteCheck, Loop loop) {
         Check.argument(
@@ -150,8 +150,8 @@ public final class ConditionalWrites {
     }
 
     /**
-     * Deletes the ancestors of {@code path} that lie below {@code root}, as long as they are empty. Never fails: an empty
-     * node that is left behind is harmless, and the next deletion below it tries again.
+     * Deletes the ancestors of {@code path} that lie below {@code root}, as long as they are empty. Never fails: an
+     * empty node that is left behind is harmless, and the next deletion below it tries again.
      */
     public Promise<Void> deleteEmptyParents(String path, String root, Loop loop) {
         String parent = parent(path);

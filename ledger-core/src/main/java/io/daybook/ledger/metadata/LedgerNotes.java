@@ -39,7 +39,10 @@ public final class LedgerNotes {
                 () -> store.getLinearizable(path(ledger), loop).thenApply(node -> node == null ? null : node.data()));
     }
 
-    /** Replaces the note with the result of {@code change} by compare-and-set, and retries after a conflict. A missing note is passed as an empty array. An unchanged note is not written. */
+    /**
+     * Replaces the note with the result of {@code change} by compare-and-set, and retries after a conflict. A missing
+     * note is passed as an empty array. An unchanged note is not written.
+     */
     public Promise<Void> update(LedgerId ledger, UnaryOperator<byte[]> change, Loop loop) {
         return writes.update(
                 path(ledger),

@@ -48,8 +48,8 @@ public final class Tombstones {
      * Atomically deletes the ledger's metadata node and creates its tombstone. Fails with the kind of the operation
      * that is rejected.
      *
-     * @param replaceExisting whether to delete the tombstone of an earlier ledger with this id first. It is recreated instead of
-     *     kept, because bookies only rescan slices whose children have changed.
+     * @param replaceExisting whether to delete the tombstone of an earlier ledger with this id first. It is recreated
+     *     instead of kept, because bookies only rescan slices whose children have changed.
      */
     Promise<Void> replace(String metadataPath, int expectedVersion, LedgerId id, boolean replaceExisting, Loop loop) {
         String path = path(id);

@@ -16,7 +16,7 @@ final class BookieServiceInfoTest {
     private static final BookieId BOOKIE = new BookieId("10.0.0.7:3181");
 
     @Test
-    void isWrittenAndReadAsByStock() {
+    void encodingMatchesBookKeeper() {
         for (Map<String, Object> vector : Vectors.of("bookie-service-info", "vectors")) {
             String name = (String) vector.get("name");
             byte[] data = Vectors.hex(vector.get("dataHex"));
@@ -38,15 +38,16 @@ final class BookieServiceInfoTest {
     }
 
     @Test
-    void registrationsOfARunningStockClusterAreRead() {
+    void readsTheRegistrationsOfABookKeeperCluster() {
         int bookies = 0;
         for (Map<String, Object> node : Vectors.of("znode-tree", "nodes")) {
             String path = (String) node.get("path");
             if (path.startsWith("/ledgers/available/") && (boolean) node.get("ephemeral")) {
                 BookieId id = new BookieId(path.substring(path.lastIndexOf('/') + 1));
                 BookieServiceInfo info = BookieServiceInfo.decode(id, Vectors.hex(node.get("dataHex")));
+                // The ids name the recording proxies through which these bookies were reached.
                 int port = HostPort.parse(id.value()).port()
-                        - 10; // they were reached through recorders, which their ids name
+                        - 10;
                 assertThat(info.address()).as(path).isEqualTo(new HostPort("127.0.0.1", port));
                 bookies++;
             }
@@ -65,7 +66,7 @@ final class BookieServiceInfoTest {
     }
 
     @Test
-    void bytesThatMeanNothingAreRefused() {
+    void malformedBytesAreRejected() {
         assertThatThrownBy(() -> BookieServiceInfo.decode(BOOKIE, new byte[] {1, 2, 3}))
                 .isInstanceOf(MalformedMetadataException.class)
                 .hasMessageContaining("10.0.0.7:3181");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 final class CookieTest {
 
     @Test
-    void isWrittenAndReadAsByStock() {
+    void encodingMatchesBookKeeper() {
         for (Map<String, Object> vector : Vectors.of("cookies", "vectors")) {
             byte[] data = Vectors.hex(vector.get("dataHex"));
             Cookie meant = fromFields(vector);
@@ -32,14 +32,16 @@ final class CookieTest {
     }
 
     @Test
-    void judgesHandWrittenCookiesAsStockDoes() {
+    void acceptsAndRejectsTheSameCookiesAsBookKeeper() {
         for (Map<String, Object> input : Vectors.of("cookies", "parserBehaviour")) {
             byte[] data = ((String) input.get("dataText")).getBytes(StandardCharsets.UTF_8);
             String name = (String) input.get("name");
             if (!(boolean) input.get("accepted")) {
                 assertThatThrownBy(() -> Cookie.decode(data)).as(name).isInstanceOf(MalformedMetadataException.class);
             } else if (name.equals(
-                    "v3-lines")) { // stock would print version 5 over the lines of version 3, and not read it again
+                    "v3-lines")) {
+                        // BookKeeper would rewrite a version 3 cookie with the version number 5, and then fail to read
+                        // it.
                 assertThat(Cookie.decode(Cookie.decode(data).encode())).isEqualTo(Cookie.decode(data));
             } else {
                 assertThat(new String(Cookie.decode(data).encode(), StandardCharsets.UTF_8))
@@ -50,7 +52,7 @@ final class CookieTest {
     }
 
     @Test
-    void cookiesOfARunningStockClusterAreReadAndWrittenAgain() {
+    void cookiesOfABookKeeperClusterRoundTrip() {
         int cookies = 0;
         for (Map<String, Object> node : Vectors.of("znode-tree", "nodes")) {
             if (((String) node.get("path")).startsWith("/ledgers/cookies/")) {
@@ -63,7 +65,7 @@ final class CookieTest {
     }
 
     @Test
-    void saysInWhatItDiffers() {
+    void describesEachDifferingField() {
         Cookie here = new Cookie(new BookieId("a:1"), List.of("/j"), List.of("/l"), "i1", null);
 
         assertThat(here.differences(here)).isEmpty();
@@ -77,7 +79,7 @@ final class CookieTest {
     }
 
     @Property(tries = 200)
-    void whatIsWrittenIsRead(@ForAll @Size(min = 1, max = 4) List<@NotEmpty String> names) {
+    void roundTrips(@ForAll @Size(min = 1, max = 4) List<@NotEmpty String> names) {
         List<String> dirs =
                 names.stream().map(name -> "/" + name.replaceAll("[,\t]", "")).toList();
         Cookie cookie = new Cookie(new BookieId("b-1:3181"), dirs, dirs, "instance", dirs);

@@ -4,10 +4,11 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.sim.ForwardingMetaStore;
 import io.daybook.sim.SimWorld;
 
-/** A metadata client that loses the reply to a chosen write. */
+/** A metadata store that counts writes, and loses the response to a chosen one. */
 final class CountedStore extends ForwardingMetaStore {
     private final SimWorld world;
-    private final int lostWrite; // counted from 1
+    // The number of the write whose response is lost, starting at 1.
+    private final int lostWrite;
     private final boolean applied;
     private int writes;
 
@@ -18,7 +19,7 @@ final class CountedStore extends ForwardingMetaStore {
         this.applied = applied;
     }
 
-    /** Writes asked for so far. */
+    /** Returns the number of writes requested so far. */
     int writes() {
         return writes;
     }

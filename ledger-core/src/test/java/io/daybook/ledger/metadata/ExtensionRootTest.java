@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Where a cluster keeps what stock software does not know, and what becomes of it when the cluster is made anew. */
+/** Tests where Daybook's own nodes are stored, including after a cluster has been initialized again. */
 final class ExtensionRootTest {
     private static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
     private static final String BELOW = "/ledgers/daybook";
@@ -25,7 +25,7 @@ final class ExtensionRootTest {
     private final MetaStore store = node.metaStore();
 
     @Test
-    void aNewClusterKeepsItBesideItsRootUnderItsInstance() {
+    void aNewClusterUsesAPathWithItsInstanceId() {
         ClusterLayout made = world.await(ClusterLayout.init(store, URI, node.entropy(), loop));
 
         assertThat(made.ownRoot()).isEqualTo("/ledgers-daybook/" + made.instanceId());
@@ -34,8 +34,8 @@ final class ExtensionRootTest {
     }
 
     @Test
-    void aClusterThatHasItBelowItsRootKeepsIt() {
-        makeOlderCluster("first");
+    void aClusterWithTheLegacyPathKeepsIt() {
+        createLegacyCluster("first");
         assertThat(open().ownRoot()).as("with tombstones and notes alone").isEqualTo(BELOW);
 
         addBookie("b1", "first");
@@ -44,8 +44,8 @@ final class ExtensionRootTest {
     }
 
     @Test
-    void whatAnEarlierClusterLeftBelowTheRootIsPassedOver() {
-        makeOlderCluster("first");
+    void theLegacyPathOfAnEarlierClusterIsIgnored() {
+        createLegacyCluster("first");
         addBookie("b1", "first");
         world.await(store.cas("/ledgers/INSTANCEID", bytes("second"), 0, loop));
 
@@ -56,8 +56,8 @@ final class ExtensionRootTest {
     }
 
     @Test
-    void anIdentityThatCannotBeReadIsNoProofOfAnotherCluster() {
-        makeOlderCluster("first");
+    void aMalformedIdentityKeepsTheLegacyPathInUse() {
+        createLegacyCluster("first");
         world.await(store.create(BELOW + "/bookies/b1", bytes("?"), Mode.PERSISTENT, loop));
 
         assertThat(open().ownRoot()).isEqualTo(BELOW);
@@ -67,8 +67,8 @@ final class ExtensionRootTest {
         return world.await(ClusterLayout.open(store, URI, loop));
     }
 
-    /** As stock tools and bookies leave it that know no other place. */
-    private void makeOlderCluster(String instance) {
+    /** Creates a cluster as BookKeeper's tools and earlier releases leave it, with only the legacy path. */
+    private void createLegacyCluster(String instance) {
         world.await(store.ensure("/ledgers/available/readonly", loop));
         world.await(store.create("/ledgers/INSTANCEID", bytes(instance), Mode.PERSISTENT, loop));
         world.await(store.ensure(BELOW + "/bookies", loop));

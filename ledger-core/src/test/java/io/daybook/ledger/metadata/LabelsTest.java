@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class LabelsTest {
 
     @Test
-    void whatAnOperatorWritesIsPublishedAndReadAgain() {
+    void labelsRoundTripThroughARegistration() {
         Labels labels = Labels.parse(" zone=eu-1a , rack=r1,ssd, weight=20");
 
         assertThat(labels).hasToString("rack=r1,ssd,weight=20,zone=eu-1a");
@@ -36,12 +36,12 @@ final class LabelsTest {
                 "weight=1001|weight is '1001' but must be between 0 and 1000",
                 "weight=-1|weight is '-1'"
             })
-    void aMistakeIsNamed(String text, String sentence) {
+    void errorsDescribeTheInvalidLabel(String text, String sentence) {
         assertThatThrownBy(() -> Labels.parse(text)).hasMessageContaining(sentence);
     }
 
     @Test
-    void theirNumberIsBounded() {
+    void theNumberOfLabelsIsLimited() {
         String many = IntStream.range(0, 17).mapToObj(i -> "k" + i).collect(Collectors.joining(","));
 
         assertThatThrownBy(() -> Labels.parse(many)).hasMessageContaining("at most 16");
@@ -49,7 +49,7 @@ final class LabelsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"weight=", "weight=x", "weight=99999999999", "weight=1001", "weight"})
-    void aWeightThatCannotBeReadIsTheOrdinaryOne(String published) {
+    void anInvalidWeightFallsBackToTheDefault(String published) {
         assertThat(Labels.published(published).weight(1)).isEqualTo(1);
     }
 }

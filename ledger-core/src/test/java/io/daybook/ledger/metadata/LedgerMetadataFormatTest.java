@@ -34,7 +34,7 @@ final class LedgerMetadataFormatTest {
     private static final long NODE_CREATED = 1600000000000L;
 
     @Test
-    void writesTheBytesOfStock() {
+    void writesTheSameBytesAsBookKeeper() {
         for (Map<String, Object> vector : Vectors.of("ledger-metadata", "vectors")) {
             byte[] data = LedgerMetadataFormat.encode(fromFields(vector));
 
@@ -43,7 +43,7 @@ final class LedgerMetadataFormatTest {
     }
 
     @Test
-    void readsTheBytesOfStockAndWritesThemAgain() {
+    void bookKeepersBytesRoundTrip() {
         for (Map<String, Object> vector : Vectors.of("ledger-metadata", "vectors")) {
             byte[] data = Vectors.hex(vector.get("dataHex"));
 
@@ -69,7 +69,7 @@ final class LedgerMetadataFormatTest {
     }
 
     @Test
-    void judgesHandWrittenRecordsAsStockDoes() {
+    void acceptsAndRejectsTheSameMetadataAsBookKeeper() {
         for (Map<String, Object> input : Vectors.of("ledger-metadata", "parserBehaviour")) {
             byte[] data = Vectors.hex(input.get("dataHex"));
             if (!(boolean) input.get("accepted")) {
@@ -94,7 +94,7 @@ final class LedgerMetadataFormatTest {
     }
 
     @Test
-    void readsTheLedgersOfARunningStockCluster() {
+    void readsTheLedgersOfABookKeeperCluster() {
         int ledgers = 0;
         for (Map<String, Object> node : Vectors.of("znode-tree", "nodes")) {
             String path = ((String) node.get("path")).substring("/ledgers".length());
@@ -110,7 +110,7 @@ final class LedgerMetadataFormatTest {
     }
 
     @Test
-    void keepsWhatItDoesNotUnderstandThroughARewrite() throws Exception {
+    void preservesUnknownFields() throws Exception {
         UnknownFieldSet future = UnknownFieldSet.newBuilder()
                 .addField(99, UnknownFieldSet.Field.newBuilder().addVarint(7).build())
                 .build();
@@ -147,7 +147,7 @@ final class LedgerMetadataFormatTest {
     }
 
     @Test
-    void theWorkedExampleOfTheDocumentIsRight() {
+    void matchesTheDocumentedExample() {
         byte[] body = HexFormat.of()
                 .parseHex("2408011001180020ffffffffffffffffff01280132070a03623a311000380342004801" + "6005");
         byte[] header = "BookieMetadataFormatVersion\t3\n".getBytes(StandardCharsets.US_ASCII);
@@ -164,7 +164,7 @@ final class LedgerMetadataFormatTest {
     }
 
     @Test
-    void refusesARecordCutAtAnyByte() {
+    void rejectsMetadataTruncatedAtAnyByte() {
         for (Map<String, Object> vector : Vectors.of("ledger-metadata", "vectors")) {
             if ((Long) vector.get("formatVersion") != 3) {
                 continue;
@@ -179,7 +179,7 @@ final class LedgerMetadataFormatTest {
     }
 
     @Test
-    void refusesADigestTypeItDoesNotKnow() {
+    void rejectsAnUnknownDigestType() {
         byte[] data = "BookieMetadataFormatVersion\t3\n".getBytes(StandardCharsets.US_ASCII);
         byte[] body = LedgerRecord.newBuilder()
                 .setQuorumSize(1)
@@ -203,7 +203,7 @@ final class LedgerMetadataFormatTest {
     }
 
     @Property(tries = 300)
-    void whatIsWrittenIsRead(@ForAll("records") LedgerMetadata record) {
+    void roundTrips(@ForAll("records") LedgerMetadata record) {
         LedgerMetadata read = LedgerMetadataFormat.decode(LedgerMetadataFormat.encode(record), record.createdMillis());
 
         assertThat(read)

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 final class LedgerTreeTest {
 
     @Test
-    void namesLedgersAsStockDoes() {
+    void pathsMatchBookKeeper() {
         for (Map<String, Object> vector : Vectors.of("ledger-paths", "vectors")) {
             LedgerId id = new LedgerId((Long) vector.get("ledgerId"));
             assertPath(LedgerTree.FLAT, id, (String) vector.get("flat"));
@@ -30,7 +30,7 @@ final class LedgerTreeTest {
     }
 
     @Property(tries = 500)
-    void everyPathLeadsBackToItsLedger(@ForAll @LongRange(min = 0) long id) {
+    void everyPathParsesBackToItsLedgerId(@ForAll @LongRange(min = 0) long id) {
         for (LedgerTree tree : LedgerTree.values()) {
             if (tree != LedgerTree.LEGACY_HIERARCHICAL || id < 10_000_000_000L) {
                 assertThat(tree.ledgerAt(tree.path(new LedgerId(id)))).isEqualTo(id);
@@ -39,7 +39,7 @@ final class LedgerTreeTest {
     }
 
     @Property(tries = 500)
-    void noOtherNodeIsTakenForALedger(@ForAll String anything) {
+    void onlyCanonicalPathsParseAsLedgers(@ForAll String anything) {
         for (LedgerTree tree : LedgerTree.values()) {
             long id = tree.ledgerAt("/" + anything);
             assertThat(id == -1 || tree.path(new LedgerId(id)).equals("/" + anything))
@@ -48,20 +48,21 @@ final class LedgerTreeTest {
     }
 
     @Test
-    void knowsNeighboursOfLedgersThatAreNone() {
+    void otherNodesBelowTheRootAreNotLedgers() {
         for (String path : new String[] {
             "/available", "/cookies", "/LAYOUT", "/INSTANCEID", "/underreplication", "/idgen", "/idgen-long",
                     "/ID-0000000001",
             "/daybook", "/L", "/00/0000/0000", "/00/L0000", "/0/00000/L0000", "/00/0000/L00000",
                     "/999/9999/9999/9999/L9999", "",
-            "/000/0000/0000/0000/L0000" // the default layout names ledger 0 otherwise
+            // The default layout uses the short path for ledger 0.
+            "/000/0000/0000/0000/L0000"
         }) {
             assertThat(LedgerTree.HIERARCHICAL.ledgerAt(path)).as(path).isEqualTo(-1);
         }
     }
 
     @Test
-    void layoutIsWrittenAndReadAsByStock() {
+    void theLayoutNodeMatchesBookKeeper() {
         for (Map<String, Object> vector : Vectors.of("layout", "vectors")) {
             byte[] data = Vectors.hex(vector.get("dataHex"));
 
@@ -73,14 +74,14 @@ final class LedgerTreeTest {
     }
 
     @Test
-    void layoutOfShadedAndAncientBuildsIsRead() {
+    void readsTheLayoutNodeOfShadedAndOldBuilds() {
         assertThat(LayoutFormat.decode("2\ndlshade.org.apache.bookkeeper.meta.FlatLedgerManagerFactory:1".getBytes()))
                 .isEqualTo(LedgerTree.FLAT);
         assertThat(LayoutFormat.decode("1\nhierarchical:1".getBytes())).isEqualTo(LedgerTree.HIERARCHICAL);
     }
 
     @Test
-    void layoutThatMeansNothingIsRefused() {
+    void aMalformedLayoutNodeIsRejected() {
         for (String text : new String[] {"", "2", "3\nx:1", "2\nx", "2\nx:1:2", "2\norg.example.Other:1", "2\nx:y"}) {
             assertThatThrownBy(() -> LayoutFormat.decode(text.getBytes()))
                     .as(text)
@@ -90,7 +91,7 @@ final class LedgerTreeTest {
     }
 
     @Test
-    void bookieIdsAreJudgedAsByStock() {
+    void bookieIdsAreValidatedAsInBookKeeper() {
         for (Map<String, Object> vector : Vectors.of("bookie-ids", "vectors")) {
             String id = (String) vector.get("bookieId");
             assertThat(BookieId.valid(id)).as(id).isEqualTo(vector.get("valid"));

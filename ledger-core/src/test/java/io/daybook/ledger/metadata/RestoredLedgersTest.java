@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Ledger ids and conditional writes of clients that outlive a restore from a backup. */
+/** Tests the ledger ids and conditional writes of clients that keep running across a restore from a backup. */
 final class RestoredLedgersTest {
     private static final LedgerMetadata OPEN = LedgerMetadata.open(
             Replication.parse("1/1/1"), DigestType.CRC32C, Password.EMPTY, List.of(new BookieId("b1")), 1, 0, Map.of());
@@ -77,7 +77,7 @@ final class RestoredLedgersTest {
         world.await(generator().advancePast(5_000, loop));
 
         assertThat(next(running)).isEqualTo(1L << 32);
-        // BookKeeper's running clients stay with the short counter.
+        // Running BookKeeper clients keep using the counter for short ids.
         String path = world.await(
                 node.metaStore().create("/ledgers/idgen/ID-", new byte[0], MetaStore.Mode.EPHEMERAL_SEQUENTIAL, loop));
         assertThat(Long.parseLong(path.substring(path.lastIndexOf('-') + 1))).isGreaterThan(5_000);

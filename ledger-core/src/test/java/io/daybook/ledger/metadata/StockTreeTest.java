@@ -24,7 +24,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The whole tree of a stock cluster, as our classes see and change it. */
+/** Tests reading and changing the metadata tree that a real BookKeeper cluster has written. */
 final class StockTreeTest {
     private static final BookieId BOOKIE = new BookieId("127.0.0.1:21021");
 
@@ -42,14 +42,14 @@ final class StockTreeTest {
     }
 
     @Test
-    void itsLedgersAreListedAndNothingElse() {
+    void listsExactlyTheLedgers() {
         world.await(store.ensure("/ledgers/daybook/bookies", loop));
 
         assertThat(world.await(ledgers().list(loop))).containsExactly(0, 2, 3, 4, 5_000_000_000L);
     }
 
     @Test
-    void itsLedgersAreRead() {
+    void readsTheLedgers() {
         LedgerMetadata closed =
                 world.await(ledgers().read(new LedgerId(0), loop)).value();
 
@@ -61,7 +61,7 @@ final class StockTreeTest {
     }
 
     @Test
-    void itsLayoutIsTakenFromTheTree() {
+    void readsTheLayout() {
         ClusterLayout layout = open("zk://metadata:2181/ledgers");
 
         assertThat(layout.tree()).isEqualTo(LedgerTree.HIERARCHICAL);
@@ -74,7 +74,7 @@ final class StockTreeTest {
     }
 
     @Test
-    void aRootThatWasNeverInitialisedSaysHow() {
+    void theErrorForAMissingClusterNamesTheInitCommand() {
         assertThatThrownBy(() -> open("zk://metadata:2181/elsewhere"))
                 .isInstanceOfSatisfying(
                         MetaException.class,
@@ -83,7 +83,7 @@ final class StockTreeTest {
     }
 
     @Test
-    void aMissingLayoutIsWrittenByWhoeverComesFirst() {
+    void theFirstClientWritesAMissingLayout() {
         world.await(store.delete("/ledgers/LAYOUT", MetaStore.ANY_VERSION, loop));
         world.await(store.delete("/ledgers/INSTANCEID", MetaStore.ANY_VERSION, loop));
 
@@ -94,7 +94,7 @@ final class StockTreeTest {
     }
 
     @Test
-    void itsBookiesAreSeen() {
+    void listsTheBookies() {
         BookieRegistry registry = new BookieRegistry(store, open("zk://metadata:2181/ledgers"));
 
         Membership members = world.await(registry.follow(loop));
@@ -110,14 +110,14 @@ final class StockTreeTest {
     }
 
     @Test
-    void idsGoOnWhereStockLeftOff() {
+    void idsContinueAfterThoseOfBookKeeper() {
         assertThat(world.await(ledgers().create(record(), loop)).id().value())
                 .as("the simulated counter is that of the parent's children")
                 .isGreaterThanOrEqualTo(0);
     }
 
     @Test
-    void idsBeyondTheShortOnesAreMadeLikeThoseOfStock() {
+    void longIdsAreGeneratedAsInBookKeeper() {
         world.await(store.ensure("/ledgers/idgen-long", loop));
 
         NewLedger first = world.await(ledgers().create(record(), loop));
@@ -131,7 +131,7 @@ final class StockTreeTest {
     }
 
     @Test
-    void theNewestHighNodeIsUsedAndOldOnesAreKept() {
+    void theNewestIdBlockIsUsedAndOlderOnesAreKept() {
         for (String high : List.of("HOB-0000000001", "HOB-0000000007", "not-one")) {
             world.await(store.ensure("/ledgers/idgen-long/" + high, loop));
         }
@@ -141,8 +141,9 @@ final class StockTreeTest {
     }
 
     @Test
-    void idsAreCountedTheSameWayInEveryLanguage() {
-        world.await(store.ensure("/ledgers/idgen-long/HOB-۰۰۰۰۰۰۰۰۰۷", loop)); // its ids are used
+    void idsDoNotDependOnTheLocale() {
+        // The ids of this block are already in use.
+        world.await(store.ensure("/ledgers/idgen-long/HOB-۰۰۰۰۰۰۰۰۰۷", loop));
         Locale before = Locale.getDefault();
         Locale.setDefault(Locale.forLanguageTag("fa-IR-u-nu-arabext"));
         try {
@@ -156,7 +157,7 @@ final class StockTreeTest {
     }
 
     @Test
-    void anUnreadableLedgerIsNamed() {
+    void theErrorForMalformedMetadataNamesTheLedger() {
         world.await(store.cas(
                 "/ledgers/00/0000/L0002", "rubbish".getBytes(StandardCharsets.UTF_8), MetaStore.ANY_VERSION, loop));
 
@@ -168,7 +169,7 @@ final class StockTreeTest {
     }
 
     @Test
-    void aListThatCannotBeCompletedFails() {
+    void anIncompleteListingFails() {
         world.metadata().outage(true);
         assertThatThrownBy(() -> world.await(ledgers(new ClusterLayout("/ledgers", LedgerTree.HIERARCHICAL, null))
                         .list(loop)))
@@ -177,7 +178,7 @@ final class StockTreeTest {
     }
 
     @Test
-    void aWatchTellsOfAChangeAndOfADeletion() {
+    void aWatchReportsAChangeAndADeletion() {
         int[] calls = {0};
         MetaStore.Watch watch = ledgers().watch(new LedgerId(0), () -> calls[0]++, loop);
         world.runUntilIdle();

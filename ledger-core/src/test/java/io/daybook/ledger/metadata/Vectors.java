@@ -10,7 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Golden data made by stock BookKeeper: a reader for the JSON files below {@code vectors}. */
+/** Reads the golden data that BookKeeper has produced, from the JSON files in {@code vectors}. */
 public final class Vectors {
     private final String text;
     private int at;
@@ -19,7 +19,7 @@ public final class Vectors {
         this.text = text;
     }
 
-    /** The objects of the array {@code member} in {@code vectors/file.json}. */
+    /** Returns the objects of the array {@code member} in {@code vectors/file.json}. */
     public static List<Map<String, Object>> of(String file, String member) {
         try (InputStream in = Vectors.class.getResourceAsStream("/vectors/" + file + ".json")) {
             Vectors reader = new Vectors(new String(in.readAllBytes(), StandardCharsets.UTF_8));
@@ -58,7 +58,8 @@ public final class Vectors {
                     }
                     next();
                     String name = string();
-                    next(); // the colon
+                    // Skips the colon.
+                    next();
                     members.put(name, value());
                 }
                 return members;

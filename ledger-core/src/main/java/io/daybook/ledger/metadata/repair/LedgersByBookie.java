@@ -67,8 +67,8 @@ public final class LedgersByBookie {
     }
 
     /**
-     * Reads the ledgers that are new, open or stale, and passes each to {@code visitor}. If this fails, the ledgers that
-     * were read until then stay in the index.
+     * Reads the ledgers that are new, open or stale, and passes each to {@code visitor}. If this fails, the ledgers
+     * that were read until then stay in the index.
      */
     public Promise<Void> refresh(Visitor visitor) {
         return metadataStore.list(loop).thenCompose(all -> {

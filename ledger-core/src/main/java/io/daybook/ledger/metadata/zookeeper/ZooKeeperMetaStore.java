@@ -50,9 +50,9 @@ import org.slf4j.LoggerFactory;
 /**
  * A {@link MetaStore} in ZooKeeper.
  *
- * <p>A write is applied at most once. If its response is lost, it fails with AMBIGUOUS and the caller must read the node
- * to learn the outcome. While there is no connection, an operation waits for up to the session timeout and then fails
- * with UNAVAILABLE. A read whose response is lost is repeated within the same time.
+ * <p>A write is applied at most once. If its response is lost, it fails with AMBIGUOUS and the caller must read the
+ * node to learn the outcome. While there is no connection, an operation waits for up to the session timeout and then
+ * fails with UNAVAILABLE. A read whose response is lost is repeated within the same time.
  *
  * <p>Thread safety: may be called from any thread. Promises, watches and listeners run on the loop that the caller
  * passes. {@link #close} blocks for up to one second while the server ends the session.

@@ -251,7 +251,9 @@ final class ZooKeeperSession {
         }
     }
 
-    /** Waits until the server has caught up with the leader. After a lost response, Curator reports a new connection. */
+    /**
+     * Waits until the server has caught up with the leader. After a lost response, Curator reports a new connection.
+     */
     private void catchUp() {
         if (closed) {
             return;

@@ -18,23 +18,24 @@ import org.junit.jupiter.api.Test;
 
 final class AuditorElectionTest {
     private static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
-    private static final Duration SETTLED = Duration.ofSeconds(30);
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(30);
 
     private final SimWorld world = new SimWorld(1);
-    private final SimNode looker = world.node("looker");
-    private final Loop loop = looker.loop("main");
-    private final Set<String> auditors = new TreeSet<>(); // who thinks to be one
+    private final SimNode observer = world.node("looker");
+    private final Loop loop = observer.loop("main");
+    // The bookies that consider themselves the auditor.
+    private final Set<String> auditors = new TreeSet<>();
     private final List<AuditorElection> candidates = new ArrayList<>();
     private ClusterLayout layout;
 
     @BeforeEach
     void openCluster() {
-        layout = world.await(ClusterLayout.init(looker.metaStore(), URI, looker.entropy(), loop));
-        world.await(new RepairMarks(looker.metaStore(), layout).prepare(loop));
+        layout = world.await(ClusterLayout.init(observer.metaStore(), URI, observer.entropy(), loop));
+        world.await(new RepairMarks(observer.metaStore(), layout).prepare(loop));
         for (String name : List.of("b1", "b2", "b3")) {
             SimNode node = world.node(name);
-            Loop its = node.loop("main");
-            candidates.add(new AuditorElection(node.metaStore(), layout, new BookieId(name), its, yes -> {
+            Loop nodeLoop = node.loop("main");
+            candidates.add(new AuditorElection(node.metaStore(), layout, new BookieId(name), nodeLoop, yes -> {
                 if (yes) {
                     auditors.add(name);
                 } else {
@@ -43,41 +44,41 @@ final class AuditorElectionTest {
             }));
             world.runFor(Duration.ofSeconds(1));
         }
-        world.runFor(SETTLED);
+        world.runFor(SETTLE_TIME);
     }
 
     @Test
-    void theFirstIsElectedAndTheNextFollowsWhenItGoes() {
+    void theSecondCandidateTakesOverWhenTheFirstCrashes() {
         assertThat(auditors).containsExactly("b1");
         assertThat(auditor()).isEqualTo(new BookieId("b1"));
 
         world.node("b1").crash();
         auditors.remove("b1");
-        world.runFor(SETTLED);
+        world.runFor(SETTLE_TIME);
 
         assertThat(auditors).containsExactly("b2");
         assertThat(auditor()).isEqualTo(new BookieId("b2"));
     }
 
     @Test
-    void whoLosesItsSessionGoesToTheEndOfTheQueue() {
+    void aCandidateWhoseSessionExpiresMovesToTheEndOfTheQueue() {
         world.metadata().expireSession("b1");
-        world.runFor(SETTLED);
+        world.runFor(SETTLE_TIME);
         assertThat(auditors).containsExactly("b2");
 
         world.metadata().expireSession("b2");
         world.metadata().expireSession("b3");
-        world.runFor(SETTLED);
+        world.runFor(SETTLE_TIME);
         assertThat(auditors).containsExactly("b1");
     }
 
     @Test
-    void whoLeavesTheQueueIsNotWaitedFor() {
+    void aClosedCandidateIsSkipped() {
         world.node("b2").loop("main").execute(() -> candidates.get(1).close());
-        world.runFor(SETTLED);
+        world.runFor(SETTLE_TIME);
         world.node("b1").loop("main").execute(() -> candidates.get(0).close());
         auditors.remove("b1");
-        world.runFor(SETTLED);
+        world.runFor(SETTLE_TIME);
 
         assertThat(auditors).containsExactly("b3");
         assertThat(world.metadata().children("/ledgers/underreplication/auditorelection"))
@@ -85,6 +86,6 @@ final class AuditorElectionTest {
     }
 
     private BookieId auditor() {
-        return world.await(AuditorElection.auditor(looker.metaStore(), layout, loop));
+        return world.await(AuditorElection.auditor(observer.metaStore(), layout, loop));
     }
 }

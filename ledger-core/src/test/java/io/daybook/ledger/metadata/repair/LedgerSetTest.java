@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 final class LedgerSetTest {
 
     @Test
-    void isASetOfIdsInOrder() {
+    void behavesLikeASortedSet() {
         LedgerSet set = new LedgerSet();
         TreeSet<Long> model = new TreeSet<>();
         Random random = new Random(1);

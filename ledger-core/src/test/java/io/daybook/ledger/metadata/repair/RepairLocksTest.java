@@ -59,7 +59,7 @@ final class RepairLocksTest {
     }
 
     @Test
-    void oneAtATimeRepairsALedger() {
+    void onlyOneBookieHoldsTheLock() {
         Loop there = other.loop("main");
         RepairLocks.Lock lock = world.await(ours.take(ledger.id(), loop));
 
@@ -67,12 +67,13 @@ final class RepairLocksTest {
         assertThat(world.await(theirs.take(ledger.id(), there))).isNull();
         world.await(ours.release(lock, loop));
         assertThat(world.await(theirs.take(ledger.id(), there))).isNotNull();
-        world.await(ours.release(lock, loop)); // of another's there is nothing to release
+        // Releasing a lock that another bookie now holds has no effect.
+        world.await(ours.release(lock, loop));
         assertThat(world.await(ours.take(ledger.id(), loop))).isNull();
     }
 
     @Test
-    void whoHoldsTheLockChangesTheRecordOnce() {
+    void theLockHolderChangesTheMetadataOnce() {
         RepairLocks.Lock lock = world.await(ours.take(ledger.id(), loop));
 
         CasOutcome first = world.await(ours.compareAndSet(lock, repaired, 0, none, loop));
@@ -85,9 +86,9 @@ final class RepairLocksTest {
                 .satisfies(found -> assertThat(found.version()).isEqualTo(1));
     }
 
-    /** Also if somebody else has it by then: only a look at the lock's version would not tell. */
+    /** Another bookie holds the lock by then, so a check of the lock node's version alone would pass. */
     @Test
-    void whoSleptOverTheEndOfTheSessionChangesNothing() {
+    void aHolderWhoseSessionHasExpiredCannotWrite() {
         RepairLocks.Lock lock = world.await(ours.take(ledger.id(), loop));
         world.metadata().expireSession("n1");
         world.runFor(Duration.ofSeconds(5));
@@ -101,7 +102,7 @@ final class RepairLocksTest {
     }
 
     @Test
-    void aLostReplyIsSettledByReadingBack() {
+    void aLostResponseIsResolvedByReadingBack() {
         RepairLocks.Lock lock = world.await(ours.take(ledger.id(), loop));
 
         for (boolean happened : new boolean[] {true, false}) {
@@ -116,24 +117,25 @@ final class RepairLocksTest {
         }
     }
 
-    /** Its copies are gone with the old incarnation, and it does not know that it ever had them. */
+    /** The copies were lost with the old incarnation, and the bookie does not know that it ever had them. */
     @Test
-    void aBookieThatLostItsDataSinceItWasCopiedToIsNotNamed() {
-        identify(1, 1);
+    void aTargetThatHasLostDataIsNotAddedToTheEnsemble() {
+        writeIdentity(1, 1);
         SortedMap<BookieId, Long> targets = world.await(ours.incarnations(List.of(B1, B2), loop));
         assertThat(targets).containsExactly(Map.entry(B2, 1L));
         RepairLocks.Lock lock = world.await(ours.take(ledger.id(), loop));
 
-        identify(1, 2); // as every bookie does now and then
+        // Every bookie periodically rewrites its identity with a new generation.
+        writeIdentity(1, 2);
         assertThat(world.await(ours.compareAndSet(lock, repaired, 0, targets, loop)))
                 .isInstanceOf(CasOutcome.Applied.class);
-        identify(2, 3);
+        writeIdentity(2, 3);
         assertThatThrownBy(() -> world.await(ours.compareAndSet(lock, repaired, 1, targets, loop)))
                 .isInstanceOf(MetaException.class)
                 .hasMessageContaining("has lost data since");
     }
 
-    private void identify(long incarnation, long generation) {
+    private void writeIdentity(long incarnation, long generation) {
         byte[] data = new BookieIdentity(B2, null, incarnation, generation, new TreeMap<>(), true).encode();
         String path = BookieIdentity.path(layout, B2);
         world.await(one.metaStore().ensure(path, loop));
