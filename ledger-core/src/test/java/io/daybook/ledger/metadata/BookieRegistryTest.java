@@ -166,7 +166,8 @@ final class BookieRegistryTest {
                 if (world.random("expiry " + i).below(20) == 0) {
                     world.metadata().expireSession("client");
                 }
-                assertThat(world.runUntil(moved::isDone, SOON)).isTrue(); // a bookie moves once at a time
+                // A bookie has at most one move in flight.
+                assertThat(world.runUntil(moved::isDone, SOON)).isTrue();
                 world.runFor(Duration.ofMillis(world.random("wait " + i).below(10)));
             }
             world.heal();
@@ -243,9 +244,10 @@ final class BookieRegistryTest {
     private Promise<RegisteredBookie> registered(BookieId id) {
         BookieRegistry fresh = new BookieRegistry(client.metaStore(), cluster);
         boolean retired = world.metadata().node(fresh.path(id, true)) != null;
+        // A bookie that is on both lists counts as read-only.
         return fresh.find(id, loop)
                 .handle((found, failure) -> (found == null || found.readOnly() == retired
-                        ? found // on both lists it counts as read-only
+                        ? found
                         : RegisteredBookie.of(
                                 id,
                                 true,

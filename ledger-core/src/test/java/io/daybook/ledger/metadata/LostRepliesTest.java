@@ -27,7 +27,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Every place that writes metadata, with the reply to each of its writes lost, applied or not (R7). */
+/** Loses the response to each metadata write in turn, both after and without applying the write (R7). */
 final class LostRepliesTest {
     private static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/cluster/ledgers");
     private static final LedgerId LEDGER = new LedgerId(7);
@@ -40,7 +40,7 @@ final class LostRepliesTest {
     private Loop loop;
     private ClusterLayout cluster;
 
-    /** One call of ours and what must be true after it, whatever was lost. */
+    /** Runs one operation, and asserts the result that must hold whichever response was lost. */
     private interface Act {
         void run(CountedStore store);
     }
@@ -276,12 +276,13 @@ final class LostRepliesTest {
         }
     }
 
-    // ---- what the tests are made of
+    // ---- helpers
 
     private void withEachReplyLost(boolean cluster, Act act) {
         for (boolean applied : new boolean[] {true, false}) {
             int writes = 1;
-            for (int lost = 0; lost <= writes; lost++) { // 0: none
+            for (int lost = 0; lost <= writes; lost++) {
+                // With 0, no response is lost.
                 newWorld(lost);
                 if (cluster) {
                     makeCluster();
@@ -303,7 +304,7 @@ final class LostRepliesTest {
         cluster = world.await(insist(() -> ClusterLayout.openOrInit(node.metaStore(), URI, node.entropy(), loop)));
     }
 
-    /** Asks again while the store cannot be asked. */
+    /** Repeats an operation until it succeeds. */
     private <T> Promise<T> insist(Supplier<Promise<T>> ask) {
         return ask.get().recoverWith(Exception.class, failure -> insist(ask));
     }

@@ -15,7 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 
-/** What stands in the nodes of ZooKeeper, under fuzz. */
+/** Fuzz targets for the parsers of metadata nodes. */
 public final class MetadataTargets {
     private static final BookieId BOOKIE = new BookieId("b1:3181");
 
@@ -83,7 +83,7 @@ public final class MetadataTargets {
         check(RepairHintFormat.decode(RepairHintFormat.encode(joined)).equals(joined), "joined hints cannot be read");
     }
 
-    /** Three texts that people write; what one of them refuses the others still see. */
+    /** Passes the input to three parsers of user-written text. A rejection by one does not skip the others. */
     private static void addresses(byte[] input) {
         String text = new String(input, UTF_8);
         Labels.published(text).weight(1);
