@@ -27,7 +27,7 @@ final class BookieRegistryTest {
     private ClusterLayout cluster = world.await(ClusterLayout.init(client.metaStore(), URI, client.entropy(), loop));
 
     @Test
-    void anOutageFreezesTheListInsteadOfEmptyingIt() {
+    void theLastListStaysInUseDuringAnOutage() {
         bookie("b1");
         bookie("b2");
         BookieRegistry registry = follow();
@@ -50,7 +50,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void aListThatCouldNotBeReadAtFirstIsReadLater() {
+    void aFailedFirstReadIsRetried() {
         bookie("b1");
         world.metadata().outage(true);
         BookieRegistry registry = new BookieRegistry(client.metaStore(), cluster);
@@ -65,7 +65,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void theListSurvivesTheEndOfTheFollowersOwnSession() {
+    void theListSurvivesTheExpiryOfTheClientsSession() {
         bookie("b1");
         BookieRegistry registry = follow();
 
@@ -78,7 +78,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void aBookieThatCameBackElsewhereIsFoundThere() {
+    void aBookieThatRestartsAtAnotherAddressIsResolvedToIt() {
         SimNode bookie = bookie("b1");
         BookieRegistry registry = follow();
         BookieRegistry own = new BookieRegistry(bookie.metaStore(), cluster);
@@ -117,7 +117,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void anUnreadableRegistrationIsLeftOut() {
+    void aMalformedRegistrationIsIgnored() {
         bookie("b1");
         world.await(client.metaStore().create("/ledgers/available/odd", new byte[] {1, 2}, Mode.EPHEMERAL, loop));
 
@@ -128,7 +128,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void aBookieThatChangesListsIsNeverOnNoneAndTroubleNeverShrinksTheList() {
+    void noBookieDisappearsWhileItChangesStateOrReadsFail() {
         int changes = 0;
         List<String> missing = new ArrayList<>();
         for (long seed = 0; seed < 60; seed++) {
@@ -180,7 +180,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void anEmptyAnswerAfterAnOutageIsTheTruth() {
+    void anEmptyListAfterAnOutageIsAccepted() {
         SimNode bookie = bookie("b1");
         BookieRegistry registry = follow();
         BookieRegistry own = new BookieRegistry(bookie.metaStore(), cluster);
@@ -200,7 +200,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void theListIsRightOnceAllFaultsHaveEnded() {
+    void theListConvergesAfterAllFaultsHaveEnded() {
         for (long seed = 0; seed < 40; seed++) {
             world = new SimWorld(seed);
             client = world.node("client");
@@ -243,10 +243,10 @@ final class BookieRegistryTest {
 
     private Promise<RegisteredBookie> registered(BookieId id) {
         BookieRegistry fresh = new BookieRegistry(client.metaStore(), cluster);
-        boolean retired = world.metadata().node(fresh.path(id, true)) != null;
+        boolean readOnly = world.metadata().node(fresh.path(id, true)) != null;
         // A bookie that is on both lists counts as read-only.
         return fresh.find(id, loop)
-                .handle((found, failure) -> (found == null || found.readOnly() == retired
+                .handle((found, failure) -> (found == null || found.readOnly() == readOnly
                         ? found
                         : RegisteredBookie.of(
                                 id,

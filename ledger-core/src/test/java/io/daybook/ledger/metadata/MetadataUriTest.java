@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class MetadataUriTest {
 
     @Test
-    void readsServersLayoutAndRoot() {
+    void parsesServersLayoutAndRoot() {
         MetadataUri uri = MetadataUri.parse("zk+hierarchical://zk1:2182;zk2,[::1]:2183,[::1]/a/b/ledgers");
 
         assertThat(uri.servers())
@@ -27,7 +27,7 @@ final class MetadataUriTest {
     }
 
     @Test
-    void leavesTheLayoutToTheClusterWhenNoneIsNamed() {
+    void theLayoutIsOptional() {
         assertThat(MetadataUri.parse("zk://h:1/ledgers").tree()).isNull();
         assertThat(MetadataUri.parse("ZK+null://h:1/ledgers").tree()).isNull();
         assertThat(MetadataUri.parse("zk+LongHierarchical://h:1/ledgers").tree())
@@ -36,7 +36,7 @@ final class MetadataUriTest {
     }
 
     @Test
-    void namesAFileWithCredentials() {
+    void parsesTheCredentialsFile() {
         MetadataUri uri = MetadataUri.parse("zk://h:1/ledgers?credentials=/etc/daybook/zookeeper");
 
         assertThat(uri.root()).isEqualTo("/ledgers");
@@ -45,28 +45,28 @@ final class MetadataUriTest {
     }
 
     @Test
-    void saysWhatIsWrongWithAUri() {
-        assertWrong("zk://h:1/ledgers?credentials=", "the file name is missing");
-        assertWrong("zk://h:1/ledgers?password=x", "cannot be part");
-        assertWrong("127.0.0.1:2181/ledgers", "not of the form");
-        assertWrong("etcd://h:1/ledgers", "'etcd'");
-        assertWrong("zk+ms://h:1/ledgers", "'ms' is not a ledger layout");
-        assertWrong("zk+legacyhierarchical://h:1/ledgers", "is not a ledger layout");
-        assertWrong("zk://h:1", "root is missing");
-        assertWrong("zk://h:1/", "root is missing");
-        assertWrong("zk://h:1/ledgers/", "must not end with a slash");
-        assertWrong("zk://h:1//ledgers", "cannot be part");
-        assertWrong("zk://h:1/a/../b", "'..' cannot be part");
-        assertWrong("zk:///ledgers", "server ''");
-        assertWrong("zk://h:/ledgers", "server 'h:'");
-        assertWrong("zk://h:x/ledgers", "server 'h:x'");
-        assertWrong("zk://h:70000/ledgers", "server 'h:70000'");
-        assertWrong("zk://h:1,,h:2/ledgers", "server ''");
-        assertWrong("zk://h:1, h:2/ledgers", "server ' h:2'");
-        assertWrong("zk://[[::1]]/ledgers", "server '[[::1]]'");
+    void errorsDescribeTheInvalidPart() {
+        assertInvalid("zk://h:1/ledgers?credentials=", "the file name is missing");
+        assertInvalid("zk://h:1/ledgers?password=x", "cannot be part");
+        assertInvalid("127.0.0.1:2181/ledgers", "not of the form");
+        assertInvalid("etcd://h:1/ledgers", "'etcd'");
+        assertInvalid("zk+ms://h:1/ledgers", "'ms' is not a ledger layout");
+        assertInvalid("zk+legacyhierarchical://h:1/ledgers", "is not a ledger layout");
+        assertInvalid("zk://h:1", "root is missing");
+        assertInvalid("zk://h:1/", "root is missing");
+        assertInvalid("zk://h:1/ledgers/", "must not end with a slash");
+        assertInvalid("zk://h:1//ledgers", "cannot be part");
+        assertInvalid("zk://h:1/a/../b", "'..' cannot be part");
+        assertInvalid("zk:///ledgers", "server ''");
+        assertInvalid("zk://h:/ledgers", "server 'h:'");
+        assertInvalid("zk://h:x/ledgers", "server 'h:x'");
+        assertInvalid("zk://h:70000/ledgers", "server 'h:70000'");
+        assertInvalid("zk://h:1,,h:2/ledgers", "server ''");
+        assertInvalid("zk://h:1, h:2/ledgers", "server ' h:2'");
+        assertInvalid("zk://[[::1]]/ledgers", "server '[[::1]]'");
     }
 
-    private static void assertWrong(String text, String why) {
+    private static void assertInvalid(String text, String why) {
         assertThatThrownBy(() -> MetadataUri.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(text)

@@ -22,7 +22,7 @@ public record AuditState(long incarnation, Duration downFor, int delayVersion, b
     /** The incarnation of a bookie that has never lost data. */
     public static final long FIRST_INCARNATION = 1;
 
-    /** Returns the store of these values. */
+    /** Returns the store that holds this state for each bookie. */
     public static BookieStateStore<AuditState> in(MetaStore store, ClusterLayout layout) {
         return new BookieStateStore<>(
                 store,

@@ -6,15 +6,15 @@ import org.jspecify.annotations.Nullable;
 /** The reason why a bookie is listed in the mark of an under-replicated ledger (R77a). */
 public enum RepairReason {
     /** The bookie is no longer registered. */
-    GONE("left the register"),
+    GONE("is no longer registered"),
     /** The bookie lacks some entries, because a writer continued without it or a reader did not find them there. */
     INCOMPLETE("lacks entries"),
     /** The bookie has entries that it cannot read, or whose checksums are wrong. */
     DAMAGED("has unreadable entries"),
     /** The bookie is in the same zone or rack as other copies, although a better placement is available. */
-    CROWDED("stands too close to other copies"),
+    CROWDED("shares a zone or rack with other copies"),
     /** An operator is draining the bookie. */
-    LEAVING("is being emptied");
+    LEAVING("is being drained");
 
     private final String description;
 

@@ -48,7 +48,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void whyALedgerCannotBeRepairedStandsBesideItsMark() {
+    void aRepairFailureIsStoredWithTheMark() {
         world.await(marks.add(LEDGER, List.of(B1), RepairReason.GONE, 1, loop));
         RepairMark mark = world.await(marks.read(LEDGER, loop));
 
@@ -66,7 +66,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void textsAreThoseOfStockSoftware() {
+    void nodeContentsMatchBookKeeper() {
         Map<String, String> stock = Vectors.of("replication-znodes", "vectors").stream()
                 .filter(vector -> vector.containsKey("data"))
                 .collect(Collectors.toMap(v -> (String) v.get("name"), v -> (String) v.get("data")));
@@ -97,7 +97,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void pathsAreThoseOfStockSoftware() {
+    void pathsMatchBookKeeper() {
         RepairPaths tree = new RepairPaths(new ClusterLayout("/ledgers", LedgerTree.HIERARCHICAL, null));
 
         assertThat(Vectors.of("ledger-paths", "vectors")).isNotEmpty().allSatisfy(vector -> {
@@ -109,7 +109,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void marksAreListedWhateverTheirIds() {
+    void marksAreListedForIdsOfAnySize() {
         List<LedgerId> ledgers = LongStream.of(0, 1, 65_535, 65_536, 1L << 40, Long.MAX_VALUE)
                 .mapToObj(LedgerId::new)
                 .toList();
@@ -119,7 +119,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void anEmptyFolderIsNoMarkAndIsRemoved() {
+    void anEmptyDirectoryIsNotAMarkAndCanBeRemoved() {
         world.await(node.metaStore().ensure(NODE.substring(0, NODE.lastIndexOf('/')), loop));
         assertThat(world.await(marks.read(LEDGER, loop))).isNull();
 
@@ -129,7 +129,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void severalMarksOfALedgerAreJoinedAndEachHasItsReason() {
+    void marksOfOneLedgerAreMergedAndKeepTheirReasons() {
         var one = marks.add(LEDGER, List.of(B1), RepairReason.GONE, 1000, loop);
         var other = marks.add(LEDGER, List.of(B2), RepairReason.INCOMPLETE, 2000, loop);
         world.await(one);
@@ -146,7 +146,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void aMarkOfOtherSoftwareIsReadAndKeepsWhatItSays() {
+    void aBookKeeperMarkIsReadAndPreserved() {
         world.await(node.metaStore().ensure(NODE.substring(0, NODE.lastIndexOf('/')), loop));
         world.await(node.metaStore().create(NODE, bytes("replica: \"" + B1 + "\"\n"), Mode.PERSISTENT, loop));
 
@@ -157,7 +157,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void whatWasAddedMeanwhileKeepsTheMark() {
+    void aMarkThatHasChangedIsNotRemoved() {
         world.await(marks.add(LEDGER, List.of(B1), RepairReason.GONE, 1000, loop));
         RepairMark read = world.await(marks.read(LEDGER, loop));
         world.await(marks.add(LEDGER, List.of(B2), RepairReason.GONE, 1000, loop));
@@ -172,7 +172,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void aBookieThatReturnsIsTakenOutUnlessItLacksEntries() {
+    void aReturningBookieIsWithdrawnUnlessItLacksEntries() {
         world.await(marks.add(LEDGER, List.of(B1, B2), RepairReason.GONE, 1000, loop));
         world.await(marks.add(LEDGER, List.of(B2), RepairReason.INCOMPLETE, 1000, loop));
 
@@ -183,7 +183,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void aMarkGoesWithTheLastOfItsBookies() {
+    void withdrawingTheLastBookieRemovesTheMark() {
         world.await(marks.add(LEDGER, List.of(B1), RepairReason.GONE, 1000, loop));
 
         world.await(marks.withdraw(LEDGER, B1, loop));
@@ -192,7 +192,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void aTreeOfAnotherKindIsLeftAlone() {
+    void anUnknownLayoutIsRejected() {
         byte[] other = RepairPaths.encode(
                 MarkLayoutRecord.newBuilder().setType("OTHER").setVersion(1).build());
         world.await(node.metaStore().cas("/ledgers/underreplication/LAYOUT", other, 0, loop));
@@ -203,7 +203,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void everyRepairIsSwitchedOffAndOnAtOnce() {
+    void repairIsDisabledAndEnabledForTheWholeCluster() {
         RepairSettings power =
                 new RepairSettings(node.metaStore(), new ClusterLayout("/ledgers", LedgerTree.HIERARCHICAL, null));
 
@@ -217,7 +217,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void aDelayThatCannotBeReadIsWrittenOver() {
+    void aMalformedDelayCanBeOverwritten() {
         RepairSettings power =
                 new RepairSettings(node.metaStore(), new ClusterLayout("/ledgers", LedgerTree.HIERARCHICAL, null));
         world.await(power.setDelay(Duration.ofMinutes(5), loop));

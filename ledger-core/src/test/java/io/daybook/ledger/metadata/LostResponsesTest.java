@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /** Loses the response to each metadata write in turn, both after and without applying the write (R7). */
-final class LostRepliesTest {
+final class LostResponsesTest {
     private static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/cluster/ledgers");
     private static final LedgerId LEDGER = new LedgerId(7);
     private static final BookieId BOOKIE = new BookieId("b1:3181");
@@ -41,13 +41,13 @@ final class LostRepliesTest {
     private ClusterLayout cluster;
 
     /** Runs one operation, and asserts the result that must hold whichever response was lost. */
-    private interface Act {
+    private interface Scenario {
         void run(CountedStore store);
     }
 
     @Test
-    void aClusterIsMadeOnce() {
-        withEachReplyLost(false, store -> {
+    void aClusterIsInitializedOnce() {
+        withEachResponseLost(false, store -> {
             ClusterLayout made = world.await(ClusterLayout.init(store, URI, node.entropy(), loop));
 
             assertThat(made.tree()).isEqualTo(LedgerTree.HIERARCHICAL);
@@ -65,8 +65,8 @@ final class LostRepliesTest {
     }
 
     @Test
-    void aLedgerIsCreatedOnceAndKnownAsOurs() {
-        withEachReplyLost(true, store -> {
+    void aLedgerIsCreatedOnceAndRecognizedByItsToken() {
+        withEachResponseLost(true, store -> {
             NewLedger made = world.await(ledgers(store).create(LEDGER, record(), loop));
 
             assertThat(made).isNotNull();
@@ -80,8 +80,8 @@ final class LostRepliesTest {
     }
 
     @Test
-    void aLedgerOfAnotherIsNotTakenForOurs() {
-        withEachReplyLost(true, store -> {
+    void aLedgerOfAnotherClientIsAConflict() {
+        withEachResponseLost(true, store -> {
             world.await(ledgers(node.metaStore()).create(LEDGER, record(), loop));
             byte[] theirs =
                     world.metadata().node("/cluster/ledgers/00/0000/L0007").data();
@@ -95,8 +95,8 @@ final class LostRepliesTest {
     }
 
     @Test
-    void anIdIsNeverGivenOutTwice() {
-        withEachReplyLost(true, store -> {
+    void anIdIsNeverGeneratedTwice() {
+        withEachResponseLost(true, store -> {
             LedgerMetadataStore mine = ledgers(store);
             NewLedger first = world.await(mine.create(record(), loop));
             NewLedger second = world.await(mine.create(record(), loop));
@@ -112,7 +112,7 @@ final class LostRepliesTest {
 
     @Test
     void aChangeIsAppliedOnceAndItsVersionKnown() {
-        withEachReplyLost(true, store -> {
+        withEachResponseLost(true, store -> {
             world.await(ledgers(node.metaStore()).create(LEDGER, record(), loop));
             LedgerMetadata next = record().withState(LedgerState.IN_RECOVERY);
 
@@ -128,8 +128,8 @@ final class LostRepliesTest {
     }
 
     @Test
-    void aChangeThatCameTooLateSeesWhatIsThere() {
-        withEachReplyLost(true, store -> {
+    void aConflictReturnsTheCurrentMetadata() {
+        withEachResponseLost(true, store -> {
             LedgerMetadataStore other = ledgers(node.metaStore());
             world.await(other.create(LEDGER, record(), loop));
             world.await(other.compareAndSet(LEDGER, record().withClosed(3, 30), 0, loop));
@@ -146,7 +146,7 @@ final class LostRepliesTest {
 
     @Test
     void aDeletedLedgerIsGoneWithItsEmptyParents() {
-        withEachReplyLost(true, store -> {
+        withEachResponseLost(true, store -> {
             world.await(ledgers(node.metaStore()).create(LEDGER, record(), loop));
 
             CasOutcome outcome = world.await(ledgers(store).delete(LEDGER, 0, loop));
@@ -167,7 +167,7 @@ final class LostRepliesTest {
 
     @Test
     void aCookieIsCreatedChangedAndRemovedOnce() {
-        withEachReplyLost(true, store -> {
+        withEachResponseLost(true, store -> {
             CookieStore cookies = new CookieStore(store, cluster);
             Cookie first = new Cookie(BOOKIE, List.of("/j"), List.of("/l"), cluster.instanceId(), null);
             Cookie second = new Cookie(BOOKIE, List.of("/j"), List.of("/l", "/m"), cluster.instanceId(), null);
@@ -185,8 +185,8 @@ final class LostRepliesTest {
     }
 
     @Test
-    void aBookieIsEnteredMovedAndTakenOff() {
-        withEachReplyLost(true, store -> {
+    void aBookieIsRegisteredMovedAndUnregistered() {
+        withEachResponseLost(true, store -> {
             BookieRegistry registry = new BookieRegistry(store, cluster);
 
             assertThat(world.await(registry.register(BOOKIE, INFO, false, loop)))
@@ -204,9 +204,9 @@ final class LostRepliesTest {
     }
 
     @Test
-    void aWriteIsSettledOnlyWhenTheStoreAnswersAgain() {
+    void anAmbiguousWriteWaitsUntilTheStoreResponds() {
         newWorld(1);
-        makeCluster();
+        initCluster();
         world.await(ledgers(node.metaStore()).create(LEDGER, record(), loop));
         CountedStore store = new CountedStore(node.metaStore(), world, 1, true);
 
@@ -223,7 +223,7 @@ final class LostRepliesTest {
     @Test
     void onlyAClosedStoreLeavesTheOutcomeUnknown() {
         newWorld(1);
-        makeCluster();
+        initCluster();
         world.await(ledgers(node.metaStore()).create(LEDGER, record(), loop));
         CountedStore store = new CountedStore(node.metaStore(), world, 1, true);
 
@@ -238,13 +238,13 @@ final class LostRepliesTest {
     }
 
     @Test
-    void competingChangesAllComeOutInSomeOrderUnderAnyFault() {
+    void concurrentChangesAreAllAppliedUnderAnyFault() {
         for (long seed = 0; seed < 60; seed++) {
             world = SimWorld.exploring(seed, false);
             node = world.node("a");
             loop = node.loop("meta");
-            makeCluster();
-            world.await(insist(() -> ledgers(node.metaStore()).create(LEDGER, record(), loop)));
+            initCluster();
+            world.await(retryUntilSuccess(() -> ledgers(node.metaStore()).create(LEDGER, record(), loop)));
             int applied = 0;
 
             for (int i = 0; i < 6; i++) {
@@ -278,14 +278,14 @@ final class LostRepliesTest {
 
     // ---- helpers
 
-    private void withEachReplyLost(boolean cluster, Act act) {
+    private void withEachResponseLost(boolean cluster, Scenario act) {
         for (boolean applied : new boolean[] {true, false}) {
             int writes = 1;
             for (int lost = 0; lost <= writes; lost++) {
                 // With 0, no response is lost.
                 newWorld(lost);
                 if (cluster) {
-                    makeCluster();
+                    initCluster();
                 }
                 CountedStore store = new CountedStore(node.metaStore(), world, lost, applied);
                 act.run(store);
@@ -300,13 +300,13 @@ final class LostRepliesTest {
         loop = node.loop("meta");
     }
 
-    private void makeCluster() {
-        cluster = world.await(insist(() -> ClusterLayout.openOrInit(node.metaStore(), URI, node.entropy(), loop)));
+    private void initCluster() {
+        cluster = world.await(retryUntilSuccess(() -> ClusterLayout.openOrInit(node.metaStore(), URI, node.entropy(), loop)));
     }
 
     /** Repeats an operation until it succeeds. */
-    private <T> Promise<T> insist(Supplier<Promise<T>> ask) {
-        return ask.get().recoverWith(Exception.class, failure -> insist(ask));
+    private <T> Promise<T> retryUntilSuccess(Supplier<Promise<T>> operation) {
+        return operation.get().recoverWith(Exception.class, failure -> retryUntilSuccess(operation));
     }
 
     private LedgerMetadataStore ledgers(MetaStore store) {
