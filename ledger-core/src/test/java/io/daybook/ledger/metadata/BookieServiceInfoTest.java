@@ -46,8 +46,7 @@ final class BookieServiceInfoTest {
                 BookieId id = new BookieId(path.substring(path.lastIndexOf('/') + 1));
                 BookieServiceInfo info = BookieServiceInfo.decode(id, Vectors.hex(node.get("dataHex")));
                 // The ids name the recording proxies through which these bookies were reached.
-                int port = HostPort.parse(id.value()).port()
-                        - 10;
+                int port = HostPort.parse(id.value()).port() - 10;
                 assertThat(info.address()).as(path).isEqualTo(new HostPort("127.0.0.1", port));
                 bookies++;
             }

@@ -38,10 +38,9 @@ final class CookieTest {
             String name = (String) input.get("name");
             if (!(boolean) input.get("accepted")) {
                 assertThatThrownBy(() -> Cookie.decode(data)).as(name).isInstanceOf(MalformedMetadataException.class);
-            } else if (name.equals(
-                    "v3-lines")) {
-                        // BookKeeper would rewrite a version 3 cookie with the version number 5, and then fail to read
-                        // it.
+            } else if (name.equals("v3-lines")) {
+                // BookKeeper would rewrite a version 3 cookie with the version number 5, and then fail to read
+                // it.
                 assertThat(Cookie.decode(Cookie.decode(data).encode())).isEqualTo(Cookie.decode(data));
             } else {
                 assertThat(new String(Cookie.decode(data).encode(), StandardCharsets.UTF_8))

@@ -301,7 +301,8 @@ final class LostResponsesTest {
     }
 
     private void initCluster() {
-        cluster = world.await(retryUntilSuccess(() -> ClusterLayout.openOrInit(node.metaStore(), URI, node.entropy(), loop)));
+        cluster = world.await(
+                retryUntilSuccess(() -> ClusterLayout.openOrInit(node.metaStore(), URI, node.entropy(), loop)));
     }
 
     /** Repeats an operation until it succeeds. */
