@@ -396,13 +396,13 @@ final class RecoveringWriter implements StreamWriter {
         }
         ArrayDeque<Request<?>> newestFirst = new ArrayDeque<>();
         for (Request<?> request : requests) {
-            boolean resendable = request.attempt() != null || request.isSafeToResend();
+            boolean overtaken = request.kind == Kind.APPEND && request.number < overtakenBelow;
+            boolean resendable = !overtaken && (request.attempt() != null || request.isSafeToResend());
             if (stoppedFailure(request) != null) {
                 report(request);
             } else if (request instanceof Append append && append.isStoredBelow(storedEnd)) {
                 append.completeAsDuplicate();
-            } else if (request.kind == Kind.CLOSE
-                    || (resendable && request.sends < SENDS_MAX && request.number > overtakenBelow)) {
+            } else if (request.kind == Kind.CLOSE || (resendable && request.sends < SENDS_MAX)) {
                 newestFirst.push(request);
             } else {
                 report(request);
@@ -435,41 +435,45 @@ final class RecoveringWriter implements StreamWriter {
         }
     }
 
-    /** Sends the backlog without blocking, and then returns to ACTIVE. Stops early if another recovery is needed. */
+    /** Sends the backlog without blocking, as the delegate has space. */
     private void sendBacklog() {
-        StreamWriter target = delegate;
-        while (true) {
-            CompletableFuture<Void> space = target.writable();
+        while (sendNextOfBacklog()) {
+            CompletableFuture<Void> space = delegate.writable();
             if (!space.isDone()) {
                 space.whenComplete((done, closed) -> sendBacklog());
                 return;
             }
-            Request<?> next;
-            CompletableFuture<Void> nowActive = null;
-            synchronized (this) {
-                next = state == State.RESENDING ? backlog.poll() : null;
-                if (next != null) {
-                    backlogBytes -= next.bytes();
-                    inFlight++;
-                } else if (state == State.RESENDING) {
-                    state = State.ACTIVE;
-                    nowActive = resumed;
-                }
-            }
-            if (next == null) {
-                decrementInFlight();
-                if (nowActive != null) {
-                    nowActive.complete(null);
-                }
-                return;
-            }
-            StreamException stopped = stoppedFailure(next);
-            if (stopped == null) {
-                send(next, target, true);
-            } else {
-                onResult(next, null, stopped);
+        }
+    }
+
+    /** Sends one request. Returns false if another recovery is needed, or if none is left and the state is ACTIVE. */
+    private boolean sendNextOfBacklog() {
+        Request<?> next;
+        CompletableFuture<Void> nowActive = null;
+        synchronized (this) {
+            next = state == State.RESENDING ? backlog.poll() : null;
+            if (next != null) {
+                backlogBytes -= next.bytes();
+                inFlight++;
+            } else if (state == State.RESENDING) {
+                state = State.ACTIVE;
+                nowActive = resumed;
             }
         }
+        if (next == null) {
+            decrementInFlight();
+            if (nowActive != null) {
+                nowActive.complete(null);
+            }
+            return false;
+        }
+        StreamException stopped = stoppedFailure(next);
+        if (stopped == null) {
+            send(next, delegate, true);
+        } else {
+            onResult(next, null, stopped);
+        }
+        return true;
     }
 
     /** Completes {@link #closed} when {@code writer} stops for a reason that reopening the stream cannot remove. */

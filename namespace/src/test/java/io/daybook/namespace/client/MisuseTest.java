@@ -29,6 +29,7 @@ import io.daybook.ledger.session.RecoveryLimits;
 import io.daybook.ledger.transport.Buffers;
 import io.daybook.ledger.transport.NettyLoops;
 import io.daybook.ledger.transport.NettyTransport;
+import io.daybook.namespace.ConsumerOptions;
 import io.daybook.namespace.Namespace;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
@@ -53,6 +54,7 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -221,6 +223,8 @@ class MisuseTest {
                 Map.entry(OptionalLong.class, OptionalLong::empty),
                 Map.entry(Duration.class, () -> Duration.ofMillis(1)),
                 Map.entry(ByteBuf.class, MisuseTest::payload),
+                Map.entry(byte[].class, () -> new byte[10]),
+                Map.entry(ByteBuffer.class, () -> ByteBuffer.allocate(10)),
                 Map.entry(Runnable.class, () -> (Runnable) () -> {}),
                 Map.entry(LedgerId.class, MisuseTest::aLedger),
                 Map.entry(StreamId.class, () -> bystanderReader.stream()),
@@ -236,6 +240,7 @@ class MisuseTest {
                 Map.entry(AppendAttempt.class, () -> new AppendAttempt(bystanderReader.stream(), 0, 0, 1)),
                 Map.entry(ReaderOptions.class, () -> ReaderOptions.DEFAULT),
                 Map.entry(CursorOptions.class, () -> CursorOptions.DEFAULT),
+                Map.entry(ConsumerOptions.class, () -> ConsumerOptions.DEFAULT),
                 Map.entry(NamespaceConfig.class, () -> NamespaceConfig.DEFAULT),
                 Map.entry(ClientConfig.class, () -> ClientConfig.DEFAULT),
                 Map.entry(Cluster.class, () -> connection),

@@ -22,6 +22,7 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -134,6 +135,30 @@ class ProxyRestartTest {
             assertThat(await(writer.append(LogRecord.of("a"))).firstOffset()).isZero();
             assertThat(ClientContract.texts(await(reader.next()))).containsExactly("a");
             await(cursor.commit(1));
+        }
+    }
+
+    @Test
+    void anOrderedWriterStaysStoppedWhenTheProxyReturnsTooLate() throws IOException {
+        try (TcpRelay relay = new TcpRelay(ClientKind.proxyUrl());
+                Daybook daybook =
+                        connect(ClientKind.uriOf(relay.address()), Map.of("client.proxy.retry-timeout", "50ms"))) {
+            List<StreamWriter> writers = List.of(
+                    await(daybook.namespace().openWriter(name, WriterOptions.ORDERED)),
+                    await(daybook.async().openWriter(name, WriterOptions.ORDERED)));
+
+            relay.cut();
+            for (StreamWriter writer : writers) {
+                assertThatFailureOf(writer.append(LogRecord.of("lost")))
+                        .isInstanceOf(StreamException.Unavailable.class);
+            }
+            relay.restore();
+
+            for (StreamWriter writer : writers) {
+                assertThatFailureOf(writer.append(LogRecord.of("later"))).isInstanceOf(StreamException.Closed.class);
+                await(writer.close());
+            }
+            assertThat(daybook.describe(name).tail()).isZero();
         }
     }
 
