@@ -15,53 +15,57 @@ import org.apache.bookkeeper.client.LedgerHandle;
 import org.apache.bookkeeper.conf.ClientConfiguration;
 
 /**
- * Loads stock bookies with the stock client, in a process that has nothing of Daybook on its class path but what ends it with its parent. It is compiled
- * against the release that it runs with.
+ * A write benchmark for stock (unmodified) Apache BookKeeper. It is compiled against the release under test, and runs
+ * in a JVM whose only Daybook class is {@code ExitWithParent}.
  *
- * <p>Words: metadata=URI size=BYTES window=N rate=PER_SECOND ledgers=N replication=E/Qw/Qa warmup=MILLIS duration=MILLIS, and client.KEY=VALUE for
- * the client's configuration. Says {@code begin} and {@code end} at the moments between which it measures, then one line of figures.
+ * <p>Arguments: metadata=URI size=BYTES window=N rate=PER_SECOND ledgers=N replication=E/Qw/Qa warmup=MILLIS
+ * duration=MILLIS, and client.KEY=VALUE for client settings. The program prints {@code begin} and {@code end} around
+ * the measurement period, and then one line of results.
  */
 public final class StockLoad {
-    private static final long LATENCY_MAX = 3_600_000_000_000L; // ns
-    private static final int BLOCK = 1 << 20;
+    // One hour.
+    private static final long LATENCY_MAX_NANOS = 3_600_000_000_000L;
+    private static final int BLOCK_BYTES = 1 << 20;
 
-    private final Map<String, String> words;
+    private final Map<String, String> args;
     private final int size;
     private final long rate;
     private final byte[] block;
     private final Semaphore window;
-    private final ConcurrentHistogram latencies = new ConcurrentHistogram(LATENCY_MAX, 3);
+    private final ConcurrentHistogram latencies = new ConcurrentHistogram(LATENCY_MAX_NANOS, 3);
     private final AtomicLong acknowledged = new AtomicLong();
     private final AtomicLong numbers = new AtomicLong();
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
     private final List<LedgerHandle> ledgers = new ArrayList<>();
     private volatile boolean measuring;
-    private volatile boolean over;
+    private volatile boolean stopped;
 
-    private StockLoad(Map<String, String> words) {
-        this.words = words;
-        this.size = Integer.parseInt(words.get("size"));
-        this.rate = Long.parseLong(words.get("rate"));
-        this.window = new Semaphore(Integer.parseInt(words.get("window")));
-        this.block = new byte[BLOCK + size];
+    private StockLoad(Map<String, String> args) {
+        this.args = args;
+        this.size = Integer.parseInt(args.get("size"));
+        this.rate = Long.parseLong(args.get("rate"));
+        this.window = new Semaphore(Integer.parseInt(args.get("window")));
+        this.block = new byte[BLOCK_BYTES + size];
         new Random(1).nextBytes(block);
     }
 
     public static void main(String[] arguments) throws Exception {
-        Map<String, String> words = new java.util.TreeMap<>();
+        Map<String, String> args = new java.util.TreeMap<>();
         for (String argument : arguments) {
             int at = argument.indexOf('=');
-            words.put(argument.substring(0, at), argument.substring(at + 1));
+            args.put(argument.substring(0, at), argument.substring(at + 1));
         }
-        new StockLoad(words).run();
-        System.exit(0); // threads of the client may be left
+        new StockLoad(args).run();
+        // The client may leave non-daemon threads running.
+        System.exit(0);
     }
 
     private void run() throws Exception {
         ClientConfiguration configuration = new ClientConfiguration();
-        configuration.setMetadataServiceUri(words.get("metadata"));
-        configuration.setThrottleValue(0); // by default it holds itself to 5,000 appends a second
-        words.forEach((key, value) -> {
+        configuration.setMetadataServiceUri(args.get("metadata"));
+        // By default, the client throttles itself to 5,000 appends per second.
+        configuration.setThrottleValue(0);
+        args.forEach((key, value) -> {
             if (key.startsWith("client.")) {
                 configuration.setProperty(key.substring("client.".length()), value);
             }
@@ -70,33 +74,34 @@ public final class StockLoad {
             create(client);
             Thread appender = new Thread(rate > 0 ? this::appendWhenDue : this::fillWindow, "append");
             appender.start();
-            pause("warmup");
-            say("begin");
+            runPhase("warmup");
+            print("begin");
             long before = acknowledged.get();
-            long began = System.nanoTime();
+            long startNanos = System.nanoTime();
             measuring = true;
-            pause("duration");
+            runPhase("duration");
             long entries = acknowledged.get() - before;
-            double seconds = (System.nanoTime() - began) / 1e9;
+            double seconds = (System.nanoTime() - startNanos) / 1e9;
             measuring = false;
-            say("end");
-            over = true;
+            print("end");
+            stopped = true;
             appender.join();
-            window.acquire(Integer.parseInt(words.get("window"))); // all are answered
+            // Wait for all appends in flight.
+            window.acquire(Integer.parseInt(args.get("window")));
             checkFailure();
             for (LedgerHandle ledger : ledgers) {
                 ledger.close();
             }
-            say(result(entries, seconds));
+            print(result(entries, seconds));
         }
     }
 
     private void create(BookKeeper client) throws Exception {
-        String[] numbers = words.get("replication").split("/");
-        List<CompletableFuture<LedgerHandle>> begun = new ArrayList<>();
-        int count = Integer.parseInt(words.get("ledgers"));
+        String[] numbers = args.get("replication").split("/");
+        List<CompletableFuture<LedgerHandle>> pending = new ArrayList<>();
+        int count = Integer.parseInt(args.get("ledgers"));
         for (int i = 0; i < count; i++) {
-            CompletableFuture<LedgerHandle> made = new CompletableFuture<>();
+            CompletableFuture<LedgerHandle> created = new CompletableFuture<>();
             client.asyncCreateLedger(
                     Integer.parseInt(numbers[0]),
                     Integer.parseInt(numbers[1]),
@@ -105,21 +110,23 @@ public final class StockLoad {
                     new byte[0],
                     (code, ledger, context) -> {
                         if (code == BKException.Code.OK) {
-                            made.complete(ledger);
+                            created.complete(ledger);
                         } else {
-                            made.completeExceptionally(BKException.create(code));
+                            created.completeExceptionally(BKException.create(code));
                         }
                     },
                     null,
                     Map.of());
-            begun.add(made);
+            pending.add(created);
         }
-        for (CompletableFuture<LedgerHandle> made : begun) {
-            ledgers.add(made.get());
+        for (CompletableFuture<LedgerHandle> created : pending) {
+            ledgers.add(created.get());
         }
     }
 
-    /** Closed loop: from now on each answer makes room for the next append, on the thread that brought it. */
+    /**
+     * Closed loop: fills the window once. After that, each response triggers the next append on the callback thread.
+     */
     private void fillWindow() {
         int all = window.availablePermits();
         for (int i = 0; i < all; i++) {
@@ -128,12 +135,12 @@ public final class StockLoad {
         }
     }
 
-    /** Open loop: appends when each is due, and counts from then. */
+    /** Open loop: appends on a fixed schedule, and measures latency from the scheduled time. */
     private void appendWhenDue() {
         long started = System.nanoTime();
-        for (long number = 0; !over; number++) {
+        for (long number = 0; !stopped; number++) {
             long due = started + (long) (number * 1e9 / rate);
-            for (long left = due - System.nanoTime(); left > 0 && !over; left = due - System.nanoTime()) {
+            for (long left = due - System.nanoTime(); left > 0 && !stopped; left = due - System.nanoTime()) {
                 LockSupport.parkNanos(left);
             }
             window.acquireUninterruptibly();
@@ -141,36 +148,36 @@ public final class StockLoad {
         }
     }
 
-    private void append(int at, long from) {
-        ledgers.get(at)
-                .asyncAddEntry(payload(numbers.getAndIncrement()), (code, ledger, entry, context) -> answered(code, at, from), null);
+    private void append(int ledgerIndex, long startNanos) {
+        ledgers.get(ledgerIndex)
+                .asyncAddEntry(payload(numbers.getAndIncrement()), (code, ledger, entry, context) -> onAddComplete(code, ledgerIndex, startNanos), null);
     }
 
     private byte[] payload(long number) {
         byte[] payload = new byte[size];
-        System.arraycopy(block, (int) (number * size & BLOCK - 1), payload, 0, size);
+        System.arraycopy(block, (int) (number * size & BLOCK_BYTES - 1), payload, 0, size);
         return payload;
     }
 
-    private void answered(int code, int at, long from) {
+    private void onAddComplete(int code, int ledgerIndex, long startNanos) {
         long now = System.nanoTime();
         if (code == BKException.Code.OK) {
             acknowledged.incrementAndGet();
             if (measuring) {
-                latencies.recordValue(Math.max(0, Math.min(LATENCY_MAX, now - from)));
+                latencies.recordValue(Math.max(0, Math.min(LATENCY_MAX_NANOS, now - startNanos)));
             }
         } else {
             failure.compareAndSet(null, BKException.create(code));
         }
-        if (rate > 0 || over || code != BKException.Code.OK) {
+        if (rate > 0 || stopped || code != BKException.Code.OK) {
             window.release();
         } else {
-            append(at, now);
+            append(ledgerIndex, now);
         }
     }
 
-    private void pause(String word) throws Exception {
-        long end = System.nanoTime() + Long.parseLong(words.get(word)) * 1_000_000;
+    private void runPhase(String phase) throws Exception {
+        long end = System.nanoTime() + Long.parseLong(args.get(phase)) * 1_000_000;
         for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
             LockSupport.parkNanos(Math.min(left, 100_000_000));
             checkFailure();
@@ -200,7 +207,7 @@ public final class StockLoad {
                 latencies.getMean() / 1e3);
     }
 
-    private static void say(String line) {
+    private static void print(String line) {
         System.out.println(line);
         System.out.flush();
     }

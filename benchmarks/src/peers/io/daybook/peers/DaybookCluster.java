@@ -14,20 +14,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import peers.Cluster;
 
-/** ZooKeeper and three Daybook bookies, each in its own JVM, started with the program's own commands. */
+/**
+ * A cluster for the external benchmark harness: ZooKeeper and three Daybook bookies, each started in its own JVM with
+ * the {@code daybook} commands.
+ */
 public final class DaybookCluster implements Cluster {
     private static final int BOOKIES = 3;
 
-    /** What the launcher gives a bookie. */
+    /** The JVM options with which the launcher script starts a bookie. */
     private static final List<String> BOOKIE_JVM =
             List.of("-XX:+UseSerialGC", "-Xms112m", "-Xmn48m", "-XX:MetaspaceSize=64m", "-XX:+ExitOnOutOfMemoryError");
 
-    /** As the launcher sets it for bookies. */
+    /** The glibc allocator settings with which the launcher script starts a bookie. */
     private static final String ALLOCATOR =
             "glibc.malloc.hugetlb=1:glibc.malloc.mmap_threshold=4194304:glibc.malloc.arena_max=2";
 
     private final Map<String, Process> processes = new LinkedHashMap<>();
-    private final Map<String, Long> readyLines = new LinkedHashMap<>(); // seen in each log, which restarts append to
+    // The number of "ready" lines seen so far in each server's log. A restarted server appends to the same log.
+    private final Map<String, Long> readyLines = new LinkedHashMap<>();
 
     private Path dir;
     private int portBase;
@@ -44,23 +48,23 @@ public final class DaybookCluster implements Cluster {
         int code = spawn("init", List.of("-Xmx256m"), "cluster", "init", "--metadata", uri()).waitFor();
         processes.remove("init");
         if (code != 0) {
-            throw new IOException("cluster init ended with " + code + "; see " + dir.resolve("init.log"));
+            throw new IOException("cluster init exited with status " + code + "; see " + dir.resolve("init.log"));
         }
         startBookies();
     }
 
     private void startBookies() throws Exception {
         for (int i = 0; i < BOOKIES; i++) {
-            List<String> words = new ArrayList<>(List.of(
+            List<String> args = new ArrayList<>(List.of(
                     "bookie", "start", "--metadata", uri(), "--port", "" + port(i),
                     "--journal", dir.resolve("bk" + i + "/journal").toString(), "--data", dir.resolve("bk" + i + "/data").toString()));
             params.forEach((key, value) -> {
                 if (key.startsWith("server.")) {
-                    words.add("--set");
-                    words.add(key.substring("server.".length()) + "=" + value);
+                    args.add("--set");
+                    args.add(key.substring("server.".length()) + "=" + value);
                 }
             });
-            spawn("server" + i, BOOKIE_JVM, words.toArray(String[]::new));
+            spawn("server" + i, BOOKIE_JVM, args.toArray(String[]::new));
         }
         for (int i = 0; i < BOOKIES; i++) {
             awaitReady("server" + i);
@@ -75,7 +79,7 @@ public final class DaybookCluster implements Cluster {
         return portBase + 1 + i;
     }
 
-    private Process spawn(String name, List<String> jvm, String... words) throws IOException {
+    private Process spawn(String name, List<String> jvm, String... args) throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(jvm);
@@ -89,11 +93,11 @@ public final class DaybookCluster implements Cluster {
         command.add("-cp");
         command.add(classPath());
         command.add("io.daybook.cli.Main");
-        command.addAll(List.of(words));
+        command.addAll(List.of(args));
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(dir.resolve(name + ".log").toFile()));
-        if (words[0].equals("bookie")) {
+        if (args[0].equals("bookie")) {
             builder.environment().putIfAbsent("GLIBC_TUNABLES", ALLOCATOR);
         }
         Process child = builder.start();
@@ -102,7 +106,7 @@ public final class DaybookCluster implements Cluster {
         return child;
     }
 
-    /** The jars this adapter was loaded with. */
+    /** Returns the class path from which this adapter was loaded. */
     private String classPath() {
         StringJoiner path = new StringJoiner(":");
         for (URL url : ((URLClassLoader) getClass().getClassLoader()).getURLs()) {
@@ -111,7 +115,9 @@ public final class DaybookCluster implements Cluster {
         return path.toString();
     }
 
-    /** A server says when it can be used; its port is open earlier. */
+    /**
+     * Waits for a new "ready" line in the server's log. Polling the port is not enough, because the port opens earlier.
+     */
     private void awaitReady(String name) throws Exception {
         Path log = dir.resolve(name + ".log");
         Process process = processes.get(name);

@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import peers.LogTarget;
 
-/** Ledgers through Daybook's client. */
+/** The adapter through which the external benchmark harness writes and reads Daybook ledgers. */
 public final class LedgerTarget implements LogTarget {
     private LedgerClient client;
     private Replication replication;
@@ -36,12 +36,12 @@ public final class LedgerTarget implements LogTarget {
 
     @Override
     public List<Log> create(String base, int count) {
-        List<CompletableFuture<LedgerWriter>> begun = new ArrayList<>();
+        List<CompletableFuture<LedgerWriter>> pending = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            begun.add(client.create(LedgerOptions.DEFAULT.withReplication(replication)));
+            pending.add(client.create(LedgerOptions.DEFAULT.withReplication(replication)));
         }
         List<Log> logs = new ArrayList<>();
-        begun.forEach(one -> logs.add(new LedgerLog(one.join())));
+        pending.forEach(one -> logs.add(new LedgerLog(one.join())));
         return logs;
     }
 
@@ -76,7 +76,8 @@ public final class LedgerTarget implements LogTarget {
     private static void follow(LedgerReader reader, long next, Sink sink) {
         reader.poll(next, Duration.ofSeconds(1)).whenComplete((poll, failure) -> {
             if (failure != null) {
-                return; // closed
+                // The reader has been closed.
+                return;
             }
             LedgerEntry entry = poll.entry();
             if (entry != null) {
@@ -108,15 +109,15 @@ public final class LedgerTarget implements LogTarget {
         for (String id : ids) {
             try (LedgerReader reader = client.open(new LedgerId(Long.parseLong(id)), OpenOptions.DEFAULT).join()) {
                 long last = reader.closed() ? reader.lastAddConfirmed() : reader.readLastAddConfirmed().join();
-                ArrayDeque<CompletableFuture<LedgerEntries>> ahead = new ArrayDeque<>();
+                ArrayDeque<CompletableFuture<LedgerEntries>> pendingReads = new ArrayDeque<>();
                 long next = 0;
-                while (next <= last || !ahead.isEmpty()) {
-                    while (next <= last && ahead.size() < 8) {
+                while (next <= last || !pendingReads.isEmpty()) {
+                    while (next <= last && pendingReads.size() < 8) {
                         long to = Math.min(last, next + 999);
-                        ahead.add(reader.read(next, to));
+                        pendingReads.add(reader.read(next, to));
                         next = to + 1;
                     }
-                    try (LedgerEntries entries = ahead.remove().join()) {
+                    try (LedgerEntries entries = pendingReads.remove().join()) {
                         entries.forEach(entry -> emit(entry, sink));
                     }
                 }

@@ -21,13 +21,16 @@ import java.util.concurrent.CompletableFuture;
 import peers.LogTarget;
 
 /**
- * Streams through Daybook's public API, one record per append.
+ * The adapter through which the external benchmark harness writes and reads Daybook streams, with one record per
+ * append.
  *
- * <p>The harness appends the same bytes again and again, which any codec would shrink to nothing, so bodies are not compressed unless {@code
- * --set codec=lz4} (or zstd) asks for it; then each record gets other random bytes, which no codec can shrink.
+ * <p>The harness appends the same bytes repeatedly, which would compress unrealistically well. Compression is therefore
+ * off by default. If {@code --set codec=lz4} (or zstd) enables it, the payloads are replaced by incompressible random
+ * bytes.
  */
 public final class StreamTarget implements LogTarget {
-    private static final int VARIANTS = 1 << 15; // more bytes than the 64 KiB in which lz4 looks for repetitions
+    // Enough distinct payloads to exceed the 64 KiB window in which LZ4 finds repetitions.
+    private static final int VARIANTS = 1 << 15;
 
     private Namespace namespace;
     private StreamConfig config;
@@ -46,23 +49,23 @@ public final class StreamTarget implements LogTarget {
 
     @Override
     public List<Log> create(String base, int count) {
-        List<CompletableFuture<StreamWriter>> begun = new ArrayList<>();
+        List<CompletableFuture<StreamWriter>> pending = new ArrayList<>();
         List<String> names = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             String name = base + "-" + i;
             names.add(name);
-            begun.add(namespace.create(name, config).thenCompose(stream -> stream.openWriter(WriterOptions.DEFAULT)));
+            pending.add(namespace.create(name, config).thenCompose(stream -> stream.openWriter(WriterOptions.DEFAULT)));
         }
         List<Log> logs = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            StreamWriter writer = begun.get(i).join();
-            logs.add(config.codec() == Codec.NONE ? new StreamLog(names.get(i), writer) : new VariedLog(names.get(i), writer));
+            StreamWriter writer = pending.get(i).join();
+            logs.add(config.codec() == Codec.NONE ? new StreamLog(names.get(i), writer) : new RandomPayloadLog(names.get(i), writer));
         }
         return logs;
     }
 
     private static void append(StreamWriter writer, byte[] payload, long token, Ack ack) {
-        writer.append(LogRecord.of(payload)).whenComplete((place, failure) -> ack.done(token, failure));
+        writer.append(LogRecord.of(payload)).whenComplete((result, failure) -> ack.done(token, failure));
     }
 
     private static void close(StreamWriter writer, boolean seal) {
@@ -85,15 +88,15 @@ public final class StreamTarget implements LogTarget {
         }
     }
 
-    /** Appends records of the size asked for, each with bytes of its own. */
-    private static final class VariedLog implements Log {
+    /** A log that replaces each payload with random bytes of the same size. */
+    private static final class RandomPayloadLog implements Log {
         private final String id;
         private final StreamWriter writer;
         private final Random random = new Random(11);
         private byte[][] variants = {};
         private int next;
 
-        VariedLog(String id, StreamWriter writer) {
+        RandomPayloadLog(String id, StreamWriter writer) {
             this.id = id;
             this.writer = writer;
         }
@@ -130,7 +133,8 @@ public final class StreamTarget implements LogTarget {
 
     private static void follow(StreamReader reader, Sink sink) {
         reader.next().whenComplete((records, failure) -> {
-            if (failure == null) { // else closed
+            if (failure == null) {
+                // A failure means that the reader has been closed.
                 records.forEach(record -> emit(record, sink));
                 follow(reader, sink);
             }

@@ -1,8 +1,8 @@
 /**
- * Benchmarks: {@code load} drives whole clusters and goes into the program; {@code micro}, one JMH class per hot path, lives among the test
- * sources, so that the program carries no JMH.
+ * Benchmarks of whole clusters, which are part of the {@code daybook} command. Only that command may import them.
  *
- * <p>Nothing but the program may import this.
+ * <p>The JMH microbenchmarks are in the separate module {@code benchmarks/micro}, so that the distribution does not
+ * include JMH.
  */
 @NullMarked
 package io.daybook.benchmarks;

@@ -9,9 +9,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** One process that this one started. Its output is for one thread at a time; all else is safe from any. */
+/**
+ * A child process started by {@link Children}.
+ *
+ * <p>Thread safety: only one thread at a time may read {@link #output}. The other methods may be called from any
+ * thread.
+ */
 public final class Child {
-    private static final long STOP_SECONDS = 30;
+    private static final long STOP_TIMEOUT_SECONDS = 30;
 
     private final String name;
     private final Process process;
@@ -33,54 +38,57 @@ public final class Child {
         return process.pid();
     }
 
-    /** What it prints, unless that goes to its log. */
+    /** Returns the standard output of the process, which is empty if it is redirected to the log file. */
     public BufferedReader output() {
         return output;
     }
 
-    /** What it has said on standard error. */
+    /** Returns the lines of the log file, which receives the standard error of the process. */
     public List<String> log() throws IOException {
         return Files.readAllLines(log, StandardCharsets.UTF_8);
     }
 
-    /** The last line of its log. */
-    public String lastWords() throws IOException {
+    /** Returns the last line of the log file, for use in error messages. */
+    public String lastLogLine() throws IOException {
         List<String> lines = log();
-        return lines.isEmpty() ? "it said nothing" : lines.get(lines.size() - 1).replaceFirst("^daybook: ", "");
+        return lines.isEmpty() ? "its log is empty" : lines.get(lines.size() - 1).replaceFirst("^daybook: ", "");
     }
 
-    /** Whether it has ended by itself within {@code millis}. */
-    public boolean ended(long millis) throws IOException {
+    /** Waits up to {@code millis} for the process to exit, and returns whether it has exited. */
+    public boolean waitForExit(long millis) throws IOException {
         try {
             return process.waitFor(millis, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
-            throw new IOException("interrupted while it waited for " + name, e);
+            throw new IOException("interrupted while waiting for " + name, e);
         }
     }
 
-    /** Its exit code, once it has ended. */
+    /** Waits for the process to exit and returns its exit code. */
     public int exitCode() throws IOException {
         try {
             return process.waitFor();
         } catch (InterruptedException e) {
-            throw new IOException("interrupted while it waited for " + name, e);
+            throw new IOException("interrupted while waiting for " + name, e);
         }
     }
 
-    /** Asks it to end. Not through {@link Process#destroy}, which closes the pipe that keeps it from ending at once. */
-    void tell() {
+    /**
+     * Asks the process to shut down gracefully. {@link Process#destroy} is not used because it also closes the child's
+     * standard input, which makes {@link ExitWithParent} halt the child immediately.
+     */
+    void requestStop() {
         process.toHandle().destroy();
     }
 
-    /** Returns when it is gone, which half a minute after {@link #tell} it is in any case. */
-    void awaitEnd() {
-        boolean gone = false;
+    /** Waits for the process to exit after {@link #requestStop}, and kills it if that takes longer than 30 seconds. */
+    void awaitExitOrKill() {
+        boolean exited = false;
         try {
-            gone = process.waitFor(STOP_SECONDS, TimeUnit.SECONDS);
+            exited = process.waitFor(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
-            System.err.println("daybook: interrupted while " + name + " stopped; killing it");
+            System.err.println("daybook: interrupted while waiting for " + name + " to stop; killing it");
         }
-        if (!gone) {
+        if (!exited) {
             process.destroyForcibly().onExit().join();
         }
     }

@@ -8,31 +8,42 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Processes that were started together and end together. Thread-safe: {@link #close} may come while another thread starts some, which then fails.
+ * A group of child processes that are stopped together. Each child runs under {@link ExitWithParent}, so it exits even
+ * if this process is killed.
  *
- * <p>They run {@link EndsWithParent}: should this process be killed, they end all the same.
+ * <p>Thread safety: all methods may be called from any thread. After {@link #close}, attempts to start a process fail.
  */
 public final class Children implements AutoCloseable {
     private final Map<String, String> environment;
-    private final Object ending = new Object(); // held while processes end, so that nobody thinks they had
-    private final List<Child> running = new ArrayList<>(); // guarded by this, and so is the next one
+    // Held while processes are stopping, so that a concurrent call to stop() does not return before they have exited.
+    private final Object stopLock = new Object();
+    // The fields running and closed are guarded by this object's monitor.
+    private final List<Child> running = new ArrayList<>();
     private boolean closed;
 
     public Children() {
         this(Map.of());
     }
 
-    /** With variables that each process gets unless this one has them. */
+    /**
+     * Creates an empty group.
+     *
+     * @param environment default environment variables for the children; variables inherited from this process win
+     */
     public Children(Map<String, String> environment) {
         this.environment = Map.copyOf(environment);
     }
 
-    /** Starts one; what it says on standard error is added to {@code log}, and its output is for the caller to read. Fails once closed. */
+    /**
+     * Starts a process. Its standard error is appended to {@code log}, and the caller reads its standard output.
+     *
+     * @throws IOException if the process cannot be started or the group is closed
+     */
     public Child start(String name, JavaCommand command, Path log) throws IOException {
         return start(name, command, log, Redirect.PIPE);
     }
 
-    /** As the other, with its output in {@code log}, too. */
+    /** Starts a process whose standard output and standard error are both appended to {@code log}. */
     public Child startLogged(String name, JavaCommand command, Path log) throws IOException {
         return start(name, command, log, Redirect.appendTo(log.toFile()));
     }
@@ -51,7 +62,7 @@ public final class Children implements AutoCloseable {
         return child;
     }
 
-    /** Those that were started and not stopped, in that order. */
+    /** Returns the processes that have been started and not yet stopped, in start order. */
     public synchronized List<Child> all() {
         return List.copyOf(running);
     }
@@ -60,20 +71,23 @@ public final class Children implements AutoCloseable {
         return all().stream().map(Child::pid).toList();
     }
 
-    /** Ends all; more can be started after it. When it returns they are gone, whoever ended them first. */
+    /**
+     * Stops all processes and waits for them to exit, even if another thread began stopping them first. New processes
+     * can be started afterwards.
+     */
     public void stop() {
-        synchronized (ending) {
-            List<Child> taken;
+        synchronized (stopLock) {
+            List<Child> stopping;
             synchronized (this) {
-                taken = List.copyOf(running);
+                stopping = List.copyOf(running);
                 running.clear();
             }
-            taken.forEach(Child::tell);
-            taken.forEach(Child::awaitEnd);
+            stopping.forEach(Child::requestStop);
+            stopping.forEach(Child::awaitExitOrKill);
         }
     }
 
-    /** As {@link #stop}, and no more can be started. */
+    /** Stops all processes like {@link #stop}, and prevents new ones from being started. */
     @Override
     public void close() {
         synchronized (this) {

@@ -5,50 +5,59 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What runs in a JVM of its own, of the same Java as this one.
+ * The command line of a child JVM, which uses the same Java installation as this process.
  *
- * @param options of the JVM
- * @param classPath on which {@link EndsWithParent} is
- * @param main the class whose main is run
- * @param words for it
+ * @param options the JVM options
+ * @param classPath the class path, which must include {@link ExitWithParent}
+ * @param main the name of the main class
+ * @param args the program arguments
  */
-public record JavaCommand(List<String> options, String classPath, String main, List<String> words) {
-    private static final List<String> OURS = List.of(
+public record JavaCommand(List<String> options, String classPath, String main, List<String> args) {
+    private static final List<String> STANDARD_OPTIONS = List.of(
             "-Dio.netty.leakDetection.level=disabled",
             "-Dio.netty.tryReflectionSetAccessible=true",
-            "--add-opens=java.base/java.nio=ALL-UNNAMED"); // as the launcher has it
+            // The options that the launcher script also passes.
+            "--add-opens=java.base/java.nio=ALL-UNNAMED");
 
-    /** Where this process has its native libraries, and where it would unpack them. */
-    private static final List<String> PASSED_ON = List.of("java.library.path", "ZstdNativePath", "java.io.tmpdir");
+    /**
+     * System properties that a child inherits. They say where native libraries are found and where they are unpacked.
+     */
+    private static final List<String> INHERITED_PROPERTIES = List.of("java.library.path", "ZstdNativePath", "java.io.tmpdir");
 
-    /** Ctrl-C reaches every process of a terminal; these leave it to their parent, which ends them when it is done with them. */
-    private static final List<String> WITHOUT_CTRL_C = List.of("/bin/sh", "-c", "trap '' INT; exec \"$@\"", "sh");
+    /**
+     * A shell prefix that makes the child ignore SIGINT. Ctrl-C is sent to every process of the terminal, but the
+     * parent must be able to clean up before it stops its children.
+     */
+    private static final List<String> IGNORE_SIGINT = List.of("/bin/sh", "-c", "trap '' INT; exec \"$@\"", "sh");
 
     public JavaCommand {
         options = List.copyOf(options);
-        words = List.copyOf(words);
+        args = List.copyOf(args);
     }
 
-    /** The program {@code main} of this process's class path, with the options of Java that it always has besides {@code options}. */
-    public static JavaCommand ours(List<String> options, String main, List<String> words) {
+    /**
+     * Returns a command that runs {@code main} with this process's class path. Daybook's standard JVM options are added
+     * to {@code options}.
+     */
+    public static JavaCommand withCurrentClassPath(List<String> options, String main, List<String> args) {
         List<String> all = new ArrayList<>(options);
-        all.addAll(OURS);
-        for (String property : PASSED_ON) {
+        all.addAll(STANDARD_OPTIONS);
+        for (String property : INHERITED_PROPERTIES) {
             String value = System.getProperty(property);
             if (value != null) {
                 all.add("-D" + property + "=" + value);
             }
         }
-        return new JavaCommand(all, System.getProperty("java.class.path"), main, words);
+        return new JavaCommand(all, System.getProperty("java.class.path"), main, args);
     }
 
-    /** For the operating system. */
+    /** Returns the full command line to pass to the operating system. */
     List<String> line() {
-        List<String> line = new ArrayList<>(WITHOUT_CTRL_C);
+        List<String> line = new ArrayList<>(IGNORE_SIGINT);
         line.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         line.addAll(options);
-        line.addAll(List.of("-cp", classPath, EndsWithParent.class.getName(), main));
-        line.addAll(words);
+        line.addAll(List.of("-cp", classPath, ExitWithParent.class.getName(), main));
+        line.addAll(args);
         return line;
     }
 }

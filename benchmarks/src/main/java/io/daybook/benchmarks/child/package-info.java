@@ -1,11 +1,12 @@
 /**
- * JVMs that a measurement starts: servers and clients, each a process of its own, which end with the one that measures, however that one ends.
+ * Starts the servers and clients of a benchmark as child JVMs, which exit when the parent process exits for any reason.
  *
- * <p>Read {@link io.daybook.benchmarks.child.Children}, the parent's side, then {@link io.daybook.benchmarks.child.EndsWithParent}, the child's. Neither
- * knows what runs in a child.
+ * <p>{@link io.daybook.benchmarks.child.Children} is the parent's side, and
+ * {@link io.daybook.benchmarks.child.ExitWithParent} is the child's side. Neither depends on the program that the child
+ * runs.
  *
- * <p><b>Threads.</b> The parent's side is thread-safe: a process may be told to end while another thread starts more. A child has one thread more than
- * its program.
+ * <p>Thread safety: one thread may stop the children while another thread is starting more. Each child has one extra
+ * thread, which watches the parent.
  */
 @NullMarked
 package io.daybook.benchmarks.child;

@@ -7,7 +7,10 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 
-/** The baseline of a commit: sequential writes to one ephemeral node, through ZooKeeper's own blocking client. */
+/**
+ * The baseline for the cursor commit benchmark: sequential writes to one ephemeral node with ZooKeeper's blocking
+ * client.
+ */
 public final class BareZooKeeper implements AutoCloseable {
     private static final int SESSION_TIMEOUT_MILLIS = 30_000;
 

@@ -11,7 +11,7 @@ import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StartPosition;
 import java.util.Collections;
 
-/** A consumer that commits after every record, on a stream of its own that is deleted on close. */
+/** A consumer that commits its cursor after every record. It reads a temporary stream, which {@link #close} deletes. */
 public final class CommitLoop implements AutoCloseable {
     private static final int RECORD_BYTES = 100;
     private static final int RECORDS_PER_APPEND = 1_000;

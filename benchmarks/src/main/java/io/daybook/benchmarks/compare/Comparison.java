@@ -6,17 +6,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Runs of two sides in pairs, and what follows from them: the median of each side, and the ratio of ours to theirs pair by pair, of which the median
- * and the extremes are told. A figure that a run of either side lacks is left out.
+ * Compares pairs of benchmark runs, each with one run of Daybook ("ours") and one of BookKeeper ("theirs"). For each
+ * figure it computes the median of each system, and the median, minimum and maximum of the per-pair ratios. A figure is
+ * omitted if any run lacks it.
  */
 public final class Comparison {
 
-    /** The name, in a run's figures, of what the side reached in a closed loop before a run at half of that. */
-    public static final String MOST_KEY = "maxEntriesPerS";
+    /** The key of the maximum throughput, which is measured in a closed loop before a run at half of that rate. */
+    public static final String MAX_THROUGHPUT_KEY = "maxEntriesPerS";
 
-    /** The figures that are compared, in the order in which they are shown. */
+    /** The figures to compare, in display order. */
     public enum Figure {
-        MOST(MOST_KEY, "most, closed loop", "entries/s", true),
+        MAX_THROUGHPUT(MAX_THROUGHPUT_KEY, "most, closed loop", "entries/s", true),
         THROUGHPUT("entriesPerS", "throughput", "entries/s", true),
         P50("P50us", "append p50", "µs", false),
         P99("P99us", "append p99", "µs", false),
@@ -25,66 +26,66 @@ public final class Comparison {
         DISK("diskWriteBytesPerEntry", "disk written per entry", "B", false);
 
         private final String key;
-        private final String words;
+        private final String label;
         private final String unit;
-        private final boolean moreIsBetter;
+        private final boolean higherIsBetter;
 
-        Figure(String key, String words, String unit, boolean moreIsBetter) {
+        Figure(String key, String label, String unit, boolean higherIsBetter) {
             this.key = key;
-            this.words = words;
+            this.label = label;
             this.unit = unit;
-            this.moreIsBetter = moreIsBetter;
+            this.higherIsBetter = higherIsBetter;
         }
 
-        /** Its name in a run's figures. */
+        /** Returns the key of this figure in the results of a run. */
         public String key() {
             return key;
         }
 
-        /** For people. */
-        public String words() {
-            return words;
+        /** Returns the human-readable name. */
+        public String label() {
+            return label;
         }
 
         public String unit() {
             return unit;
         }
 
-        public boolean moreIsBetter() {
-            return moreIsBetter;
+        public boolean higherIsBetter() {
+            return higherIsBetter;
         }
     }
 
     /**
-     * What came out for one figure.
+     * The comparison of one figure.
      *
-     * @param ours median over our runs
-     * @param theirs median over theirs
-     * @param ratio median over the pairs of ours divided by theirs
-     * @param least smallest of those ratios
-     * @param most largest of those ratios
+     * @param ours the median of the Daybook runs
+     * @param theirs the median of the BookKeeper runs
+     * @param ratio the median, over all pairs, of the Daybook value divided by the BookKeeper value
+     * @param minRatio the smallest ratio of any pair
+     * @param maxRatio the largest ratio of any pair
      */
-    public record Row(Figure figure, double ours, double theirs, double ratio, double least, double most) {}
+    public record Row(Figure figure, double ours, double theirs, double ratio, double minRatio, double maxRatio) {}
 
     private final List<Map<String, Object>> ours = new ArrayList<>();
     private final List<Map<String, Object>> theirs = new ArrayList<>();
 
-    /** Adds one pair of runs, by the names of their figures. */
+    /** Adds a pair of runs. Each map contains the figures of one run by key. */
     public void add(Map<String, Object> our, Map<String, Object> their) {
         ours.add(new LinkedHashMap<>(our));
         theirs.add(new LinkedHashMap<>(their));
     }
 
-    /** How many pairs there are. */
+    /** Returns the number of pairs added so far. */
     public int pairs() {
         return ours.size();
     }
 
-    /** One row for each figure that all runs have. */
+    /** Returns one row for each figure that is present in all runs. */
     public List<Row> rows() {
         List<Row> rows = new ArrayList<>();
         for (Figure figure : Figure.values()) {
-            if (!ours.isEmpty() && has(ours, figure) && has(theirs, figure)) {
+            if (!ours.isEmpty() && allHave(ours, figure) && allHave(theirs, figure)) {
                 rows.add(row(figure));
             }
         }
@@ -103,7 +104,7 @@ public final class Comparison {
                 figure, median(our), median(their), median(ratios), ratios.get(0), ratios.get(ratios.size() - 1));
     }
 
-    private static boolean has(List<Map<String, Object>> runs, Figure figure) {
+    private static boolean allHave(List<Map<String, Object>> runs, Figure figure) {
         return runs.stream().allMatch(run -> run.get(figure.key) instanceof Number number && number.doubleValue() > 0);
     }
 

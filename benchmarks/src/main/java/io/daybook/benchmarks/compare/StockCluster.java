@@ -2,7 +2,7 @@ package io.daybook.benchmarks.compare;
 
 import io.daybook.benchmarks.child.Child;
 import io.daybook.benchmarks.child.Children;
-import io.daybook.benchmarks.child.EndsWithParent;
+import io.daybook.benchmarks.child.ExitWithParent;
 import io.daybook.benchmarks.child.JavaCommand;
 import io.daybook.benchmarks.load.Servers;
 import io.daybook.bookie.disk.Directories;
@@ -20,60 +20,62 @@ import java.util.Map;
 import java.util.Properties;
 
 /**
- * Stock bookies, each in a JVM of its own on this machine, on metadata that somebody else keeps. They have the release's default settings but for where they
- * are, that they may listen on the loopback address, and what the caller sets.
+ * A cluster of stock (unmodified Apache BookKeeper) bookies, each in its own JVM on this machine. The caller provides
+ * ZooKeeper. The bookies use the defaults of their release, except for their directories, loopback address and disk
+ * usage thresholds, and the settings that the caller passes.
  *
- * <p>Used by one thread, except that {@link #close} may come from another.
+ * <p>Thread safety: for use by one thread, but {@link #close} may be called from any thread.
  */
 public final class StockCluster implements Servers {
     private static final String MAIN = "org.apache.bookkeeper.server.Main";
-    private static final long START_SECONDS = 90;
-    private static final long TRY_MILLIS = 100;
+    private static final long START_TIMEOUT_SECONDS = 90;
+    private static final long POLL_INTERVAL_MILLIS = 100;
 
     private final StockRelease release;
-    private final Path folder;
-    private final List<String> memory;
+    private final Path directory;
+    private final List<String> memoryOptions;
     private final Children bookies = new Children();
 
     /**
-     * A cluster that has not started.
+     * Creates the cluster without starting it.
      *
-     * @param folder an existing folder for data and logs
-     * @param memory options for each JVM that bound its memory
+     * @param directory an existing directory for data and logs
+     * @param memoryOptions the JVM options that limit the memory of each bookie
      */
-    public StockCluster(StockRelease release, Path folder, List<String> memory) {
+    public StockCluster(StockRelease release, Path directory, List<String> memoryOptions) {
         this.release = release;
-        this.folder = folder;
-        this.memory = List.copyOf(memory);
+        this.directory = directory;
+        this.memoryOptions = List.copyOf(memoryOptions);
     }
 
-    /** Starts {@code count} bookies on the metadata at {@code uri}; returns when they take connections. */
+    /** Starts {@code count} bookies that use the metadata at {@code uri}, and waits until they accept connections. */
     public void start(String uri, int count, Map<String, String> settings) throws IOException {
         List<Integer> ports = freePorts(count);
-        String classPath = release.classPath(List.of(EndsWithParent.copyTo(folder.resolve("classes"))));
+        String classPath = release.classPath(List.of(ExitWithParent.copyTo(directory.resolve("classes"))));
         List<Child> started = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            Path home = Directories.create(folder.resolve("stock-" + i));
+            Path bookieDirectory = Directories.create(directory.resolve("stock-" + i));
             Properties properties = new Properties();
             properties.setProperty("metadataServiceUri", uri);
             properties.setProperty("bookiePort", Integer.toString(ports.get(i)));
             properties.setProperty("advertisedAddress", "127.0.0.1");
             properties.setProperty("allowLoopback", "true");
-            properties.setProperty("journalDirectories", home.resolve("journal").toString());
-            properties.setProperty("ledgerDirectories", home.resolve("data").toString());
+            properties.setProperty("journalDirectories", bookieDirectory.resolve("journal").toString());
+            properties.setProperty("ledgerDirectories", bookieDirectory.resolve("data").toString());
+            // With the default threshold, a bookie refuses to write to a disk that is nearly full.
             properties.setProperty(
-                    "diskUsageThreshold", "0.98"); // else it would not write to a disk that is nearly full
+                    "diskUsageThreshold", "0.98");
             properties.setProperty("diskUsageWarnThreshold", "0.97");
             settings.forEach(properties::setProperty);
-            Path file = folder.resolve("stock-" + i + ".conf");
+            Path file = directory.resolve("stock-" + i + ".conf");
             try (var out = Files.newBufferedWriter(file, StandardCharsets.ISO_8859_1)) {
                 properties.store(out, null);
             }
-            JavaCommand command = new JavaCommand(memory, classPath, MAIN, List.of("--conf", file.toString()));
-            started.add(bookies.startLogged("stock bookie " + i, command, folder.resolve("stock-" + i + ".log")));
+            JavaCommand command = new JavaCommand(memoryOptions, classPath, MAIN, List.of("--conf", file.toString()));
+            started.add(bookies.startLogged("stock bookie " + i, command, directory.resolve("stock-" + i + ".log")));
         }
         for (int i = 0; i < count; i++) {
-            await(started.get(i), ports.get(i));
+            awaitListening(started.get(i), ports.get(i));
         }
     }
 
@@ -94,19 +96,21 @@ public final class StockCluster implements Servers {
         return ports;
     }
 
-    /** Asks for a connection until one comes, the process ends, or patience does. */
-    private static void await(Child bookie, int port) throws IOException {
-        for (long tries = START_SECONDS * 1000 / TRY_MILLIS; tries > 0; tries--) {
+    /**
+     * Polls the bookie's port until it accepts a connection. Fails if the process exits or the start timeout expires.
+     */
+    private static void awaitListening(Child bookie, int port) throws IOException {
+        for (long tries = START_TIMEOUT_SECONDS * 1000 / POLL_INTERVAL_MILLIS; tries > 0; tries--) {
             try (Socket socket = new Socket()) {
-                socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) TRY_MILLIS);
+                socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) POLL_INTERVAL_MILLIS);
                 return;
-            } catch (IOException notYet) {
-                if (bookie.ended(TRY_MILLIS)) {
+            } catch (IOException notListening) {
+                if (bookie.waitForExit(POLL_INTERVAL_MILLIS)) {
                     break;
                 }
             }
         }
-        throw new IOException("%s did not start: %s".formatted(bookie.name(), bookie.lastWords()));
+        throw new IOException("%s did not start: %s".formatted(bookie.name(), bookie.lastLogLine()));
     }
 
     @Override
@@ -114,7 +118,7 @@ public final class StockCluster implements Servers {
         return bookies.pids();
     }
 
-    /** Ends all processes. When it returns they are gone, whoever called it first. */
+    /** Stops all bookies and waits for them to exit, even if another thread called this method first. */
     @Override
     public void close() {
         bookies.close();

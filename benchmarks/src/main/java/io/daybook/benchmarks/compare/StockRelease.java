@@ -10,67 +10,71 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The jars of a stock BookKeeper release, as a class path for JVMs of its own.
+ * The jars of a stock (unmodified) Apache BookKeeper release, which form the class path of its child JVMs.
  *
- * @param jars in the order of the path
+ * @param jars the jars in class path order
  */
 public record StockRelease(List<Path> jars) {
-    private static final String SERVER = "bookkeeper-server-";
+    private static final String SERVER_JAR_PREFIX = "bookkeeper-server-";
 
     public StockRelease {
         jars = List.copyOf(jars);
     }
 
-    /** Looks through a class path, in which {@code folder/*} means all jars of a folder; IllegalArgumentException if there is no BookKeeper in it. */
-    public static StockRelease on(String classPath) {
+    /**
+     * Parses a class path, in which {@code dir/*} stands for all jars in a directory.
+     *
+     * @throws IllegalArgumentException if the class path contains no BookKeeper server jar
+     */
+    public static StockRelease fromClassPath(String classPath) {
         List<Path> jars = new ArrayList<>();
-        for (String word : classPath.split(File.pathSeparator, -1)) {
-            if (word.endsWith("*")) {
-                jars.addAll(jarsIn(Path.of(word.substring(0, word.length() - 1))));
-            } else if (!word.isBlank()) {
-                jars.add(Path.of(word));
+        for (String entry : classPath.split(File.pathSeparator, -1)) {
+            if (entry.endsWith("*")) {
+                jars.addAll(jarsIn(Path.of(entry.substring(0, entry.length() - 1))));
+            } else if (!entry.isBlank()) {
+                jars.add(Path.of(entry));
             }
         }
         StockRelease release = new StockRelease(jars);
-        if (release.server() == null) {
+        if (release.serverJarName() == null) {
             throw new IllegalArgumentException(
                     "there is no bookkeeper-server jar on the class path %s".formatted(classPath));
         }
         return release;
     }
 
-    private static List<Path> jarsIn(Path folder) {
-        if (!Files.isDirectory(folder)) {
+    private static List<Path> jarsIn(Path directory) {
+        if (!Files.isDirectory(directory)) {
             return List.of();
         }
-        try (Stream<Path> all = Files.list(folder)) {
+        try (Stream<Path> all = Files.list(directory)) {
             return all.filter(path -> path.toString().endsWith(".jar")).sorted().toList();
         } catch (IOException unreadable) {
             throw new IllegalArgumentException(
-                    "folder %s cannot be read: %s".formatted(folder, unreadable), unreadable);
+                    "cannot read directory %s: %s".formatted(directory, unreadable), unreadable);
         }
     }
 
-    /** Its version, from the name of the server's jar. */
+    /** Returns the version of the release, taken from the name of the server jar. */
     public String version() {
-        String name = server();
-        return name == null ? "" : name.substring(SERVER.length(), name.length() - ".jar".length());
+        String name = serverJarName();
+        return name == null ? "" : name.substring(SERVER_JAR_PREFIX.length(), name.length() - ".jar".length());
     }
 
-    private @Nullable String server() {
+    private @Nullable String serverJarName() {
         for (Path jar : jars) {
             String name = jar.getFileName().toString();
-            if (name.startsWith(SERVER) && name.endsWith(".jar")) {
+            if (name.startsWith(SERVER_JAR_PREFIX) && name.endsWith(".jar")) {
                 return name;
             }
         }
         return null;
     }
 
-    /** As one word for {@code -cp}, with {@code more} behind it. */
-    String classPath(List<Path> more) {
+    /** Returns the value for {@code -cp}: the jars of the release followed by {@code extraEntries}. */
+    String classPath(List<Path> extraEntries) {
         StringBuilder path = new StringBuilder();
-        Stream.concat(jars.stream(), more.stream())
+        Stream.concat(jars.stream(), extraEntries.stream())
                 .forEach(jar ->
                         path.append(path.isEmpty() ? "" : File.pathSeparator).append(jar.toAbsolutePath()));
         return path.toString();

@@ -3,7 +3,7 @@ package io.daybook.benchmarks.compare;
 import io.daybook.base.time.Clock;
 import io.daybook.benchmarks.child.Child;
 import io.daybook.benchmarks.child.Children;
-import io.daybook.benchmarks.child.EndsWithParent;
+import io.daybook.benchmarks.child.ExitWithParent;
 import io.daybook.benchmarks.child.JavaCommand;
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.benchmarks.load.Usage;
@@ -26,35 +26,37 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads with the stock client, each in a JVM of its own, and what came out: the figures that {@code bench write} tells of ours, under the same names.
+ * Runs write benchmarks with the stock BookKeeper client, each in a child JVM. The results use the same keys as those
+ * of {@code daybook bench write}.
  *
- * <p>{@link #run} blocks; {@link #close} may come from another thread and ends it.
+ * <p>Thread safety: {@link #run} blocks. Another thread may call {@link #close} to abort the run.
  */
 public final class StockRun implements AutoCloseable {
     private static final String DRIVER = "StockLoad";
 
     private final StockRelease release;
-    private final Path folder;
-    private final List<String> memory;
+    private final Path directory;
+    private final List<String> memoryOptions;
     private final Children clients = new Children();
-    private @Nullable String classPath; // once the driver is compiled; of the thread that runs
+    // Null until the driver has been compiled. Accessed only by the thread that calls run().
+    private @Nullable String classPath;
 
     /**
-     * Nothing has run yet.
+     * Creates a runner without starting a process.
      *
-     * @param folder an existing folder for the driver and its log
-     * @param memory options for the JVM that bound its memory
+     * @param directory an existing directory for the compiled driver and its log
+     * @param memoryOptions the JVM options that limit the memory of the client
      */
-    public StockRun(StockRelease release, Path folder, List<String> memory) {
+    public StockRun(StockRelease release, Path directory, List<String> memoryOptions) {
         this.release = release;
-        this.folder = folder;
-        this.memory = List.copyOf(memory);
+        this.directory = directory;
+        this.memoryOptions = List.copyOf(memoryOptions);
     }
 
     /**
-     * Runs {@code plan} against {@code cluster}, whose metadata is at {@code uri}.
+     * Runs {@code plan} against {@code cluster}, whose metadata is at {@code uri}, and returns the figures by key.
      *
-     * @param settings of the stock client
+     * @param settings configuration properties for the stock client
      */
     public Map<String, Object> run(
             StockCluster cluster,
@@ -64,7 +66,7 @@ public final class StockRun implements AutoCloseable {
             Map<String, String> settings,
             Clock clock)
             throws IOException {
-        List<String> words = new ArrayList<>(List.of(
+        List<String> args = new ArrayList<>(List.of(
                 "metadata=" + uri,
                 "size=" + plan.size(),
                 "window=" + plan.window(),
@@ -73,12 +75,12 @@ public final class StockRun implements AutoCloseable {
                 "replication=" + replication,
                 "warmup=" + plan.warmup().toMillis(),
                 "duration=" + plan.duration().toMillis()));
-        settings.forEach((key, value) -> words.add("client." + key + "=" + value));
-        Path log = folder.resolve("stock-client.log");
+        settings.forEach((key, value) -> args.add("client." + key + "=" + value));
+        Path log = directory.resolve("stock-client.log");
         if (classPath == null) {
             classPath = compileDriver();
         }
-        Child client = clients.start("the stock client", new JavaCommand(memory, classPath, DRIVER, words), log);
+        Child client = clients.start("the stock client", new JavaCommand(memoryOptions, classPath, DRIVER, args), log);
         List<Long> pids = List.of(client.pid());
         Usage before = null;
         Usage after = null;
@@ -100,40 +102,43 @@ public final class StockRun implements AutoCloseable {
         } finally {
             clients.stop();
         }
-        throw new IOException("the stock client ended without a result: " + complaint(client));
+        throw new IOException("the stock client exited without a result: " + errorMessage(client));
     }
 
-    /** Compiles the driver against the release; gives the class path for it. */
+    /** Compiles the driver against the BookKeeper release, and returns the class path to run it with. */
     private String compileDriver() throws IOException {
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         if (compiler == null) {
             throw new IOException(
-                    "the driver of the stock client has to be compiled, and this Java has no compiler; use a JDK");
+                    "cannot compile the driver for the stock client: this Java installation has no compiler; use a JDK");
         }
-        Path source = folder.resolve(DRIVER + ".java");
-        try (InputStream own = StockRun.class.getResourceAsStream("/stock/" + source.getFileName())) {
-            if (own == null) {
-                throw new IOException("/stock/%s is missing in the program".formatted(source.getFileName()));
+        Path source = directory.resolve(DRIVER + ".java");
+        try (InputStream resource = StockRun.class.getResourceAsStream("/stock/" + source.getFileName())) {
+            if (resource == null) {
+                throw new IOException("resource /stock/%s is missing from the class path".formatted(source.getFileName()));
             }
-            Files.write(source, own.readAllBytes());
+            Files.write(source, resource.readAllBytes());
         }
-        Path classes = EndsWithParent.copyTo(folder.resolve("classes"));
-        String path = release.classPath(List.of(histogram(), classes));
-        ByteArrayOutputStream said = new ByteArrayOutputStream();
+        Path classes = ExitWithParent.copyTo(directory.resolve("classes"));
+        String path = release.classPath(List.of(histogramJar(), classes));
+        ByteArrayOutputStream compilerOutput = new ByteArrayOutputStream();
         int code = compiler.run(
-                null, said, said, "-proc:none", "-nowarn", "-cp", path, "-d", classes.toString(), source.toString());
+                null, compilerOutput, compilerOutput, "-proc:none", "-nowarn", "-cp", path, "-d", classes.toString(), source.toString());
         if (code != 0) {
-            throw new IOException("the driver of the stock client does not fit its release: "
-                    + said.toString(StandardCharsets.UTF_8)
+            throw new IOException("the driver for the stock client does not compile against this release: "
+                    + compilerOutput.toString(StandardCharsets.UTF_8)
                             .lines()
                             .findFirst()
-                            .orElse("the compiler does not say why"));
+                            .orElse("the compiler printed no message"));
         }
         return path;
     }
 
-    /** Where the class of histograms comes from, which the driver uses too: the one jar that both sides share. */
-    private static Path histogram() throws IOException {
+    /**
+     * Returns the location of the HdrHistogram jar. The driver needs it, and it is the only jar that both clients
+     * share.
+     */
+    private static Path histogramJar() throws IOException {
         try {
             return Path.of(Histogram.class
                     .getProtectionDomain()
@@ -141,29 +146,29 @@ public final class StockRun implements AutoCloseable {
                     .getLocation()
                     .toURI());
         } catch (URISyntaxException notAFile) {
-            throw new IOException("the jar of HdrHistogram cannot be found: " + notAFile.getMessage(), notAFile);
+            throw new IOException("cannot locate the HdrHistogram jar: " + notAFile.getMessage(), notAFile);
         }
     }
 
-    /** Reads {@code result name=number name=number …}. */
+    /** Parses the driver's result line, which has the form {@code result name=number name=number …}. */
     static Map<String, Object> figures(String line) {
         Map<String, Object> figures = new LinkedHashMap<>();
-        for (String word : line.substring(line.indexOf(' ') + 1).split(" ", -1)) {
-            int at = word.indexOf('=');
-            String value = word.substring(at + 1);
+        for (String field : line.substring(line.indexOf(' ') + 1).split(" ", -1)) {
+            int at = field.indexOf('=');
+            String value = field.substring(at + 1);
             figures.put(
-                    word.substring(0, at), value.contains(".") ? Double.valueOf(value) : (Number) Long.valueOf(value));
+                    field.substring(0, at), value.contains(".") ? Double.valueOf(value) : (Number) Long.valueOf(value));
         }
         return figures;
     }
 
-    private static String complaint(Child client) throws IOException {
+    private static String errorMessage(Child client) throws IOException {
         for (String line : client.log()) {
             if (line.contains("Exception") || line.contains("Error")) {
                 return line;
             }
         }
-        return client.lastWords();
+        return client.lastLogLine();
     }
 
     @Override

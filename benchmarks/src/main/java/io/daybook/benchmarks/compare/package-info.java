@@ -1,10 +1,12 @@
 /**
- * The same load on Daybook and on a stock BookKeeper cluster, in turns: {@code daybook bench compare}.
+ * Implements {@code daybook bench compare}, which runs the same load alternately on Daybook and on a stock (unmodified)
+ * Apache BookKeeper cluster.
  *
- * <p>Read {@link io.daybook.benchmarks.compare.Comparison}, the arithmetic, then {@link io.daybook.benchmarks.compare.StockCluster} and {@link
- * io.daybook.benchmarks.compare.StockRun}. Stock classes never get on our class path: its servers and its client run in JVMs of their own, from {@link
- * io.daybook.benchmarks.compare.StockRelease}; the client is driven by {@code StockLoad.java}, which lies among our resources as a source and is compiled
- * against the release. No state is shared between threads.
+ * <p>{@link io.daybook.benchmarks.compare.StockCluster} runs the bookies,
+ * {@link io.daybook.benchmarks.compare.StockRun} runs the client, and {@link io.daybook.benchmarks.compare.Comparison}
+ * computes the statistics. BookKeeper's classes are never on Daybook's class path: they run in child JVMs, from the
+ * jars of a {@link io.daybook.benchmarks.compare.StockRelease}. The client is driven by {@code StockLoad.java}, which
+ * is shipped as a source file in the resources and compiled against that release.
  */
 @NullMarked
 package io.daybook.benchmarks.compare;

@@ -7,64 +7,75 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
-/** Everything that appends in one run: closed loops, one per lane, or one open loop with its pacer. One thread, the workload's. */
+/**
+ * The load generators of one run: either one {@link ClosedLoop} per lane, or a single {@link OpenLoop} with its pacer
+ * thread.
+ *
+ * <p>Thread safety: used only by the thread that runs the workload.
+ */
 final class Appenders implements AutoCloseable {
     private final LoadGate gate;
-    private final List<ClosedLoop> closed = new ArrayList<>();
-    private final @Nullable OpenLoop open;
+    private final List<ClosedLoop> closedLoops = new ArrayList<>();
+    private final @Nullable OpenLoop openLoop;
     private final @Nullable ThreadLoop pacer;
 
-    /** Appends as {@code plan} says to {@code logs}, at least one; nothing happens before {@link #start}. */
-    Appenders(List<Appending> logs, LoadPlan plan, Payloads payloads, Clock clock) {
+    /**
+     * Prepares to append to {@code logs}, which must not be empty, according to {@code plan}. Nothing is sent before
+     * {@link #start}.
+     */
+    Appenders(List<TrackedLog> logs, LoadPlan plan, Payloads payloads, Clock clock) {
         this(logs, plan, plan.paced() ? Pacing.steady(plan.rate()) : null, payloads, clock);
     }
 
-    /** As the other, by the clock as {@code pacing} says, or if that is null in closed loops. */
-    Appenders(List<Appending> logs, LoadPlan plan, @Nullable Pacing pacing, Payloads payloads, Clock clock) {
+    /** Prepares to append on the schedule given by {@code pacing}, or in closed loops if {@code pacing} is null. */
+    Appenders(List<TrackedLog> logs, LoadPlan plan, @Nullable Pacing pacing, Payloads payloads, Clock clock) {
         this.gate = new LoadGate();
         if (pacing != null) {
             pacer = ThreadLoop.start("db-bench-pacer", clock);
-            open = new OpenLoop(pacer, logs, pacing, plan.window(), payloads, clock, gate);
+            openLoop = new OpenLoop(pacer, logs, pacing, plan.window(), payloads, clock, gate);
             return;
         }
         pacer = null;
-        open = null;
-        Map<Executor, List<Appending>> lanes = new IdentityHashMap<>();
+        openLoop = null;
+        Map<Executor, List<TrackedLog>> lanes = new IdentityHashMap<>();
         logs.forEach(log -> lanes.computeIfAbsent(log.log().lane(), lane -> new ArrayList<>())
                 .add(log));
-        long given = 0;
-        long seen = 0;
-        for (Map.Entry<Executor, List<Appending>> lane : lanes.entrySet()) {
-            seen += lane.getValue().size();
-            long upTo = plan.window() * seen / logs.size(); // shares that add up to the window
-            closed.add(new ClosedLoop(
-                    lane.getKey(), lane.getValue(), (int) Math.max(1, upTo - given), payloads, clock, gate));
-            given = upTo;
+        long assignedWindow = 0;
+        long assignedLogs = 0;
+        for (Map.Entry<Executor, List<TrackedLog>> lane : lanes.entrySet()) {
+            assignedLogs += lane.getValue().size();
+            // Divide the window among the lanes by their number of logs. Rounding the running total keeps the sum
+            // exact.
+            long upTo = plan.window() * assignedLogs / logs.size();
+            closedLoops.add(new ClosedLoop(
+                    lane.getKey(), lane.getValue(), (int) Math.max(1, upTo - assignedWindow), payloads, clock, gate));
+            assignedWindow = upTo;
         }
     }
 
     void start() {
-        if (open != null) {
-            open.start();
+        if (openLoop != null) {
+            openLoop.start();
         }
-        closed.forEach(ClosedLoop::start);
+        closedLoops.forEach(ClosedLoop::start);
     }
 
     LoadGate gate() {
         return gate;
     }
 
-    /** The open loop, for who wants to know when a record was due; null if there is none. */
+    /** Returns the open loop, which knows when each record was scheduled, or null if this run uses closed loops. */
     @Nullable
-    OpenLoop open() {
-        return open;
+    OpenLoop openLoop() {
+        return openLoop;
     }
 
-    /** Records acknowledged so far. */
+    /** Returns the number of records acknowledged so far. */
     long acknowledged() {
         long sum = 0;
         for (Lane lane : lanes()) {
@@ -74,35 +85,35 @@ final class Appenders implements AutoCloseable {
     }
 
     private List<Lane> lanes() {
-        return open != null
-                ? open.lanes()
-                : closed.stream().map(ClosedLoop::lane).toList();
+        return openLoop != null
+                ? openLoop.lanes()
+                : closedLoops.stream().map(ClosedLoop::lane).toList();
     }
 
-    /** Stops appending and waits for what is in flight; throws the first failure there was. */
-    void finish(Watch watch) {
-        gate.shut();
+    /** Stops appending and waits for the appends in flight. Throws the first failure of the run, if any. */
+    void finish(ProgressMonitor monitor) {
+        gate.close();
         List<CompletableFuture<@Nullable Void>> drained = new ArrayList<>();
-        if (open != null) {
-            drained.add(open.drained());
+        if (openLoop != null) {
+            drained.add(openLoop.drained());
         }
-        closed.forEach(loop -> drained.add(loop.drained()));
-        watch.await(CompletableFuture.allOf(drained.toArray(new CompletableFuture<?>[0])), this::acknowledged);
+        closedLoops.forEach(loop -> drained.add(loop.drained()));
+        monitor.await(CompletableFuture.allOf(drained.toArray(new CompletableFuture<?>[0])), this::acknowledged);
         if (gate.failed().isDone()) {
-            watch.await(gate.failed().thenAccept(failure -> {
-                throw new java.util.concurrent.CompletionException(failure);
+            monitor.await(gate.failed().thenAccept(failure -> {
+                throw new CompletionException(failure);
             }));
         }
     }
 
-    /** Times from append to acknowledgement while the gate was measuring; once finished. */
+    /** Returns the append latencies that were recorded during the measurement period. Call after {@link #finish}. */
     Histogram latencies() {
         return Latencies.sum(lanes().stream().map(Lane::latencies).toList());
     }
 
     @Override
     public void close() {
-        gate.shut();
+        gate.close();
         if (pacer != null) {
             pacer.close();
         }

@@ -7,16 +7,18 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a fixed number of appends outstanding on the logs of one lane: each acknowledgement makes room for the next append, on the same thread, round robin
- * over the logs. It measures how much a system can take; since it waits whenever the system does, it says little about latency under a given load
- * (that is what {@link OpenLoop} is for).
+ * A closed-loop load generator, which keeps a fixed number of appends in flight on the logs of one lane. Each
+ * acknowledgement triggers the next append on the same thread, and the logs are used round robin.
  *
- * <p>All of it runs on the lane but {@link #start}.
+ * <p>This measures maximum throughput. The generator slows down whenever the system does, so use {@link OpenLoop} to
+ * measure latency under a given load.
+ *
+ * <p>Thread safety: everything except {@link #start} runs on the lane.
  */
-final class ClosedLoop implements LoadLog.Acks {
+final class ClosedLoop implements LoadLog.AppendCallback {
     private final Executor executor;
-    private final List<Appending> logs;
-    private final Appending[] byNumber;
+    private final List<TrackedLog> logs;
+    private final TrackedLog[] byNumber;
     private final int window;
     private final Payloads payloads;
     private final Clock clock;
@@ -24,25 +26,26 @@ final class ClosedLoop implements LoadLog.Acks {
     private final Lane lane;
     private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
 
-    private int outstandingMax; // the window, from the second round over the logs on
+    // Starts low, and is raised to the full window once every log has been sent one append.
+    private int outstandingMax;
     private int outstanding;
-    private int turn;
+    private int nextLogIndex;
     private boolean filling;
 
     /**
-     * A loop that has not started.
+     * Creates the generator without starting it.
      *
-     * @param logs those whose acknowledgements come on {@code executor}
-     * @param window appends outstanding on all of them together
+     * @param logs logs whose acknowledgements arrive on {@code executor}
+     * @param window the total number of appends to keep in flight on these logs
      */
-    ClosedLoop(Executor executor, List<Appending> logs, int window, Payloads payloads, Clock clock, LoadGate gate) {
+    ClosedLoop(Executor executor, List<TrackedLog> logs, int window, Payloads payloads, Clock clock, LoadGate gate) {
         this.executor = executor;
         this.logs = List.copyOf(logs);
         this.byNumber =
-                new Appending[logs.stream().mapToInt(Appending::number).max().orElse(-1) + 1];
+                new TrackedLog[logs.stream().mapToInt(TrackedLog::number).max().orElse(-1) + 1];
         logs.forEach(log -> byNumber[log.number()] = log);
         this.window = window;
-        this.outstandingMax = Math.min(window, Appending.FIRST_APPENDS_MAX);
+        this.outstandingMax = Math.min(window, TrackedLog.INITIAL_IN_FLIGHT_MAX);
         this.payloads = payloads;
         this.clock = clock;
         this.gate = gate;
@@ -54,26 +57,27 @@ final class ClosedLoop implements LoadLog.Acks {
     }
 
     @Override
-    public void done(int number, long position, long token, @Nullable Throwable failure) {
-        long now = lane.done(byNumber[number], position, token, failure);
+    public void onComplete(int number, long position, long token, @Nullable Throwable failure) {
+        long now = lane.onAppendComplete(byNumber[number], position, token, failure);
         outstanding--;
-        if (!filling) { // an append that was acknowledged at once leaves the rest to whoever made it
+        if (!filling) {
+            // If the append completed synchronously inside fill(), that call continues the loop. This avoids recursion.
             fill(now);
         }
     }
 
     private void fill(long now) {
         filling = true;
-        while (outstanding < outstandingMax && gate.open()) {
+        while (outstanding < outstandingMax && gate.isOpen()) {
             outstanding++;
-            logs.get(turn).append(payloads, now, this);
-            if (++turn == logs.size()) {
-                turn = 0;
+            logs.get(nextLogIndex).append(payloads, now, this);
+            if (++nextLogIndex == logs.size()) {
+                nextLogIndex = 0;
                 outstandingMax = window;
             }
         }
         filling = false;
-        if (outstanding == 0 && !gate.open()) {
+        if (outstanding == 0 && !gate.isOpen()) {
             drained.complete(null);
         }
     }
@@ -82,7 +86,7 @@ final class ClosedLoop implements LoadLog.Acks {
         return lane;
     }
 
-    /** Completes when the gate was shut and nothing is outstanding any more. */
+    /** Returns a future that completes once the gate is closed and no append is in flight. */
     CompletableFuture<@Nullable Void> drained() {
         return drained;
     }

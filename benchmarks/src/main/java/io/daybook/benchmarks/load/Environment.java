@@ -9,23 +9,23 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a measurement was made on, as far as it can be found out. */
+/** Describes the machine and the JVM on which a benchmark ran. */
 public final class Environment {
-    private static final String UNKNOWN = "not known";
+    private static final String UNKNOWN = "unknown";
 
     private Environment() {}
 
     /**
-     * By name, for people.
+     * Returns human-readable facts about the environment, by label.
      *
-     * @param data where the servers keep their data, null if that is elsewhere
+     * @param data the servers' data directory, or null if the servers were not started by this process
      */
     public static Map<String, String> of(@Nullable Path data) {
         Map<String, String> facts = new LinkedHashMap<>();
         facts.put("Java", "%s (%s)".formatted(System.getProperty("java.version"), System.getProperty("java.vm.name")));
         facts.put("cores", Integer.toString(Runtime.getRuntime().availableProcessors()));
-        facts.put("processor", line(Path.of("/proc/cpuinfo"), "model name"));
-        facts.put("memory", line(Path.of("/proc/meminfo"), "MemTotal"));
+        facts.put("processor", procValue(Path.of("/proc/cpuinfo"), "model name"));
+        facts.put("memory", procValue(Path.of("/proc/meminfo"), "MemTotal"));
         facts.put(
                 "system",
                 "%s %s, %s"
@@ -33,46 +33,47 @@ public final class Environment {
                                 System.getProperty("os.name"),
                                 System.getProperty("os.version"),
                                 System.getProperty("os.arch")));
-        facts.put("disk", data == null ? UNKNOWN + ": the servers are elsewhere" : disk(data));
+        facts.put("disk", data == null ? UNKNOWN + ": the servers are external" : disk(data));
         return facts;
     }
 
-    private static String disk(Path folder) {
+    private static String disk(Path directory) {
         try {
-            FileStore store = Files.getFileStore(folder);
+            FileStore store = Files.getFileStore(directory);
             if (store.type().equals("tmpfs")) {
-                return "tmpfs, which is memory and no disk";
+                return "tmpfs (memory, not a disk)";
             }
             Path device = Path.of(store.name()).getFileName();
-            return "%s on %s%s".formatted(store.type(), store.name(), device == null ? "" : kind(device.toString()));
+            return "%s on %s%s".formatted(store.type(), store.name(), device == null ? "" : describeRotation(device.toString()));
         } catch (IOException unreadable) {
             return UNKNOWN;
         }
     }
 
-    /** Whether a device turns, by its own word or that of the disk it is a part of. */
-    private static String kind(String device) {
+    /** Describes whether the kernel reports the device, or the disk that contains this partition, as rotational. */
+    private static String describeRotation(String device) {
         for (String path :
                 new String[] {"/sys/class/block/%s/queue/rotational", "/sys/class/block/%s/../queue/rotational"}) {
             try {
-                String word = Files.readString(Path.of(path.formatted(device)), StandardCharsets.US_ASCII)
+                String flag = Files.readString(Path.of(path.formatted(device)), StandardCharsets.US_ASCII)
                         .strip();
-                return word.equals("0") ? ", reported as not rotating" : ", reported as rotating";
+                return flag.equals("0") ? ", reported as not rotating" : ", reported as rotating";
             } catch (IOException notThere) {
-                continue; // a part of a disk has no queue of its own; other systems have none of this
+                // A partition has no queue directory, and only Linux has /sys.
+                continue;
             }
         }
         return "";
     }
 
-    private static String line(Path file, String key) {
+    private static String procValue(Path file, String key) {
         try {
-            for (String line : Files.readString(file, StandardCharsets.UTF_8).split("\n", -1)) {
-                if (line.startsWith(key)) {
-                    return line.substring(line.indexOf(':') + 1).strip();
+            for (String procValue : Files.readString(file, StandardCharsets.UTF_8).split("\n", -1)) {
+                if (procValue.startsWith(key)) {
+                    return procValue.substring(procValue.indexOf(':') + 1).strip();
                 }
             }
-        } catch (IOException elsewhere) {
+        } catch (IOException notLinux) {
             return UNKNOWN;
         }
         return UNKNOWN;

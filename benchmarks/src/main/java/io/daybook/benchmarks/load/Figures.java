@@ -1,10 +1,10 @@
 package io.daybook.benchmarks.load;
 
-/** Numbers as people read them. */
+/** Rounds numbers for reports. */
 final class Figures {
     private Figures() {}
 
-    /** {@code value} with {@code digits} behind the point. */
+    /** Rounds {@code value} to {@code digits} decimal places. */
     static double round(double value, int digits) {
         double scale = Math.pow(10, digits);
         return Math.round(value * scale) / scale;

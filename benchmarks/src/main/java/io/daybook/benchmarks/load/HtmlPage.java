@@ -8,14 +8,14 @@ import java.util.Map;
 import org.HdrHistogram.Histogram;
 
 /**
- * One result as a page that needs nothing else: no script, no font, no picture from anywhere.
+ * A benchmark result as a self-contained HTML page, without scripts, external fonts or external images.
  *
- * @param title what was measured
- * @param command what repeats it
- * @param summary label and text, as on the terminal
- * @param figures all figures by name
- * @param environment label and text
- * @param curves latencies in nanoseconds
+ * @param title the name of the benchmark
+ * @param command the command line that reproduces the result
+ * @param summary the summary that is also printed on the terminal, by label
+ * @param figures all figures by key
+ * @param environment the description of the machine, by label
+ * @param curves latency histograms in nanoseconds, by label
  */
 public record HtmlPage(
         String title,
@@ -33,7 +33,7 @@ public record HtmlPage(
     private static final double[] PERCENTILES = {0, 50, 90, 99, 99.9, 99.99, 99.999};
     private static final String[] COLOURS = {"#0b66c3", "#c2410c", "#15803d"};
 
-    /** The page, in UTF-8. */
+    /** Renders the page. The page declares UTF-8 as its encoding. */
     public String text() {
         StringBuilder page = new StringBuilder();
         page.append("<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\"><title>Daybook: ")
@@ -51,7 +51,7 @@ public record HtmlPage(
             page.append("<h2>Latency by percentile</h2>\n");
             chart(page);
         }
-        page.append("<h2>Do it again</h2>\n<pre>").append(escape(command)).append("</pre>\n<h2>Where</h2>\n");
+        page.append("<h2>Command</h2>\n<pre>").append(escape(command)).append("</pre>\n<h2>Environment</h2>\n");
         table(page, environment);
         page.append("<h2>All figures</h2>\n");
         Map<String, String> all = new LinkedHashMap<>();
@@ -93,7 +93,7 @@ public record HtmlPage(
             line(page, x, TOP, x, HEIGHT - BOTTOM);
             label(page, x, HEIGHT - BOTTOM + 18, "middle", plain(percentile));
         }
-        label(page, (LEFT + WIDTH - RIGHT) / 2.0, HEIGHT - 8, "middle", "percent of all that were at least so fast");
+        label(page, (LEFT + WIDTH - RIGHT) / 2.0, HEIGHT - 8, "middle", "percentile");
         int number = 0;
         for (Map.Entry<String, Histogram> curve : curves.entrySet()) {
             if (curve.getValue().getTotalCount() == 0) {
@@ -114,11 +114,13 @@ public record HtmlPage(
     private static String points(Histogram curve, double from, double to) {
         List<String> points = new ArrayList<>();
         for (int step = 0; step <= 200; step++) {
-            double nines = 5.0 * step / 200; // 0 is 0 %, 1 is 90 %, 5 is 99.999 %
+            // The x axis counts nines: 0 is 0%, 1 is 90%, and 5 is 99.999%.
+            double nines = 5.0 * step / 200;
             double percentile = 100 * (1 - Math.pow(10, -nines));
             if (step > 0 && curve.getTotalCount() * Math.pow(10, -nines) < 1) {
                 points.add(format("%.1f,%.1f", x(percentile), y(Math.log10(curve.getMaxValue()), from, to)));
-                break; // fewer than one is that slow
+                // There are too few samples for higher percentiles.
+                break;
             }
             double value = Math.max(1, curve.getValueAtPercentile(percentile));
             points.add(format("%.1f,%.1f", x(percentile), y(Math.log10(value), from, to)));

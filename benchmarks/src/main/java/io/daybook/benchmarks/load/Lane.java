@@ -6,49 +6,54 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The acknowledgements that come on one thread: counted, checked for their order, and timed into a histogram of that thread's own, without a lock.
+ * Processes the acknowledgements that arrive on one thread (a lane). It counts them, checks their order, and records
+ * their latencies in its own histogram, so no lock is needed.
  *
- * <p>Figures may be read from anywhere: the counts at any time, the histogram once everything in flight has ended.
+ * <p>Thread safety: any thread may read the counters at any time, and the histogram after all appends have completed.
  */
 final class Lane {
     private final Clock clock;
     private final LoadGate gate;
-    private final Histogram latencies = Latencies.histogram(); // the lane's thread
-    private final AtomicLong acknowledged = new AtomicLong(); // written by the lane's thread alone
-    private final AtomicLong ended = new AtomicLong(); // likewise; failures count too
+    // Written only by the lane's thread.
+    private final Histogram latencies = Latencies.histogram();
+    // Written only by the lane's thread.
+    private final AtomicLong acknowledged = new AtomicLong();
+    // Counts both acknowledged and failed appends. Written only by the lane's thread.
+    private final AtomicLong completed = new AtomicLong();
 
     Lane(Clock clock, LoadGate gate) {
         this.clock = clock;
         this.gate = gate;
     }
 
-    /** Takes one acknowledgement; the time of it is returned. */
-    long done(Appending log, long position, long sinceNanos, @Nullable Throwable failure) {
+    /** Records the completion of one append, and returns the current time in nanoseconds. */
+    long onAppendComplete(TrackedLog log, long position, long sinceNanos, @Nullable Throwable failure) {
         long now = clock.nanos();
         if (failure != null) {
             gate.fail(failure);
         } else if (log.acknowledge(position)) {
             acknowledged.lazySet(acknowledged.getPlain() + 1);
             if (gate.measuring()) {
-                latencies.recordValue(Latencies.bounded(now - sinceNanos));
+                latencies.recordValue(Latencies.clamp(now - sinceNanos));
             }
         } else {
             gate.fail(new VerificationException("%s acknowledged position %d, but %d was the next in order"
                     .formatted(log.log().id(), position, log.acknowledged() - 1)));
         }
-        ended.set(ended.getPlain()
-                + 1); // seen by whoever looks after this: an open loop is told no second time that there is room
+        // This must be a volatile write: a stalled open loop is woken only once, and has to see the new count.
+        completed.set(completed.getPlain()
+                + 1);
         return now;
     }
 
-    /** Appends acknowledged so far. */
+    /** Returns the number of appends acknowledged so far. */
     long acknowledged() {
         return acknowledged.get();
     }
 
-    /** Appends acknowledged or failed so far. */
-    long ended() {
-        return ended.get();
+    /** Returns the number of appends that have been acknowledged or have failed so far. */
+    long completed() {
+        return completed.get();
     }
 
     Histogram latencies() {

@@ -4,31 +4,34 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
-/** How latencies are kept and told: nanoseconds to three digits, up to two minutes; reported in microseconds. */
+/**
+ * Creates and reports latency histograms. They hold nanoseconds with three significant digits, up to two minutes, and
+ * are reported in microseconds.
+ */
 public final class Latencies {
     private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(120);
     private static final int DIGITS = 3;
 
     private Latencies() {}
 
-    /** An empty histogram of nanoseconds. */
+    /** Returns an empty histogram. */
     static Histogram histogram() {
         return new Histogram(MAX_NANOS, DIGITS);
     }
 
-    /** What a histogram can hold of {@code nanos}. */
-    static long bounded(long nanos) {
+    /** Clamps {@code nanos} to the range of the histograms. */
+    static long clamp(long nanos) {
         return Math.max(0, Math.min(MAX_NANOS, nanos));
     }
 
-    /** All of {@code parts} in one. */
+    /** Merges {@code parts} into a new histogram. */
     static Histogram sum(Iterable<Histogram> parts) {
         Histogram all = histogram();
         parts.forEach(all::add);
         return all;
     }
 
-    /** Adds the figures of {@code latencies} to {@code row} as P50us, P95us, P99us, P999us, MaxUs and MeanUs behind {@code prefix}. */
+    /** Adds P50us, P95us, P99us, P999us, MaxUs and MeanUs to {@code row}, with {@code prefix} before each key. */
     static void put(Map<String, Object> row, String prefix, Histogram latencies) {
         row.put(prefix + "P50us", micros(latencies.getValueAtPercentile(50)));
         row.put(prefix + "P95us", micros(latencies.getValueAtPercentile(95)));

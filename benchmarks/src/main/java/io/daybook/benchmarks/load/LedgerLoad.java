@@ -16,40 +16,47 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Ledgers under load, one entry per record. The clients stay the caller's. */
+/**
+ * A {@link LoadTarget} that writes ledgers, with one entry per record. The caller remains responsible for closing the
+ * clients.
+ */
 public final class LedgerLoad implements LoadTarget {
     private static final int BATCH_ENTRIES = 1000;
     private static final long BATCH_BYTES = 4 << 20;
-    private static final Duration POLL = Duration.ofSeconds(1);
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
 
     private final LedgerClient client;
-    private final LedgerClient other;
+    private final LedgerClient recoveryClient;
     private final LedgerOptions options;
 
     /**
-     * Ledgers of one cluster.
+     * Creates a target for the ledgers of one cluster.
      *
-     * @param other takes over what {@code client} wrote; may be the same
+     * @param recoveryClient recovers the ledgers that {@code client} wrote; may be the same client
      */
-    public LedgerLoad(LedgerClient client, LedgerClient other, Replication replication) {
+    public LedgerLoad(LedgerClient client, LedgerClient recoveryClient, Replication replication) {
         this.client = client;
-        this.other = other;
+        this.recoveryClient = recoveryClient;
         this.options = LedgerOptions.DEFAULT.withReplication(replication);
     }
 
-    /** Appends of {@code bytes} each, at least one, that a client keeps in flight on so many ledgers together. */
+    /**
+     * Returns how many appends a client can keep in flight on {@code ledgers} ledgers in total.
+     *
+     * @param bytes the size of each append, which must be positive
+     */
     public static long inFlightMax(ClientConfig client, long ledgers, long bytes) {
-        // three quarters of the window, to stay clear of the edge
+        // Use only three quarters of the byte window, as a safety margin.
         return ledgers * Math.min(client.windowEntries(), client.windowSize().bytes() / 4 * 3 / bytes);
     }
 
     @Override
-    public String logWord() {
+    public String logNoun() {
         return "ledger";
     }
 
     @Override
-    public String recordsWord() {
+    public String recordsNoun() {
         return "entries";
     }
 
@@ -66,7 +73,7 @@ public final class LedgerLoad implements LoadTarget {
     }
 
     @Override
-    public Following follow(String id, RecordSink sink) {
+    public Subscription follow(String id, RecordSink sink) {
         LedgerTail tail = new LedgerTail(sink);
         client.open(ledger(id), OpenOptions.DEFAULT).whenComplete(tail::opened);
         return tail;
@@ -74,7 +81,7 @@ public final class LedgerLoad implements LoadTarget {
 
     @Override
     public CompletableFuture<@Nullable Void> recover(String id) {
-        return other.openAndRecover(ledger(id), OpenOptions.DEFAULT).thenApply(reader -> {
+        return recoveryClient.openAndRecover(ledger(id), OpenOptions.DEFAULT).thenApply(reader -> {
             reader.close();
             return null;
         });
@@ -96,7 +103,7 @@ public final class LedgerLoad implements LoadTarget {
         sink.record(entry.entryId(), entry.payload().nioBuffer());
     }
 
-    /** A ledger that is written. */
+    /** A ledger that is open for writing. */
     private static final class OpenLedger implements LoadLog {
         private final LedgerWriter writer;
         private final String id;
@@ -117,11 +124,11 @@ public final class LedgerLoad implements LoadTarget {
         }
 
         @Override
-        public void append(Payloads payloads, int number, long sequence, long token, Acks acks) {
+        public void append(Payloads payloads, int number, long sequence, long token, AppendCallback acks) {
             ByteBuf payload = ByteBufAllocator.DEFAULT.directBuffer(payloads.size(), payloads.size());
             payloads.write(number, sequence, payload);
             writer.append(payload)
-                    .whenComplete((entry, failure) -> acks.done(number, entry == null ? -1 : entry, token, failure));
+                    .whenComplete((entry, failure) -> acks.onComplete(number, entry == null ? -1 : entry, token, failure));
         }
 
         @Override
@@ -135,7 +142,10 @@ public final class LedgerLoad implements LoadTarget {
         }
     }
 
-    /** Follows one ledger: waits for the next entry, and takes what has gathered meanwhile in batches. Belongs to the reader's loop. */
+    /**
+     * Tails one ledger. It long-polls for the next entry, and reads in batches when it has fallen behind. Runs on the
+     * reader's loop.
+     */
     private static final class LedgerTail extends LogTail<LedgerReader> {
         private final RecordSink sink;
 
@@ -147,12 +157,12 @@ public final class LedgerLoad implements LoadTarget {
         }
 
         @Override
-        void next(LedgerReader from) {
-            from.loop().execute(() -> poll(from));
+        void next(LedgerReader reader) {
+            reader.loop().execute(() -> poll(reader));
         }
 
-        private void poll(LedgerReader from) {
-            from.poll(next, POLL).whenComplete((poll, failure) -> {
+        private void poll(LedgerReader reader) {
+            reader.poll(next, POLL_TIMEOUT).whenComplete((poll, failure) -> {
                 if (closed()) {
                     if (poll != null && poll.entry() != null) {
                         poll.entry().close();
@@ -163,17 +173,17 @@ public final class LedgerLoad implements LoadTarget {
                     deliver(poll.entry(), sink);
                     poll.entry().close();
                     next++;
-                    next(from);
+                    next(reader);
                 } else if (poll.lastAddConfirmed() >= next) {
-                    batch(from);
+                    readBatch(reader);
                 } else if (!poll.closed()) {
-                    next(from);
+                    next(reader);
                 }
             });
         }
 
-        private void batch(LedgerReader from) {
-            from.readBatch(next, BATCH_ENTRIES, BATCH_BYTES).whenComplete((entries, failure) -> {
+        private void readBatch(LedgerReader reader) {
+            reader.readBatch(next, BATCH_ENTRIES, BATCH_BYTES).whenComplete((entries, failure) -> {
                 if (entries == null) {
                     if (!closed()) {
                         fail(failure);
@@ -184,7 +194,7 @@ public final class LedgerLoad implements LoadTarget {
                     if (!closed()) {
                         entries.forEach(entry -> deliver(entry, sink));
                         next += entries.size();
-                        next(from);
+                        next(reader);
                     }
                 }
             });

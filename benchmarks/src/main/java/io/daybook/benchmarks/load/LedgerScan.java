@@ -6,7 +6,10 @@ import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Reads one closed ledger from its first entry to its last with several ranges in flight, bounded in bytes. Belongs to the reader's loop. */
+/**
+ * Reads a closed ledger from its first entry to its last. Several range reads of bounded size are kept in flight. Runs
+ * on the reader's loop.
+ */
 final class LedgerScan {
     private static final int RANGES_MAX = 8;
     private static final int RANGE_ENTRIES_MAX = 1000;
@@ -15,13 +18,13 @@ final class LedgerScan {
     private final LedgerReader reader;
     private final RecordSink sink;
     private final int rangeEntries;
-    private final ArrayDeque<CompletableFuture<LedgerEntries>> ahead = new ArrayDeque<>();
+    private final ArrayDeque<CompletableFuture<LedgerEntries>> pendingReads = new ArrayDeque<>();
     private final CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
 
     private long last;
     private long next;
 
-    /** A scan that has not started; it closes {@code reader} at its end. */
+    /** Creates a scan without starting it. The scan closes {@code reader} when it finishes. */
     LedgerScan(LedgerReader reader, int recordBytes, RecordSink sink) {
         this.reader = reader;
         this.sink = sink;
@@ -45,17 +48,17 @@ final class LedgerScan {
             return;
         }
         last = end;
-        step();
+        readMore();
     }
 
-    private void step() {
+    private void readMore() {
         while (true) {
-            while (next <= last && ahead.size() < RANGES_MAX) {
+            while (next <= last && pendingReads.size() < RANGES_MAX) {
                 long to = Math.min(last, next + rangeEntries - 1);
-                ahead.add(reader.read(next, to));
+                pendingReads.add(reader.read(next, to));
                 next = to + 1;
             }
-            CompletableFuture<LedgerEntries> first = ahead.poll();
+            CompletableFuture<LedgerEntries> first = pendingReads.poll();
             if (first == null) {
                 end(null);
                 return;
@@ -65,27 +68,28 @@ final class LedgerScan {
                     if (entries == null) {
                         end(failure);
                     } else {
-                        take(entries);
-                        step();
+                        deliver(entries);
+                        readMore();
                     }
                 });
                 return;
             }
-            take(first.join());
+            deliver(first.join());
         }
     }
 
-    private void take(LedgerEntries entries) {
+    private void deliver(LedgerEntries entries) {
         try (entries) {
             entries.forEach(entry -> LedgerLoad.deliver(entry, sink));
         }
     }
 
     private void end(@Nullable Throwable failure) {
-        for (CompletableFuture<LedgerEntries> rest : ahead) {
-            rest.thenAccept(LedgerEntries::close); // what still comes is nobody's
+        for (CompletableFuture<LedgerEntries> pending : pendingReads) {
+            // Release the results of reads that are still in flight.
+            pending.thenAccept(LedgerEntries::close);
         }
-        ahead.clear();
+        pendingReads.clear();
         reader.close();
         if (failure == null) {
             done.complete(null);

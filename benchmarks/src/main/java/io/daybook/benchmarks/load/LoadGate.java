@@ -2,36 +2,41 @@ package io.daybook.benchmarks.load;
 
 import java.util.concurrent.CompletableFuture;
 
-/** Tells all that append when to count, and when to stop; and remembers what went wrong first. Safe from any thread. */
+/**
+ * The shared state that tells load generators when to record latencies and when to stop. It also holds the first
+ * failure of the run. Thread-safe.
+ */
 final class LoadGate {
     private final CompletableFuture<Throwable> failed = new CompletableFuture<>();
 
     private volatile boolean measuring;
-    private volatile boolean open = true;
+    private volatile boolean isOpen = true;
 
-    boolean open() {
-        return open;
+    boolean isOpen() {
+        return isOpen;
     }
 
     boolean measuring() {
         return measuring;
     }
 
-    void measure(boolean on) {
+    void setMeasuring(boolean on) {
         measuring = on;
     }
 
-    void shut() {
-        open = false;
+    void close() {
+        isOpen = false;
     }
 
-    /** Stops everything because of {@code failure}. */
+    /**
+     * Records {@code failure}, unless there was an earlier one, and closes the gate, which stops all load generators.
+     */
     void fail(Throwable failure) {
         failed.complete(failure);
-        open = false;
+        isOpen = false;
     }
 
-    /** Completes with the first failure. */
+    /** Returns a future whose value is the first failure. */
     CompletableFuture<Throwable> failed() {
         return failed;
     }

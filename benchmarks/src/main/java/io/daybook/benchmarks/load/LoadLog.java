@@ -5,42 +5,47 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One log open for appending.
+ * A ledger or stream that a benchmark has opened for appending.
  *
- * <p><b>Threads.</b> Safe from any thread. Acknowledgements of one log come in the order of the appends, one at a time, on its {@link #lane()}.
+ * <p>Thread safety: methods may be called from any thread. The acknowledgements of one log are delivered in append
+ * order, one at a time, on its {@link #lane()}.
  */
 public interface LoadLog {
 
-    /** What names the log to {@link LoadTarget#read} and the others. */
+    /** Returns the id that identifies this log to {@link LoadTarget#read} and the other methods of the target. */
     String id();
 
-    /** The single thread on which this log's acknowledgements come; logs that share one give the same object. Appends from it are the cheapest. */
+    /**
+     * Returns the single-threaded executor on which acknowledgements are delivered. Logs that share a thread return the
+     * same object. Appending from that thread is cheapest.
+     */
     Executor lane();
 
     /**
-     * Appends record {@code sequence} of log {@code number} as {@code payloads} makes it. {@code acks} is told once: when the record is as durable as
-     * the system promises, or has failed.
+     * Appends the record that {@code payloads} generates for log {@code number} and {@code sequence}.
      *
-     * @param token comes back with the acknowledgement
+     * @param token an opaque value that is passed to the callback
+     * @param callback called exactly once, when the record is durable or the append has failed
      */
-    void append(Payloads payloads, int number, long sequence, long token, Acks acks);
+    void append(Payloads payloads, int number, long sequence, long token, AppendCallback callback);
 
-    /** Ends the log in an orderly way, after what was appended. */
+    /** Closes the log gracefully after the appends in flight have completed. */
     CompletableFuture<@Nullable Void> close();
 
-    /** Drops the writer as a crash would: what is in flight may or may not be there. */
+    /** Abandons the writer as if it had crashed. Appends in flight may or may not be stored. */
     void abandon();
 
-    /** Told of the end of each append. */
-    interface Acks {
+    /** Receives the outcome of each append. */
+    interface AppendCallback {
 
         /**
-         * The end of one append.
+         * Called when an append completes.
          *
-         * @param number the log's number, as given
-         * @param position where the system put the record, counted from 0; meaningless with a failure
-         * @param token as given
+         * @param number the log number that was passed to {@code append}
+         * @param position the zero-based position of the record in the log; undefined if the append failed
+         * @param token the token that was passed to {@code append}
+         * @param failure the failure, or null on success
          */
-        void done(int number, long position, long token, @Nullable Throwable failure);
+        void onComplete(int number, long position, long token, @Nullable Throwable failure);
     }
 }

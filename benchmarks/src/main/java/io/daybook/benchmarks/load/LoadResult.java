@@ -5,12 +5,12 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a run found.
+ * The result of a benchmark run.
  *
- * @param figures by name, in the order in which they are told
- * @param curves latencies in nanoseconds by what they are of, for percentile curves
- * @param verified records that were read back and compared
- * @param problem the first record that was not as it was acknowledged, as a sentence, or null
+ * @param figures the measured values by key, in report order
+ * @param curves latency histograms in nanoseconds by label, for percentile charts
+ * @param verified the number of records that were read back and verified
+ * @param problem a description of the first verification error, or null if there was none
  */
 public record LoadResult(
         Map<String, Object> figures,

@@ -14,31 +14,34 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the workloads of one command share: the target, the servers, the plan, and a note of every log that was made, so that all can be removed again.
- * One thread.
+ * The context of a benchmark run: the target, the servers and the plan, with the steps that all workloads share. It
+ * tracks every log that it creates, so that all of them can be deleted afterwards. Not thread-safe.
  */
 public final class LoadRun {
-    private static final int CALLS_AT_ONCE = 64;
-    private static final int READS_AT_ONCE = 8;
-    private static final Duration PATIENCE = Duration.ofSeconds(10); // well within what an exit waits
+    private static final int CALL_PARALLELISM = 64;
+    private static final int READ_PARALLELISM = 8;
+    // Well below the time for which the process waits for cleanup when it is interrupted.
+    private static final Duration PENDING_CREATE_TIMEOUT = Duration.ofSeconds(10);
 
     private final LoadTarget target;
     private final Servers servers;
     private final LoadPlan plan;
-    private final Watch watch;
+    private final ProgressMonitor monitor;
     private final Clock clock;
     private final Payloads payloads;
-    private final MadeLogs made;
+    private final CreatedLogs createdLogs;
 
-    private int numbers;
+    private int nextLogNumber;
 
-    /** @param seed what the content of records is drawn from */
-    public LoadRun(LoadTarget target, Servers servers, LoadPlan plan, Watch watch, Clock clock, long seed) {
+    /**
+     * @param seed the random seed for the contents of records
+     */
+    public LoadRun(LoadTarget target, Servers servers, LoadPlan plan, ProgressMonitor monitor, Clock clock, long seed) {
         this.target = target;
-        this.made = new MadeLogs(target);
+        this.createdLogs = new CreatedLogs(target);
         this.servers = servers;
         this.plan = plan;
-        this.watch = watch;
+        this.monitor = monitor;
         this.clock = clock;
         this.payloads = new Payloads(plan.size(), seed);
     }
@@ -55,8 +58,8 @@ public final class LoadRun {
         return plan;
     }
 
-    Watch watch() {
-        return watch;
+    ProgressMonitor monitor() {
+        return monitor;
     }
 
     Clock clock() {
@@ -71,14 +74,14 @@ public final class LoadRun {
         return Usage.now(servers, clock);
     }
 
-    /** The first figures of a result: what was done. */
-    Map<String, Object> row(String work) {
+    /** Starts a result row with the figures that describe the benchmark case. */
+    Map<String, Object> row(String workload) {
         Map<String, Object> row = new LinkedHashMap<>();
         row.put("peer", "daybook");
-        row.put("case", plan.caseName(target.logWord(), work));
+        row.put("case", plan.caseName(target.logNoun(), workload));
         row.put("rep", 1);
-        row.put("target", target.logWord());
-        row.put("work", work);
+        row.put("target", target.logNoun());
+        row.put("work", workload);
         row.put("size", plan.size());
         row.put("window", plan.window());
         if (plan.paced()) {
@@ -89,35 +92,38 @@ public final class LoadRun {
         return row;
     }
 
-    /** The last figures: what was acknowledged on {@code logs}, and what came of reading it. */
+    /** Completes a result row with the number of acknowledged records and the outcome of the verification. */
     LoadResult result(
-            Map<String, Object> row, Map<String, Histogram> curves, List<Appending> logs, Verification found) {
-        row.put("acknowledged", logs.stream().mapToLong(Appending::acknowledged).sum());
-        row.put("verified", found.verified());
-        row.put("problems", found.problems());
-        return new LoadResult(row, curves, found.verified(), found.sentence());
+            Map<String, Object> row, Map<String, Histogram> curves, List<TrackedLog> logs, Verification verification) {
+        row.put("acknowledged", logs.stream().mapToLong(TrackedLog::acknowledged).sum());
+        row.put("verified", verification.verified());
+        row.put("problems", verification.problems());
+        return new LoadResult(row, curves, verification.verified(), verification.summary());
     }
 
-    /** Makes {@code count} new logs. */
-    List<Appending> create(int count) {
-        watch.begin("creating", target.logWord() + "s", count);
-        List<Appending> logs = new ArrayList<>();
-        ArrayDeque<CompletableFuture<LoadLog>> begun = new ArrayDeque<>();
-        int asked = 0;
+    /** Creates {@code count} new logs. */
+    List<TrackedLog> create(int count) {
+        monitor.begin("creating", target.logNoun() + "s", count);
+        List<TrackedLog> logs = new ArrayList<>();
+        ArrayDeque<CompletableFuture<LoadLog>> inFlight = new ArrayDeque<>();
+        int requested = 0;
         while (logs.size() < count) {
-            while (asked < count && begun.size() < CALLS_AT_ONCE) {
-                begun.add(made.create());
-                asked++;
+            while (requested < count && inFlight.size() < CALL_PARALLELISM) {
+                inFlight.add(createdLogs.create());
+                requested++;
             }
-            LoadLog log = watch.await(begun.remove(), logs::size);
-            logs.add(new Appending(log, numbers++));
+            LoadLog log = monitor.await(inFlight.remove(), logs::size);
+            logs.add(new TrackedLog(log, nextLogNumber++));
         }
         return logs;
     }
 
-    /** Appends at full speed until {@code bytes} are acknowledged, and closes the logs. */
-    List<Appending> fill(String task, int count, long bytes) {
-        List<Appending> logs = create(count);
+    /**
+     * Creates {@code count} logs, appends at full speed until {@code bytes} are acknowledged in total, and closes the
+     * logs.
+     */
+    List<TrackedLog> fill(String task, int count, long bytes) {
+        List<TrackedLog> logs = create(count);
         LoadPlan full = new LoadPlan(
                 plan.size(),
                 Math.max(count, plan.paced() ? 1000 : plan.window()),
@@ -127,39 +133,39 @@ public final class LoadRun {
                 plan.warmup(),
                 plan.duration());
         long records = Math.max(1, bytes / plan.size());
-        watch.begin(task, target.recordsWord(), records);
+        monitor.begin(task, target.recordsNoun(), records);
         try (Appenders appenders = new Appenders(logs, full, payloads, clock)) {
             appenders.start();
             while (appenders.acknowledged() < records) {
-                watch.pause(clock, Watch.TICK_NANOS / 10, appenders.gate().failed(), appenders::acknowledged);
+                monitor.waitFor(clock, ProgressMonitor.TICK_NANOS / 10, appenders.gate().failed(), appenders::acknowledged);
             }
-            appenders.finish(watch);
+            appenders.finish(monitor);
         }
         close(logs);
         return logs;
     }
 
-    void close(List<Appending> logs) {
-        each(
+    void close(List<TrackedLog> logs) {
+        forEach(
                 "closing",
-                target.logWord() + "s",
+                target.logNoun() + "s",
                 logs,
-                CALLS_AT_ONCE,
+                CALL_PARALLELISM,
                 log -> log.log().close());
     }
 
-    /** Reads logs that were closed, and compares. */
-    Verification verify(List<Appending> logs) {
+    /** Reads closed logs and verifies their records. */
+    Verification verify(List<TrackedLog> logs) {
         return read("verifying", logs);
     }
 
-    /** As {@link #verify}, under another name. */
-    Verification read(String task, List<Appending> logs) {
-        long total = logs.stream().mapToLong(Appending::acknowledged).sum();
-        watch.begin(task, target.recordsWord(), total);
+    /** Reads and verifies closed logs like {@link #verify}, but reports progress under the name {@code task}. */
+    Verification read(String task, List<TrackedLog> logs) {
+        long total = logs.stream().mapToLong(TrackedLog::acknowledged).sum();
+        monitor.begin(task, target.recordsNoun(), total);
         AtomicLong delivered = new AtomicLong();
         Verification sum = new Verification();
-        each(logs, READS_AT_ONCE, delivered::get, log -> {
+        forEach(logs, READ_PARALLELISM, delivered::get, log -> {
             Verifier verifier = verifier(log);
             RecordSink counting = (position, content) -> {
                 verifier.record(position, content);
@@ -174,56 +180,57 @@ public final class LoadRun {
         return sum;
     }
 
-    Verifier verifier(Appending log) {
-        return new Verifier(target.logWord() + " " + log.log().id(), log.number(), payloads);
+    Verifier verifier(TrackedLog log) {
+        return new Verifier(target.logNoun() + " " + log.log().id(), log.number(), payloads);
     }
 
-    private void each(
+    private void forEach(
             String task,
             String unit,
-            List<Appending> logs,
-            int atOnce,
-            Function<Appending, CompletableFuture<@Nullable Void>> call) {
-        watch.begin(task, unit, logs.size());
+            List<TrackedLog> logs,
+            int parallelism,
+            Function<TrackedLog, CompletableFuture<@Nullable Void>> call) {
+        monitor.begin(task, unit, logs.size());
         AtomicLong done = new AtomicLong();
-        each(
+        forEach(
                 logs,
-                atOnce,
+                parallelism,
                 done::get,
-                log -> call.apply(log).thenApply(ended -> {
+                log -> call.apply(log).thenApply(ignored -> {
                     done.incrementAndGet();
                     return null;
                 }));
     }
 
-    private <T> void each(
+    private <T> void forEach(
             List<T> items,
-            int atOnce,
+            int parallelism,
             java.util.function.LongSupplier progress,
             Function<T, CompletableFuture<@Nullable Void>> call) {
-        ArrayDeque<CompletableFuture<@Nullable Void>> begun = new ArrayDeque<>();
+        ArrayDeque<CompletableFuture<@Nullable Void>> inFlight = new ArrayDeque<>();
         for (T item : items) {
-            if (begun.size() == atOnce) {
-                watch.await(begun.remove(), progress);
+            if (inFlight.size() == parallelism) {
+                monitor.await(inFlight.remove(), progress);
             }
-            begun.add(call.apply(item));
+            inFlight.add(call.apply(item));
         }
-        while (!begun.isEmpty()) {
-            watch.await(begun.remove(), progress);
+        while (!inFlight.isEmpty()) {
+            monitor.await(inFlight.remove(), progress);
         }
     }
 
-    /** How many logs were made and not removed, counting those that may still come to be. */
-    public int left() {
-        return made.count();
+    /** Returns the number of logs that have been created and not deleted, including creations still in flight. */
+    public int remainingLogs() {
+        return createdLogs.count();
     }
 
     /**
-     * Waits, at most ten seconds, for logs that were asked for, and removes every log this run made.
+     * Waits up to ten seconds for creations in flight, and then deletes every log that this run created.
      *
-     * @throws RemovalException after it has tried all, if any could not be removed; those are still {@link #left}
+     * @throws RemovalException if any log could not be deleted. All logs are attempted first, and
+     *     {@link #remainingLogs} still counts the ones that failed.
      */
-    public void removeAll(Watch watching) {
-        made.remove(watching, PATIENCE);
+    public void removeAll(ProgressMonitor cleanupMonitor) {
+        createdLogs.remove(cleanupMonitor, PENDING_CREATE_TIMEOUT);
     }
 }

@@ -4,45 +4,48 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A system under load, seen as a set of append-only logs: Daybook's ledgers or streams, or another system's.
+ * The system under test, modelled as a set of append-only logs, such as Daybook's ledgers or streams.
  *
- * <p><b>Threads.</b> Safe from any thread; nothing here blocks but {@link #close}. Futures may complete on any thread and carry the failure as the
- * system reports it.
+ * <p>Thread safety: methods may be called from any thread, and only {@link #close} blocks. Futures may complete on any
+ * thread, and fail with the system's own exceptions.
  */
 public interface LoadTarget extends AutoCloseable {
 
-    /** What one log is called: "ledger" or "stream". */
-    String logWord();
+    /** Returns the noun for one log in reports: "ledger" or "stream". */
+    String logNoun();
 
-    /** What is appended, in the plural: "entries" or "records". */
-    String recordsWord();
+    /** Returns the plural noun for the appended items in reports: "entries" or "records". */
+    String recordsNoun();
 
-    /** Makes a new, empty log. */
+    /** Creates a new, empty log. */
     CompletableFuture<LoadLog> create();
 
     /**
-     * Reads a closed log from its first record to its end.
+     * Reads a closed log from its first record to its last.
      *
-     * @param recordBytes about how large a record is; with it a target bounds what it has in flight
+     * @param recordBytes the approximate record size, which the target uses to limit the bytes in flight
      */
     CompletableFuture<@Nullable Void> read(String id, int recordBytes, RecordSink sink);
 
-    /** Follows a log from its first record on, while it is written. */
-    Following follow(String id, RecordSink sink);
+    /** Tails a log that is being written, starting at its first record. */
+    Subscription follow(String id, RecordSink sink);
 
-    /** Takes over a log whose writer is gone, as another process would: ends that writer's rights, decides the end, closes the log. */
+    /**
+     * Recovers a log whose writer has crashed, as another process would: fences the writer, determines the last record,
+     * and closes the log.
+     */
     CompletableFuture<@Nullable Void> recover(String id);
 
-    /** Removes a log and the space it holds. */
+    /** Deletes a log and frees its space. */
     CompletableFuture<@Nullable Void> delete(String id);
 
     @Override
     void close();
 
-    /** Records on their way to a sink until it is closed. */
-    interface Following extends AutoCloseable {
+    /** A tailing reader, which delivers records to a sink until it is closed. */
+    interface Subscription extends AutoCloseable {
 
-        /** Completes only when following had to end early, with the reason. */
+        /** Returns a future that completes, with the failure as its value, only if the reader fails. */
         CompletableFuture<Throwable> failed();
 
         @Override

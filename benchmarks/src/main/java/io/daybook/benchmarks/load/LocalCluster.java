@@ -14,94 +14,107 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A throw-away cluster: ZooKeeper and bookies, each in a JVM of its own on this machine, started with the class path of this process. They listen on
- * the loopback address, on ports the system chooses; all their data is in one folder, which the caller removes. They end with this process, even if that
- * is killed.
+ * A temporary cluster of ZooKeeper and bookies on this machine, each in its own JVM with the class path of this
+ * process. The servers listen on ephemeral ports of the loopback address, and exit when this process does, even if it
+ * is killed. All data is stored in one directory, which the caller deletes.
  *
- * <p>Thread-safe: {@link #close} may come while another thread is in {@link #start} or {@link #restart}, which then fail.
+ * <p>Thread safety: {@link #close} may be called while another thread is in {@link #start} or {@link #restart}, which
+ * then fails.
  */
 public final class LocalCluster implements Servers {
-    /** Told where the new cluster's metadata is, to write the first of it. */
+    /** A callback that initializes the metadata of the new cluster at the given URI. */
     @FunctionalInterface
-    public interface Init {
-        void cluster(String uri);
+    public interface MetadataInitializer {
+        void initialize(String uri);
     }
 
-    /** What the launcher starts a bookie with. */
-    private static final List<String> TUNING =
+    /** The JVM options with which the launcher script starts a bookie. */
+    private static final List<String> BOOKIE_JVM_OPTIONS =
             List.of("-XX:+UseSerialGC", "-Xms112m", "-Xmn48m", "-XX:MetaspaceSize=64m");
 
-    /** And with what in its environment. */
+    /** The environment variables with which the launcher script starts a bookie. */
     private static final Map<String, String> ENVIRONMENT = Map.of(
             "GLIBC_TUNABLES", "glibc.malloc.hugetlb=1:glibc.malloc.mmap_threshold=4194304:glibc.malloc.arena_max=2");
 
-    /** Bounds of each bookie: several of them share this machine. */
-    private static final List<String> LIMITS = List.of("-Xmx512m", "-XX:MaxDirectMemorySize=512m");
+    /** The default memory limits of each bookie. They are low because the bookies share one machine. */
+    private static final List<String> DEFAULT_MEMORY_LIMITS = List.of("-Xmx512m", "-XX:MaxDirectMemorySize=512m");
 
-    private static final long READY_MILLIS = 1000; // for one that has closed its output to end, too
+    // How long to wait for the exit status of a server that failed to report readiness.
+    private static final long EXIT_WAIT_MILLIS = 1000;
 
-    private final Path folder;
+    private final Path directory;
     private final String mainClass;
     private final int bookies;
-    private final List<String> storageOptions = new ArrayList<>(TUNING);
-    private final Children storage = new Children(ENVIRONMENT);
-    private final Children others = new Children();
+    private final List<String> bookieOptions = new ArrayList<>(BOOKIE_JVM_OPTIONS);
+    private final Children bookieProcesses = new Children(ENVIRONMENT);
+    private final Children zooKeeperProcess = new Children();
 
-    private final CountDownLatch gone = new CountDownLatch(1);
+    private final CountDownLatch closed = new CountDownLatch(1);
 
-    private volatile boolean starting; // bookies
-    private volatile boolean givenUp; // and then none start
+    // Whether bookies are currently starting.
+    private volatile boolean starting;
+    // Once this is set, no more bookies are started.
+    private volatile boolean cancelled;
     private volatile String uri = "";
-    private volatile List<Integer> ports = List.of(); // of the bookies, once they have started
+    // The bookies' ports. Empty until the bookies have started.
+    private volatile List<Integer> ports = List.of();
 
     /**
-     * A cluster that has not started.
+     * Creates a cluster with the default memory limits, without starting it.
      *
-     * @param folder an empty folder for data and logs
-     * @param mainClass the program, whose commands {@code zookeeper} and {@code bookie start} run the servers
+     * @param directory an empty directory for data and logs
+     * @param mainClass the main class whose {@code zookeeper} and {@code bookie start} commands run the servers
      */
-    public LocalCluster(Path folder, String mainClass, int bookies) {
-        this(folder, mainClass, bookies, LIMITS);
+    public LocalCluster(Path directory, String mainClass, int bookies) {
+        this(directory, mainClass, bookies, DEFAULT_MEMORY_LIMITS);
     }
 
-    /** As the other, with {@code limits} for the memory of each bookie: options of its JVM. */
-    public LocalCluster(Path folder, String mainClass, int bookies, List<String> limits) {
-        this.folder = folder;
+    /**
+     * Creates a cluster without starting it.
+     *
+     * @param limits the JVM options that limit the memory of each bookie
+     */
+    public LocalCluster(Path directory, String mainClass, int bookies, List<String> limits) {
+        this.directory = directory;
         this.mainClass = mainClass;
         this.bookies = bookies;
-        storageOptions.addAll(limits);
+        bookieOptions.addAll(limits);
     }
 
-    /** Starts everything; returns when it can be used. Fails with what a server said if one does not start. */
-    public void start(Init init) throws IOException {
-        Child first = spawn(
-                others,
+    /**
+     * Starts all servers and waits until they are ready.
+     *
+     * @throws IOException if a server does not start; the message includes the last line of the server's log
+     */
+    public void start(MetadataInitializer init) throws IOException {
+        Child zooKeeper = spawn(
+                zooKeeperProcess,
                 "zookeeper",
                 List.of("-XX:+UseSerialGC", "-Xmx256m"),
                 "zookeeper",
                 "--data",
-                folder.resolve("zookeeper"),
+                directory.resolve("zookeeper"),
                 "--port",
                 0);
-        String metadata = awaitReady(first, "metadata=");
-        init.cluster(metadata);
+        String metadata = awaitReady(zooKeeper, "metadata=");
+        init.initialize(metadata);
         uri = metadata;
-        startStorage();
+        startBookies();
     }
 
-    /** Starts the bookies, on the ports they had if they had some. */
-    private void startStorage() throws IOException {
+    /** Starts the bookies. After a restart they use their previous ports. */
+    private void startBookies() throws IOException {
         starting = true;
-        if (givenUp) {
-            throw new IOException("the throw-away cluster is not needed any more");
+        if (cancelled) {
+            throw new IOException("the start of the temporary cluster was cancelled");
         }
         List<Child> started = new ArrayList<>();
         for (int i = 0; i < bookies; i++) {
-            Path home = folder.resolve("bookie-" + i);
+            Path bookieDirectory = directory.resolve("bookie-" + i);
             started.add(spawn(
-                    storage,
+                    bookieProcesses,
                     "bookie-" + i,
-                    storageOptions,
+                    bookieOptions,
                     "bookie",
                     "start",
                     "--metadata",
@@ -109,60 +122,60 @@ public final class LocalCluster implements Servers {
                     "--port",
                     ports.isEmpty() ? 0 : ports.get(i),
                     "--journal",
-                    home.resolve("journal"),
+                    bookieDirectory.resolve("journal"),
                     "--data",
-                    home.resolve("data")));
+                    bookieDirectory.resolve("data")));
         }
-        List<Integer> taken = new ArrayList<>();
+        List<Integer> boundPorts = new ArrayList<>();
         for (Child child : started) {
             String address = awaitReady(child, "address=");
-            taken.add(Integer.parseInt(address.substring(address.lastIndexOf(':') + 1)));
+            boundPorts.add(Integer.parseInt(address.substring(address.lastIndexOf(':') + 1)));
         }
-        ports = taken;
+        ports = boundPorts;
         starting = false;
     }
 
-    private Child spawn(Children kind, String name, List<String> memory, Object... words) throws IOException {
-        List<String> options = new ArrayList<>(memory);
+    private Child spawn(Children group, String name, List<String> jvmOptions, Object... args) throws IOException {
+        List<String> options = new ArrayList<>(jvmOptions);
         options.add("-XX:+ExitOnOutOfMemoryError");
-        return kind.start(
+        return group.start(
                 name,
-                JavaCommand.ours(
+                JavaCommand.withCurrentClassPath(
                         options,
                         mainClass,
-                        Arrays.stream(words).map(Object::toString).toList()),
-                folder.resolve(name + ".log"));
+                        Arrays.stream(args).map(Object::toString).toList()),
+                directory.resolve(name + ".log"));
     }
 
-    /** Waits for the first line a server prints, which says that it can be used; gives the value of {@code key} in it. */
+    /** Waits for the "ready" line that a server prints first, and returns the value of {@code key} in that line. */
     private static String awaitReady(Child server, String key) throws IOException {
         String line = server.output().readLine();
         int at = line == null ? -1 : line.indexOf(key);
         if (line == null || !line.startsWith("ready ") || at < 0) {
-            throw new IOException("%s of the throw-away cluster did not start%s: %s"
+            throw new IOException("%s of the temporary cluster did not start%s: %s"
                     .formatted(
                             server.name(),
-                            server.ended(READY_MILLIS) ? " but ended with status " + server.exitCode() : "",
-                            server.lastWords()));
+                            server.waitForExit(EXIT_WAIT_MILLIS) ? " and exited with status " + server.exitCode() : "",
+                            server.lastLogLine()));
         }
         return line.substring(at + key.length()).split(" ", 2)[0];
     }
 
-    /** Where the metadata is. */
+    /** Returns the metadata URI. */
     public String uri() {
         return uri;
     }
 
     @Override
     public List<Long> pids() {
-        return storage.pids();
+        return bookieProcesses.pids();
     }
 
     @Override
-    public List<String> ended() throws IOException {
+    public List<String> exitedServers() throws IOException {
         List<String> names = new ArrayList<>();
-        for (Child child : storage.all()) {
-            if (child.ended(0)) {
+        for (Child child : bookieProcesses.all()) {
+            if (child.waitForExit(0)) {
                 names.add("%s, with status %d,".formatted(child.name(), child.exitCode()));
             }
         }
@@ -176,33 +189,37 @@ public final class LocalCluster implements Servers {
 
     @Override
     public void restart() throws IOException {
-        storage.stop();
-        startStorage();
+        bookieProcesses.stop();
+        startBookies();
     }
 
     /**
-     * Nobody needs it any more, and whoever uses it is about to close it, in order: bookies that are just starting end at once, so that {@link #start}
-     * and {@link #restart} fail; servers that run stay for those who still talk to them.
+     * Cancels a start or restart in progress, in preparation for {@link #close}. Bookies that are still starting are
+     * stopped immediately, so {@link #start} and {@link #restart} fail. Servers that are already running stay up, so
+     * that clients can finish their cleanup.
      */
-    public void giveUp() {
-        givenUp = true;
+    public void cancelStart() {
+        cancelled = true;
         if (starting) {
-            storage.close();
+            bookieProcesses.close();
         }
     }
 
-    /** Returns when it is closed, or closes it after {@code patience}. */
-    public void awaitClosed(Duration patience) throws InterruptedException {
-        if (!gone.await(patience.toNanos(), TimeUnit.NANOSECONDS)) {
+    /** Waits for another thread to close the cluster, and closes it if that has not happened within {@code timeout}. */
+    public void awaitClosed(Duration timeout) throws InterruptedException {
+        if (!closed.await(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
             close();
         }
     }
 
-    /** Ends all processes: bookies first, then ZooKeeper. When it returns they are gone, whoever called it first. */
+    /**
+     * Stops the bookies and then ZooKeeper, and waits for them to exit, even if another thread called this method
+     * first.
+     */
     @Override
     public void close() {
-        storage.close();
-        others.close();
-        gone.countDown();
+        bookieProcesses.close();
+        zooKeeperProcess.close();
+        closed.countDown();
     }
 }

@@ -5,25 +5,31 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows one log from when its reader has opened until it is closed: what ledgers and streams have in common, which is how opening, failing and closing
- * meet. Steps run where the reader's futures complete; the rest is safe from any thread.
+ * The base class of the tailing readers for ledgers and streams. It handles the races between opening, failing and
+ * closing the underlying reader of type {@code R}.
+ *
+ * <p>Thread safety: {@link #next} runs on the thread that completes the reader's futures. The other methods may be
+ * called from any thread.
  */
-abstract class LogTail<R> implements LoadTarget.Following {
-    private final Consumer<R> ending;
+abstract class LogTail<R> implements LoadTarget.Subscription {
+    private final Consumer<R> closeReader;
     private final CompletableFuture<Throwable> failed = new CompletableFuture<>();
 
     private volatile boolean closed;
-    private @Nullable R reader; // under this object's lock, as opening and closing may meet
+    // Guarded by this object's monitor, because opening can race with closing.
+    private @Nullable R reader;
 
-    /** @param ending ends a reader; once or twice */
-    LogTail(Consumer<R> ending) {
-        this.ending = ending;
+    /**
+     * @param closeReader closes a reader; must be idempotent, because it can be called twice
+     */
+    LogTail(Consumer<R> closeReader) {
+        this.closeReader = closeReader;
     }
 
-    /** Asks for what comes next, delivers it, and goes on, unless {@link #closed}. */
-    abstract void next(R from);
+    /** Reads and delivers the next records, and repeats until {@link #closed} returns true. */
+    abstract void next(R source);
 
-    /** Takes the outcome of opening the reader. */
+    /** Handles the result of opening the reader. */
     final void opened(@Nullable R opened, @Nullable Throwable failure) {
         if (opened == null) {
             fail(failure);
@@ -35,7 +41,7 @@ abstract class LogTail<R> implements LoadTarget.Following {
             }
         }
         if (closed) {
-            ending.accept(opened);
+            closeReader.accept(opened);
         } else {
             next(opened);
         }
@@ -46,7 +52,7 @@ abstract class LogTail<R> implements LoadTarget.Following {
     }
 
     final void fail(@Nullable Throwable failure) {
-        failed.complete(failure == null ? new IllegalStateException("neither an answer came nor a failure") : failure);
+        failed.complete(failure == null ? new IllegalStateException("the read completed with neither a result nor a failure") : failure);
     }
 
     @Override
@@ -62,7 +68,7 @@ abstract class LogTail<R> implements LoadTarget.Following {
             open = reader;
         }
         if (open != null) {
-            ending.accept(open);
+            closeReader.accept(open);
         }
     }
 }

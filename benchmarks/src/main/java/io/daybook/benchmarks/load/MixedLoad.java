@@ -8,44 +8,47 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
-/** Appends to some logs while readers catch up on others, over and over; the figures of both, and all of it compared. */
+/**
+ * A workload that appends to some logs while catch-up readers repeatedly read other logs. It reports both write and
+ * read figures, and verifies all records.
+ */
 public final class MixedLoad implements Workload {
 
     @Override
     public LoadResult run(LoadRun run) {
         LoadPlan plan = run.plan();
         Map<String, Object> row = run.row("mixed");
-        List<Appending> backlog = run.fill("preparing", plan.logs(), plan.volume());
-        List<Appending> logs = run.create(plan.logs());
+        List<TrackedLog> backlog = run.fill("preparing", plan.logs(), plan.volume());
+        List<TrackedLog> logs = run.create(plan.logs());
         Map<String, Histogram> curves = new LinkedHashMap<>();
-        Verification found;
+        Verification verification;
         try (Appenders appenders = new Appenders(logs, plan, run.payloads(), run.clock())) {
-            CatchUp readers = new CatchUp(run, backlog, appenders.gate());
+            CatchUpReaders readers = new CatchUpReaders(run, backlog, appenders.gate());
             readers.start();
             double seconds = WriteLoad.measure(run, appenders, row);
             curves.put("append", appenders.latencies());
-            run.watch().begin("reading to the end", run.target().recordsWord(), -1);
-            run.watch().await(readers.ended(), readers::delivered);
+            run.monitor().begin("reading to the end", run.target().recordsNoun(), -1);
+            run.monitor().await(readers.finished(), readers::delivered);
             row.put("volumeMB", Math.round(plan.volume() / 1e6));
-            WriteLoad.rates(row, "read", readers.measured(), readers.measured() * (double) plan.size(), seconds);
-            found = readers.found();
+            WriteLoad.putThroughput(row, "read", readers.measured(), readers.measured() * (double) plan.size(), seconds);
+            verification = readers.verification();
         }
         run.close(logs);
-        found = found.plus(run.verify(logs));
-        return run.result(row, curves, logs, found);
+        verification = verification.plus(run.verify(logs));
+        return run.result(row, curves, logs, verification);
     }
 
-    /** One reader per log, each from the start to the end and again, until the gate is shut. */
-    private static final class CatchUp {
+    /** Runs one reader per log. Each reader reads its whole log repeatedly until the gate is closed. */
+    private static final class CatchUpReaders {
         private final LoadRun run;
-        private final List<Appending> logs;
+        private final List<TrackedLog> logs;
         private final LoadGate gate;
         private final AtomicLong delivered = new AtomicLong();
         private final AtomicLong measured = new AtomicLong();
-        private final Verification found = new Verification();
-        private CompletableFuture<@Nullable Void> ended = CompletableFuture.completedFuture(null);
+        private final Verification verification = new Verification();
+        private CompletableFuture<@Nullable Void> finished = CompletableFuture.completedFuture(null);
 
-        CatchUp(LoadRun run, List<Appending> logs, LoadGate gate) {
+        CatchUpReaders(LoadRun run, List<TrackedLog> logs, LoadGate gate) {
             this.run = run;
             this.logs = logs;
             this.gate = gate;
@@ -53,10 +56,10 @@ public final class MixedLoad implements Workload {
 
         void start() {
             CompletableFuture<?>[] readers = logs.stream().map(this::read).toArray(CompletableFuture<?>[]::new);
-            ended = CompletableFuture.allOf(readers).thenApply(done -> null);
+            finished = CompletableFuture.allOf(readers).thenApply(done -> null);
         }
 
-        private CompletableFuture<@Nullable Void> read(Appending log) {
+        private CompletableFuture<@Nullable Void> read(TrackedLog log) {
             Verifier verifier = run.verifier(log);
             RecordSink counting = (position, content) -> {
                 verifier.record(position, content);
@@ -74,8 +77,8 @@ public final class MixedLoad implements Workload {
                     })
                     .thenCompose(done -> {
                         verifier.end(log.acknowledged(), log.submitted());
-                        found.add(verifier);
-                        return gate.open() ? read(log) : CompletableFuture.<@Nullable Void>completedFuture(null);
+                        verification.add(verifier);
+                        return gate.isOpen() ? read(log) : CompletableFuture.<@Nullable Void>completedFuture(null);
                     });
         }
 
@@ -87,12 +90,12 @@ public final class MixedLoad implements Workload {
             return measured.get();
         }
 
-        CompletableFuture<@Nullable Void> ended() {
-            return ended;
+        CompletableFuture<@Nullable Void> finished() {
+            return finished;
         }
 
-        Verification found() {
-            return found;
+        Verification verification() {
+            return verification;
         }
     }
 }

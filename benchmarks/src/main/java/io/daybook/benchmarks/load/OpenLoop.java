@@ -12,16 +12,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends by the clock, whatever the system does: when append n is due follows from n alone, and its latency counts from then. A system that stalls for a
- * second thus shows that second in every append that was due meanwhile, and not only in those few that happened to be under way.
+ * An open-loop load generator, which appends on a fixed schedule regardless of how fast the system responds. Latency is
+ * measured from the scheduled time of each append, which avoids coordinated omission: a stall of one second shows in
+ * every append that was due during that second, not only in the few that were in flight.
  *
- * <p>Appends are made on a loop of their own, the pacer; acknowledgements are counted on the logs' lanes. At most {@code outstandingMax} are in flight; what is due
- * beyond that waits its turn, on the clock.
+ * <p>At most {@code outstandingMax} appends are in flight. Further appends are delayed, and the delay counts as
+ * latency.
+ *
+ * <p>Thread safety: appends are issued on a dedicated loop, the pacer. Acknowledgements are processed on the logs'
+ * lanes.
  */
-final class OpenLoop implements LoadLog.Acks {
+final class OpenLoop implements LoadLog.AppendCallback {
     private final Loop pacer;
-    private final List<Appending> logs;
-    private final Appending[] byNumber;
+    private final List<TrackedLog> logs;
+    private final TrackedLog[] byNumber;
     private final Lane[] laneOf;
     private final List<Lane> lanes = new ArrayList<>();
     private final Pacing pacing;
@@ -31,20 +35,25 @@ final class OpenLoop implements LoadLog.Acks {
     private final LoadGate gate;
     private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
 
-    private long startNanos; // set before the first append, then constant
-    private volatile long sent; // written by the pacer
-    private final AtomicBoolean stalled = new AtomicBoolean(); // the pacer waits for an acknowledgement
-    private volatile boolean stopped; // the pacer appends no more
-    private int turn; // pacer
+    // Set once, before the first append.
+    private long startNanos;
+    // Written only by the pacer.
+    private volatile long sent;
+    // Whether the pacer is waiting for an acknowledgement because too many appends are in flight.
+    private final AtomicBoolean stalled = new AtomicBoolean();
+    // Whether the pacer has stopped appending.
+    private volatile boolean stopped;
+    // Accessed only by the pacer.
+    private int nextLogIndex;
 
     /**
-     * A loop that has not started.
+     * Creates the generator without starting it.
      *
-     * @param pacing of the appends on all logs together
+     * @param pacing the schedule of the appends to all logs combined
      */
     OpenLoop(
             Loop pacer,
-            List<Appending> logs,
+            List<TrackedLog> logs,
             Pacing pacing,
             int outstandingMax,
             Payloads payloads,
@@ -57,11 +66,11 @@ final class OpenLoop implements LoadLog.Acks {
         this.payloads = payloads;
         this.clock = clock;
         this.gate = gate;
-        int numbers = logs.stream().mapToInt(Appending::number).max().orElse(-1) + 1;
-        this.byNumber = new Appending[numbers];
+        int numbers = logs.stream().mapToInt(TrackedLog::number).max().orElse(-1) + 1;
+        this.byNumber = new TrackedLog[numbers];
         this.laneOf = new Lane[numbers];
         Map<Executor, Lane> lanesByExecutor = new IdentityHashMap<>();
-        for (Appending log : logs) {
+        for (TrackedLog log : logs) {
             byNumber[log.number()] = log;
             laneOf[log.number()] = lanesByExecutor.computeIfAbsent(log.log().lane(), executor -> {
                 Lane lane = new Lane(clock, gate);
@@ -71,30 +80,35 @@ final class OpenLoop implements LoadLog.Acks {
         }
     }
 
-    /** Lets append 0 be due now. */
+    /** Starts the schedule. The first append is due immediately. */
     void start() {
         startNanos = clock.nanos();
         pacer.execute(this::pace);
     }
 
-    /** When append {@code n} of all logs together is due, on the clock's scale; for whoever counts the time to delivery. */
+    /** Returns the clock time at which append {@code n} is due. Appends are numbered from 0 across all logs. */
     long dueNanos(long n) {
         return startNanos + pacing.dueNanos(n);
     }
 
-    /** Whether append {@code n} of all logs together is the last of its log for a while. */
+    /** Returns whether append {@code n} is the last append to its log before a pause. */
     boolean beforePause(long n) {
         return pacing.beforePause(n, logs.size());
     }
 
-    /** Which append of all logs together append {@code sequence} of a log is, given the log's place in the list; both count from this loop's first. */
-    long place(int logIndex, long sequence) {
+    /**
+     * Converts a log's own append number into the number across all logs. Both count from this generator's first
+     * append.
+     *
+     * @param logIndex the index of the log in the list that was passed to the constructor
+     */
+    long globalIndex(int logIndex, long sequence) {
         return sequence * logs.size() + logIndex;
     }
 
     private void pace() {
         long now = clock.nanos();
-        while (gate.open()) {
+        while (gate.isOpen()) {
             long due = dueNanos(sent);
             if (due > now) {
                 now = clock.nanos();
@@ -103,47 +117,48 @@ final class OpenLoop implements LoadLog.Acks {
                     return;
                 }
             }
-            int room = sent < logs.size() ? Math.min(outstandingMax, Appending.FIRST_APPENDS_MAX) : outstandingMax;
-            if (outstanding() >= room) {
+            int limit = sent < logs.size() ? Math.min(outstandingMax, TrackedLog.INITIAL_IN_FLIGHT_MAX) : outstandingMax;
+            if (outstanding() >= limit) {
                 stalled.set(true);
-                if (outstanding() >= room || !stalled.compareAndSet(true, false)) {
-                    return; // an acknowledgement calls, or has called, again
+                if (outstanding() >= limit || !stalled.compareAndSet(true, false)) {
+                    // The next acknowledgement reschedules pace(), or one has just done so.
+                    return;
                 }
             }
             sent = sent + 1;
-            logs.get(turn).append(payloads, due, this);
-            turn = turn + 1 == logs.size() ? 0 : turn + 1;
+            logs.get(nextLogIndex).append(payloads, due, this);
+            nextLogIndex = nextLogIndex + 1 == logs.size() ? 0 : nextLogIndex + 1;
         }
         stopped = true;
-        endIfDrained();
+        completeIfDrained();
     }
 
     @Override
-    public void done(int number, long position, long token, @Nullable Throwable failure) {
-        laneOf[number].done(byNumber[number], position, token, failure);
+    public void onComplete(int number, long position, long token, @Nullable Throwable failure) {
+        laneOf[number].onAppendComplete(byNumber[number], position, token, failure);
         if (stalled.get() && stalled.compareAndSet(true, false)) {
             pacer.execute(this::pace);
         }
         if (stopped) {
-            endIfDrained();
+            completeIfDrained();
         }
     }
 
-    private void endIfDrained() {
+    private void completeIfDrained() {
         if (outstanding() == 0) {
             drained.complete(null);
         }
     }
 
     private long outstanding() {
-        long open = sent;
+        long inFlight = sent;
         for (int i = 0; i < lanes.size(); i++) {
-            open -= lanes.get(i).ended();
+            inFlight -= lanes.get(i).completed();
         }
-        return open;
+        return inFlight;
     }
 
-    /** Where the acknowledgements are counted. */
+    /** Returns the lanes that count the acknowledgements. */
     List<Lane> lanes() {
         return lanes;
     }
@@ -152,7 +167,7 @@ final class OpenLoop implements LoadLog.Acks {
         return sent;
     }
 
-    /** Completes when the gate was shut, no more is appended, and nothing is outstanding any more. */
+    /** Returns a future that completes once the gate is closed, the pacer has stopped, and no append is in flight. */
     CompletableFuture<@Nullable Void> drained() {
         return drained;
     }

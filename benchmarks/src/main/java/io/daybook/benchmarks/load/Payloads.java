@@ -5,92 +5,102 @@ import java.nio.ByteBuffer;
 import java.util.Random;
 
 /**
- * What the records of a run hold: a head of eight bytes that names the log and the place in it, and a piece of one fixed block of random bytes, which no
- * codec makes smaller. Records that follow each other take pieces that follow each other, so no two of them within a batch are alike.
+ * Generates and verifies the contents of benchmark records. A record consists of an 8-byte header, which holds the log
+ * number and the sequence number, and a slice of a fixed block of incompressible random bytes. Consecutive records use
+ * consecutive slices, so the records of a batch differ from each other.
  *
- * <p>Making a record is one copy, checking it one comparison. Safe from any thread, except {@link #matches}, which wants a {@link #checker} per thread.
+ * <p>Generating a record costs one copy, and verifying it costs one comparison.
+ *
+ * <p>Thread safety: thread-safe, but each thread that calls {@link #matches} needs its own {@link #blockView}.
  */
 public final class Payloads {
-    /** Bytes of the head; a record is at least so large. */
-    public static final int HEAD_BYTES = 8;
+    /** The size of the header, which is also the minimum record size. */
+    public static final int HEADER_BYTES = 8;
 
-    /** Logs a run may have. */
-    static final int LOGS_MAX = 1 << 22;
+    
 
-    private static final int SEQUENCE_BITS = 40; // a year at 30,000 a second, and a head still tells the log
-    // More than a codec looks back for repetitions, less than a processor's cache
+    // Enough for a year at 30,000 records per second. The remaining bits of the header hold the log number.
+    private static final int SEQUENCE_BITS = 40;
+    // Larger than the window in which a codec finds repetitions, but small enough to fit in the CPU cache.
     private static final int BLOCK_BYTES = 1 << 20;
 
     private final int size;
     private final byte[] block;
 
     /**
-     * Payloads of {@code size} bytes, at least {@link #HEAD_BYTES}, at most 4 MiB.
+     * Creates a generator.
      *
-     * @param seed what the block is drawn from; equal seeds make equal records
+     * @param size the record size, between {@link #HEADER_BYTES} and 4 MiB
+     * @param seed the random seed; equal seeds produce equal records
      */
     public Payloads(int size, long seed) {
-        if (size < HEAD_BYTES || size > 4 << 20) {
+        if (size < HEADER_BYTES || size > 4 << 20) {
             throw new IllegalArgumentException(
-                    "records of %d bytes are outside 8 bytes, which name a record, and 4 MiB".formatted(size));
+                    "the record size must be between 8 bytes (the record header) and 4 MiB, but is %d".formatted(size));
         }
         this.size = size;
         this.block = new byte[BLOCK_BYTES + size];
         new Random(seed).nextBytes(block);
     }
 
-    /** Bytes of each record. */
+    /** Returns the size of each record in bytes. */
     public int size() {
         return size;
     }
 
-    /** Record {@code sequence} of log {@code number} as a new array. */
+    /** Returns record {@code sequence} of log {@code number} as a new array. */
     public byte[] array(int number, long sequence) {
         byte[] record = new byte[size];
-        ByteBuffer.wrap(record).putLong(head(number, sequence));
-        System.arraycopy(block, piece(number, sequence), record, HEAD_BYTES, size - HEAD_BYTES);
+        ByteBuffer.wrap(record).putLong(header(number, sequence));
+        System.arraycopy(block, sliceOffset(number, sequence), record, HEADER_BYTES, size - HEADER_BYTES);
         return record;
     }
 
-    /** Writes record {@code sequence} of log {@code number} into {@code record}, which is borrowed and has room. */
+    /**
+     * Writes record {@code sequence} of log {@code number} into {@code record}. Borrows the buffer, which must have
+     * enough capacity.
+     */
     public void write(int number, long sequence, ByteBuf record) {
-        record.writeLong(head(number, sequence));
-        record.writeBytes(block, piece(number, sequence), size - HEAD_BYTES);
+        record.writeLong(header(number, sequence));
+        record.writeBytes(block, sliceOffset(number, sequence), size - HEADER_BYTES);
     }
 
-    /** The first eight bytes of a record. */
-    static long head(int number, long sequence) {
+    /** Returns the header of a record. */
+    static long header(int number, long sequence) {
         return (long) number << SEQUENCE_BITS | sequence;
     }
 
-    /** The log that a head names. */
-    static long numberOf(long head) {
-        return head >>> SEQUENCE_BITS;
+    /** Extracts the log number from a header. */
+    static long numberOf(long header) {
+        return header >>> SEQUENCE_BITS;
     }
 
-    /** The place in its log that a head names. */
-    static long sequenceOf(long head) {
-        return head & (1L << SEQUENCE_BITS) - 1;
+    /** Extracts the sequence number from a header. */
+    static long sequenceOf(long header) {
+        return header & (1L << SEQUENCE_BITS) - 1;
     }
 
-    private int piece(int number, long sequence) {
-        return (int) (sequence * (size - HEAD_BYTES) + number * 7919L & BLOCK_BYTES - 1);
+    private int sliceOffset(int number, long sequence) {
+        return (int) (sequence * (size - HEADER_BYTES) + number * 7919L & BLOCK_BYTES - 1);
     }
 
-    /** A view of the block for one thread's comparisons. */
-    ByteBuffer checker() {
+    /** Returns a new view of the random block, for one thread to pass to {@link #matches}. */
+    ByteBuffer blockView() {
         return ByteBuffer.wrap(block).asReadOnlyBuffer();
     }
 
-    /** Whether what follows the head in {@code content} is what record {@code sequence} of log {@code number} holds; leaves {@code content} as it is. */
-    boolean matches(int number, long sequence, ByteBuffer content, ByteBuffer checker) {
+    /**
+     * Returns whether the bytes after the header of {@code content} are those of record {@code sequence} of log
+     * {@code number}. The position of {@code content} is unchanged on return.
+     */
+    boolean matches(int number, long sequence, ByteBuffer content, ByteBuffer blockView) {
         if (content.remaining() != size) {
             return false;
         }
-        int piece = piece(number, sequence);
+        int sliceOffset = sliceOffset(number, sequence);
         int from = content.position();
-        checker.limit(piece + size - HEAD_BYTES).position(piece);
-        boolean same = content.position(from + HEAD_BYTES).mismatch(checker) < 0;
+        blockView.limit(sliceOffset + size - HEADER_BYTES).position(sliceOffset);
+        boolean same = content.position(from + HEADER_BYTES).mismatch(blockView) < 0;
         content.position(from);
         return same;
     }

@@ -10,25 +10,27 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the kernel counted for some processes up to one moment, taken from /proc; null where it tells nothing.
+ * A snapshot of the resource usage of one or more processes, read from /proc.
  *
- * @param cpuUser seconds of CPU in programs
- * @param cpuSystem seconds of CPU in the kernel
- * @param cpuCompilers seconds of the two that were Java's compilers
- * @param diskWritten bytes that went, or will go, to a disk
- * @param diskRead bytes that came from a disk
- * @param resident bytes of memory in use
+ * @param cpuUser user CPU time in seconds
+ * @param cpuSystem system CPU time in seconds
+ * @param cpuCompilers the part of the CPU time that JIT compiler threads used, in seconds
+ * @param diskWritten bytes written to disk, including dirty pages that have not been flushed yet
+ * @param diskRead bytes read from disk
+ * @param resident resident memory in bytes
  */
 public record ProcessStats(
         double cpuUser, double cpuSystem, double cpuCompilers, long diskWritten, long diskRead, long resident) {
-    // As the kernel counts for programs, whatever its own clock does
+    // USER_HZ, the unit of CPU times in /proc. It does not depend on the kernel's timer frequency.
     private static final double TICKS_PER_SECOND = 100;
 
     double cpu() {
         return cpuUser + cpuSystem;
     }
 
-    /** The counters of {@code pids} added up; null if there are none or the kernel tells nothing of one of them. */
+    /**
+     * Returns the total usage of {@code pids}, or null if the list is empty or any process cannot be read from /proc.
+     */
     public static @Nullable ProcessStats of(List<Long> pids) {
         if (pids.isEmpty()) {
             return null;
@@ -46,8 +48,8 @@ public record ProcessStats(
         return sum;
     }
 
-    /** The counters of this process. */
-    static @Nullable ProcessStats ofThis() {
+    /** Returns the usage of this process, or null if /proc is not available. */
+    static @Nullable ProcessStats ofCurrentProcess() {
         return of(List.of(ProcessHandle.current().pid()));
     }
 
@@ -59,13 +61,13 @@ public record ProcessStats(
         return new ProcessStats(
                 Long.parseLong(fields[11]) / TICKS_PER_SECOND,
                 Long.parseLong(fields[12]) / TICKS_PER_SECOND,
-                compilers(process),
+                compilerSeconds(process),
                 io.getOrDefault("write_bytes", 0L) - io.getOrDefault("cancelled_write_bytes", 0L),
                 io.getOrDefault("read_bytes", 0L),
                 status.getOrDefault("VmRSS", 0L) * 1024);
     }
 
-    private static double compilers(Path process) throws IOException {
+    private static double compilerSeconds(Path process) throws IOException {
         double seconds = 0;
         try (DirectoryStream<Path> threads = Files.newDirectoryStream(process.resolve("task"))) {
             for (Path thread : threads) {
@@ -75,28 +77,30 @@ public record ProcessStats(
                         seconds +=
                                 Long.parseLong(text(thread.resolve("schedstat")).split(" ", -1)[0]) / 1e9;
                     }
-                } catch (IOException ended) {
-                    continue; // a thread that is gone by now: compilers come and go
+                } catch (IOException threadExited) {
+                    // The thread has exited. The JVM starts and stops compiler threads on demand.
+                    continue;
                 }
             }
         }
         return seconds;
     }
 
-    /** Lines such as "VmRSS:  1234 kB", by their first word. */
+    /** Parses lines such as "VmRSS: 1234 kB" into a map from name to number. */
     private static Map<String, Long> numbers(Path file) throws IOException {
         Map<String, Long> numbers = new java.util.TreeMap<>();
         for (String line : text(file).split("\n", -1)) {
-            String[] words = line.split("[:\\s]+", -1);
-            if (words.length >= 2 && !words[1].isEmpty() && words[1].chars().allMatch(c -> c >= '0' && c <= '9')) {
-                numbers.put(words[0], Long.parseLong(words[1]));
+            String[] fields = line.split("[:\\s]+", -1);
+            if (fields.length >= 2 && !fields[1].isEmpty() && fields[1].chars().allMatch(c -> c >= '0' && c <= '9')) {
+                numbers.put(fields[0], Long.parseLong(fields[1]));
             }
         }
         return numbers;
     }
 
     private static String text(Path file) throws IOException {
-        return Files.readString(file, StandardCharsets.ISO_8859_1).strip(); // a thread may be called anything
+        // Thread names can contain any bytes, and ISO 8859-1 decodes all of them.
+        return Files.readString(file, StandardCharsets.ISO_8859_1).strip();
     }
 
     ProcessStats plus(ProcessStats other) {
@@ -109,7 +113,7 @@ public record ProcessStats(
                 resident + other.resident);
     }
 
-    /** What was counted since {@code earlier}; memory as it is now. */
+    /** Returns the usage since {@code earlier}. Resident memory is the current value, not a difference. */
     ProcessStats since(ProcessStats earlier) {
         return new ProcessStats(
                 cpuUser - earlier.cpuUser,

@@ -2,15 +2,15 @@ package io.daybook.benchmarks.load;
 
 import java.nio.ByteBuffer;
 
-/** Takes records of one log in order, one call at a time. */
+/** Receives the records of one log, in order and never concurrently. */
 @FunctionalInterface
 public interface RecordSink {
 
     /**
-     * One record.
+     * Receives one record.
      *
-     * @param position where it is in its log, counted from 0
-     * @param content its bytes, from position to limit; borrowed for this call
+     * @param position the zero-based position of the record in its log
+     * @param content the record's bytes, between the buffer's position and limit; valid only during this call
      */
     void record(long position, ByteBuffer content);
 }

@@ -7,36 +7,39 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes over logs whose writers vanished with appends in flight, one after the other, as a new owner would; then reads them and compares. Everything
- * acknowledged has to be there; what was in flight may be, in order.
+ * A workload that measures recovery. It abandons writers with appends in flight, recovers their logs one at a time, and
+ * then verifies the logs. Every acknowledged record must be present. Records that were in flight may be present, but
+ * only in order.
  */
 public final class RecoveryLoad implements Workload {
-    private static final int SETTLED = 20; // appends per log that are waited for
-    private static final int IN_FLIGHT = 20; // and those that are not
+    // The number of appends per log that are acknowledged before the writer is abandoned.
+    private static final int ACKNOWLEDGED_APPENDS = 20;
+    // The number of appends per log that are in flight when the writer is abandoned.
+    private static final int IN_FLIGHT_APPENDS = 20;
 
     @Override
     public LoadResult run(LoadRun run) {
         Map<String, Object> row = run.row("recovery");
         row.remove("window");
-        List<Appending> logs = run.create(run.plan().logs());
-        run.watch().begin("writing", run.target().logWord() + "s", logs.size());
+        List<TrackedLog> logs = run.create(run.plan().logs());
+        run.monitor().begin("writing", run.target().logNoun() + "s", logs.size());
         for (int i = 0; i < logs.size(); i++) {
             int done = i;
-            Tail tail = new Tail(logs.get(i), run.payloads());
-            tail.settle();
-            run.watch().await(tail.settled(), () -> done);
-            tail.leave();
+            CrashingWriter writer = new CrashingWriter(logs.get(i), run.payloads());
+            writer.sendInitialAppends();
+            run.monitor().await(writer.initialAppendsDone(), () -> done);
+            writer.crash();
         }
         Histogram times = Latencies.histogram();
-        run.watch().begin("taking over", run.target().logWord() + "s", logs.size());
+        run.monitor().begin("taking over", run.target().logNoun() + "s", logs.size());
         Usage before = run.usage();
         for (int i = 0; i < logs.size(); i++) {
             int done = i;
-            long begun = run.clock().nanos();
+            long startNanos = run.clock().nanos();
             CompletableFuture<Long> recovered = run.target()
                     .recover(logs.get(i).log().id())
-                    .thenApply(ended -> run.clock().nanos());
-            times.recordValue(Latencies.bounded(run.watch().await(recovered, () -> done) - begun));
+                    .thenApply(ignored -> run.clock().nanos());
+            times.recordValue(Latencies.clamp(run.monitor().await(recovered, () -> done) - startNanos));
         }
         Usage after = run.usage();
         double seconds = after.secondsSince(before);
@@ -45,57 +48,61 @@ public final class RecoveryLoad implements Workload {
         row.put("recoverSerialPerS", Figures.round(logs.size() / seconds, 1));
         Latencies.put(row, "recover", times);
         after.put(row, before, logs.size());
-        Verification found = run.verify(logs);
-        return run.result(row, Map.of("takeover", times), logs, found);
+        Verification verification = run.verify(logs);
+        return run.result(row, Map.of("takeover", times), logs, verification);
     }
 
-    /** One log's last appends, some of which nobody waits for. Acknowledgements come on the log's lane, until the writer is left. */
-    private static final class Tail implements LoadLog.Acks {
-        private final Appending log;
+    /** Writes one log and then abandons it with appends in flight. Acknowledgements arrive on the log's lane. */
+    private static final class CrashingWriter implements LoadLog.AppendCallback {
+        private final TrackedLog log;
         private final Payloads payloads;
-        private final CompletableFuture<@Nullable Void> settled = new CompletableFuture<>();
+        private final CompletableFuture<@Nullable Void> initialAppendsDone = new CompletableFuture<>();
 
-        Tail(Appending log, Payloads payloads) {
+        CrashingWriter(TrackedLog log, Payloads payloads) {
             this.log = log;
             this.payloads = payloads;
         }
 
-        void settle() {
+        void sendInitialAppends() {
             log.log().lane().execute(() -> {
-                for (int i = 0; i < SETTLED; i++) {
+                for (int i = 0; i < ACKNOWLEDGED_APPENDS; i++) {
                     log.append(payloads, 0, this);
                 }
             });
         }
 
-        /** Appends more and drops the writer at once; after it {@code acknowledged} stands still. */
-        void leave() {
-            CompletableFuture<@Nullable Void> left = new CompletableFuture<>();
+        /**
+         * Sends more appends and immediately abandons the writer. The acknowledged count does not change afterwards.
+         */
+        void crash() {
+            CompletableFuture<@Nullable Void> abandoned = new CompletableFuture<>();
             log.log().lane().execute(() -> {
-                for (int i = 0; i < IN_FLIGHT; i++) {
+                for (int i = 0; i < IN_FLIGHT_APPENDS; i++) {
                     log.append(payloads, 0, this);
                 }
                 log.log().abandon();
-                left.complete(null);
+                abandoned.complete(null);
             });
-            Watch.NOBODY.await(left);
+            ProgressMonitor.NONE.await(abandoned);
         }
 
         @Override
-        public void done(int number, long position, long token, @Nullable Throwable failure) {
+        public void onComplete(int number, long position, long token, @Nullable Throwable failure) {
             if (failure != null) {
-                settled.completeExceptionally(
-                        failure); // without effect once it was left, when this is what is expected
+                // Failures are expected once the writer is abandoned. The future is already complete by then, so they
+                // are ignored.
+                initialAppendsDone.completeExceptionally(
+                        failure);
             } else if (!log.acknowledge(position)) {
-                settled.completeExceptionally(new VerificationException("%s acknowledged position %d out of order"
+                initialAppendsDone.completeExceptionally(new VerificationException("%s acknowledged position %d out of order"
                         .formatted(log.log().id(), position)));
-            } else if (log.acknowledged() == SETTLED) {
-                settled.complete(null);
+            } else if (log.acknowledged() == ACKNOWLEDGED_APPENDS) {
+                initialAppendsDone.complete(null);
             }
         }
 
-        CompletableFuture<@Nullable Void> settled() {
-            return settled;
+        CompletableFuture<@Nullable Void> initialAppendsDone() {
+            return initialAppendsDone;
         }
     }
 }

@@ -3,21 +3,26 @@ package io.daybook.benchmarks.load;
 import io.daybook.base.exec.Futures;
 import org.jspecify.annotations.Nullable;
 
-/** Some of the logs that a run made could not be removed again; the message says how many, and what the first failure was, which is the cause. */
+/**
+ * Thrown when some of the logs that a run created could not be deleted. The message gives their number, and the cause
+ * is the first failure.
+ */
 public final class RemovalException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** @param failure null if it is only not known whether those left were ever made */
-    RemovalException(int left, int all, String logWord, @Nullable Throwable failure) {
+    /**
+     * @param failure the first failure, or null if the remaining logs are creations that never completed
+     */
+    RemovalException(int remaining, int total, String logNoun, @Nullable Throwable failure) {
         super(
-                "%,d of the %,d %ss that this run made could not be removed: %s"
-                        .formatted(left, all, logWord, why(failure)),
+                "%,d of the %,d %ss that this run created could not be removed: %s"
+                        .formatted(remaining, total, logNoun, describe(failure)),
                 failure == null ? null : Futures.cause(failure));
     }
 
-    private static String why(@Nullable Throwable failure) {
+    private static String describe(@Nullable Throwable failure) {
         if (failure == null) {
-            return "they were asked for, and no answer came";
+            return "the requests to create them got no response";
         }
         Throwable cause = Futures.cause(failure);
         String message = cause.getMessage();

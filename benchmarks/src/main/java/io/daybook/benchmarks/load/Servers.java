@@ -3,37 +3,39 @@ package io.daybook.benchmarks.load;
 import java.io.IOException;
 import java.util.List;
 
-/** The servers under load, as far as this process knows them. */
+/** The server processes under test, for measuring their resource usage and for restarting them. */
 public interface Servers extends AutoCloseable {
 
-    /** Servers of which nothing is known but how to reach them. */
+    /** External servers whose processes are unknown. */
     Servers UNKNOWN = of(List.of());
 
-    /** Processes of this machine that belong to others; empty if nobody knows. */
+    /** Returns servers that run on this machine but were not started by this process. The list may be empty. */
     static Servers of(List<Long> pids) {
         List<Long> copy = List.copyOf(pids);
         return () -> copy;
     }
 
-    /** The processes that store, on this machine; empty if that is not known. */
+    /** Returns the process ids of the storage servers on this machine, or an empty list if they are unknown. */
     List<Long> pids();
 
-    /** Those that this object started and that have ended by themselves, for people. */
-    default List<String> ended() throws IOException {
+    /**
+     * Returns human-readable descriptions of the servers that this object started and that have exited unexpectedly.
+     */
+    default List<String> exitedServers() throws IOException {
         return List.of();
     }
 
-    /** Whether {@link #restart} can be called. */
+    /** Returns whether {@link #restart} is supported. */
     default boolean canRestart() {
         return false;
     }
 
-    /** Stops the storing servers in an orderly way and starts them again on their data; returns when they can be used. */
+    /** Stops the storage servers gracefully, starts them again with the same data, and waits until they are ready. */
     default void restart() throws IOException {
-        throw new UnsupportedOperationException("these servers are somebody else's");
+        throw new UnsupportedOperationException("cannot restart servers that this process did not start");
     }
 
-    /** Ends what this object started. */
+    /** Stops the servers that this object started. */
     @Override
     default void close() {}
 }

@@ -28,108 +28,115 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Streams under load, one record per append. Namespaces and client stay the caller's. */
+/**
+ * A {@link LoadTarget} that writes streams, with one record per append. The caller remains responsible for closing the
+ * namespaces and the ledger client.
+ */
 public final class StreamLoad implements LoadTarget {
-    private static final AppendOptions WAITING = AppendOptions.DEFAULT.withMayWait(true);
-    private static final int NEXT_RECORDS = 10_000;
-    private static final long NEXT_BYTES = 4 << 20;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final long CLOSE_SECONDS = 10;
+    private static final AppendOptions WAIT_WHEN_FULL = AppendOptions.DEFAULT.withMayWait(true);
+    private static final int READ_RECORDS_MAX = 10_000;
+    private static final long READ_BYTES_MAX = 4 << 20;
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
+    private static final long CLOSE_TIMEOUT_SECONDS = 10;
 
     private final Namespace namespace;
-    private final Namespace other;
+    private final Namespace recoveryNamespace;
     private final LedgerClient ledgers;
     private final Executor lane;
     private final StreamConfig config;
     private final String prefix;
-    private final boolean numbered;
-    private final String word;
-    private final AtomicInteger made = new AtomicInteger();
-    private final Map<String, StreamWriter> writers = new ConcurrentHashMap<>(); // of streams not deleted
+    private final boolean idempotent;
+    private final String noun;
+    private final AtomicInteger nextStreamNumber = new AtomicInteger();
+    // The writers of the streams that have not been deleted, by stream name.
+    private final Map<String, StreamWriter> writers = new ConcurrentHashMap<>();
 
     /**
-     * Streams of one namespace.
+     * Creates a target for the streams of one namespace.
      *
-     * @param other takes over what {@code namespace} wrote; another process to the cluster, or the same
-     * @param ledgers removes the ledgers of streams that are deleted
-     * @param lane the one loop on which all futures of {@code namespace} complete
-     * @param prefix what names of streams start with; unused so far
-     * @param numbered whether appends have numbers, as a producer's have
-     * @param word what the result calls such a stream
+     * @param recoveryNamespace takes over the streams that {@code namespace} wrote; may be the same object
+     * @param ledgers deletes the ledgers of deleted streams
+     * @param lane the loop on which all futures of {@code namespace} complete
+     * @param prefix a prefix for stream names that no existing stream uses
+     * @param idempotent whether appends carry producer sequence numbers
+     * @param noun the noun for a stream in reports
      */
     public StreamLoad(
             Namespace namespace,
-            Namespace other,
+            Namespace recoveryNamespace,
             LedgerClient ledgers,
             Executor lane,
             StreamConfig config,
             String prefix,
-            boolean numbered,
-            String word) {
+            boolean idempotent,
+            String noun) {
         this.namespace = namespace;
-        this.other = other;
+        this.recoveryNamespace = recoveryNamespace;
         this.ledgers = ledgers;
         this.lane = lane;
         this.config = config;
         this.prefix = prefix;
-        this.numbered = numbered;
-        this.word = word;
+        this.idempotent = idempotent;
+        this.noun = noun;
     }
 
-    /** Streams that are called so. */
+    /** Creates a target whose reports use the noun "stream". */
     public StreamLoad(
             Namespace namespace,
-            Namespace other,
+            Namespace recoveryNamespace,
             LedgerClient ledgers,
             Executor lane,
             StreamConfig config,
             String prefix,
-            boolean numbered) {
-        this(namespace, other, ledgers, lane, config, prefix, numbered, "stream");
+            boolean idempotent) {
+        this(namespace, recoveryNamespace, ledgers, lane, config, prefix, idempotent, "stream");
     }
 
-    /** Streams whose appends have no numbers. */
+    /** Creates a target whose appends carry no producer sequence numbers. */
     public StreamLoad(
             Namespace namespace,
-            Namespace other,
+            Namespace recoveryNamespace,
             LedgerClient ledgers,
             Executor lane,
             StreamConfig config,
             String prefix) {
-        this(namespace, other, ledgers, lane, config, prefix, false);
+        this(namespace, recoveryNamespace, ledgers, lane, config, prefix, false);
     }
 
     @Override
-    public String logWord() {
-        return word;
+    public String logNoun() {
+        return noun;
     }
 
     @Override
-    public String recordsWord() {
+    public String recordsNoun() {
         return "records";
     }
 
     @Override
     public CompletableFuture<LoadLog> create() {
-        String name = prefix + made.getAndIncrement();
+        String name = prefix + nextStreamNumber.getAndIncrement();
         return namespace
                 .create(name, config)
                 .thenCompose(stream -> stream.openWriter(WriterOptions.DEFAULT)
-                        .exceptionallyCompose(failure -> takeBack(name, failure)))
+                        .exceptionallyCompose(failure -> deleteAndFail(name, failure)))
                 .thenApply(writer -> {
                     writers.put(name, writer);
-                    return new OpenStream(name, writer, lane, numbered);
+                    return new OpenStream(name, writer, lane, idempotent);
                 });
     }
 
-    /** Removes a stream that nobody else knows of, since it could not be opened; fails with why. */
-    private CompletableFuture<StreamWriter> takeBack(String name, Throwable failure) {
-        Throwable why = Futures.cause(failure);
-        return delete(name).handle((done, undeleted) -> {
-            if (undeleted != null) {
-                why.addSuppressed(Futures.cause(undeleted));
+    /**
+     * Deletes a new stream whose writer could not be opened, because the caller never learns its name. The returned
+     * future fails with {@code failure}.
+     */
+    private CompletableFuture<StreamWriter> deleteAndFail(String name, Throwable failure) {
+        Throwable cause = Futures.cause(failure);
+        return delete(name).handle((done, deleteFailure) -> {
+            if (deleteFailure != null) {
+                cause.addSuppressed(Futures.cause(deleteFailure));
             }
-            throw new CompletionException(why);
+            throw new CompletionException(cause);
         });
     }
 
@@ -151,13 +158,13 @@ public final class StreamLoad implements LoadTarget {
             done.complete(null);
             return;
         }
-        reader.next(NEXT_RECORDS, NEXT_BYTES, PATIENCE).whenComplete((records, failure) -> {
+        reader.next(READ_RECORDS_MAX, READ_BYTES_MAX, READ_TIMEOUT).whenComplete((records, failure) -> {
             if (records == null) {
                 done.completeExceptionally(failure);
             } else if (records.isEmpty()) {
                 done.completeExceptionally(
                         new VerificationException("%s stopped at offset %d for %d s, though its tail is %d"
-                                .formatted(reader.stream(), reader.offset(), PATIENCE.toSeconds(), tail)));
+                                .formatted(reader.stream(), reader.offset(), READ_TIMEOUT.toSeconds(), tail)));
             } else {
                 deliver(records, sink);
                 lane.execute(() -> scan(reader, tail, sink, done));
@@ -172,7 +179,7 @@ public final class StreamLoad implements LoadTarget {
     }
 
     @Override
-    public Following follow(String id, RecordSink sink) {
+    public Subscription follow(String id, RecordSink sink) {
         StreamTail tail = new StreamTail(lane, sink);
         namespace.openReader(id, StartPosition.head()).whenComplete(tail::opened);
         return tail;
@@ -180,28 +187,33 @@ public final class StreamLoad implements LoadTarget {
 
     @Override
     public CompletableFuture<@Nullable Void> recover(String id) {
-        return other.openWriter(id, WriterOptions.takingOver())
+        return recoveryNamespace.openWriter(id, WriterOptions.takingOver())
                 .thenCompose(StreamWriter::close)
                 .thenApply(closed -> null);
     }
 
-    /** The stream's ledgers go too: nobody else writes or reads it, so there is nobody for whom they would have to be kept. */
+    /**
+     * Deletes the stream and, immediately, its ledgers. No grace period is needed, because only this run uses the
+     * stream.
+     */
     @Override
     public CompletableFuture<@Nullable Void> delete(String id) {
-        return ended(id)
-                .thenCompose(ended -> namespace.delete(id))
+        return closeWriter(id).thenCompose(closed -> namespace.delete(id))
                 .thenCompose(this::deleteLedgers)
                 .thenApply(done -> null);
     }
 
-    /** Its writer no longer makes ledgers, which nobody would know of once the stream is gone; or ten seconds have passed. */
-    private CompletableFuture<Boolean> ended(String id) {
+    /**
+     * Closes the stream's writer, waiting at most ten seconds. A writer that is still open could create a ledger, which
+     * would leak once the stream is deleted.
+     */
+    private CompletableFuture<Boolean> closeWriter(String id) {
         StreamWriter writer = writers.remove(id);
         return writer == null
                 ? CompletableFuture.completedFuture(true)
                 : writer.close()
                         .handle((closed, failed) -> true)
-                        .completeOnTimeout(false, CLOSE_SECONDS, TimeUnit.SECONDS);
+                        .completeOnTimeout(false, CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
     private CompletableFuture<Void> deleteLedgers(StreamInfo stream) {
@@ -215,15 +227,15 @@ public final class StreamLoad implements LoadTarget {
     @Override
     public void close() {}
 
-    /** A stream that is written. */
-    private record OpenStream(String id, StreamWriter writer, Executor lane, boolean numbered) implements LoadLog {
+    /** A stream that is open for writing. */
+    private record OpenStream(String id, StreamWriter writer, Executor lane, boolean idempotent) implements LoadLog {
 
         @Override
-        public void append(Payloads payloads, int number, long sequence, long token, Acks acks) {
-            AppendOptions options = numbered ? WAITING.withProducer(new ProducerSequence(1, 0, sequence)) : WAITING;
+        public void append(Payloads payloads, int number, long sequence, long token, AppendCallback callback) {
+            AppendOptions options = idempotent ? WAIT_WHEN_FULL.withProducer(new ProducerSequence(1, 0, sequence)) : WAIT_WHEN_FULL;
             writer.append(List.of(LogRecord.of(payloads.array(number, sequence))), options)
-                    .whenComplete((place, failure) ->
-                            acks.done(number, place == null ? -1 : place.firstOffset(), token, failure));
+                    .whenComplete((result, failure) ->
+                            callback.onComplete(number, result == null ? -1 : result.firstOffset(), token, failure));
         }
 
         @Override
@@ -237,7 +249,7 @@ public final class StreamLoad implements LoadTarget {
         }
     }
 
-    /** Follows one stream. */
+    /** Tails one stream. */
     private static final class StreamTail extends LogTail<StreamReader> {
         private final Executor lane;
         private final RecordSink sink;
@@ -249,15 +261,15 @@ public final class StreamLoad implements LoadTarget {
         }
 
         @Override
-        void next(StreamReader from) {
-            lane.execute(() -> poll(from));
+        void next(StreamReader reader) {
+            lane.execute(() -> poll(reader));
         }
 
-        private void poll(StreamReader from) {
+        private void poll(StreamReader reader) {
             if (closed()) {
                 return;
             }
-            from.next().whenComplete((records, failure) -> {
+            reader.next().whenComplete((records, failure) -> {
                 if (closed()) {
                     return;
                 }
@@ -265,7 +277,7 @@ public final class StreamLoad implements LoadTarget {
                     fail(failure);
                 } else {
                     deliver(records, sink);
-                    next(from);
+                    next(reader);
                 }
             });
         }

@@ -14,22 +14,23 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends at a fixed rate while a reader follows each log; both times, to the acknowledgement and to the delivery, count from when the append was due.
+ * A workload that appends at a fixed rate while one reader tails each log. It measures the latency to the
+ * acknowledgement and to the delivery, both from the scheduled time of the append.
  *
- * <p>After that it appends for as long again with pauses, and times the last record before each of them: until its reader has it, without another append
- * that could bring it along.
+ * <p>A second phase of the same length appends in bursts, and measures the delivery latency of the last record before
+ * each pause. No later append carries the LAC (last add confirmed) for that record, so this is the worst case for a reader.
  */
 public final class TailLoad implements Workload {
-    private static final long LAST_ONES_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long CATCH_UP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     @Override
     public LoadResult run(LoadRun run) {
         LoadPlan plan = run.plan();
         if (!plan.paced()) {
-            throw new IllegalArgumentException("a tail is measured at a rate");
+            throw new IllegalArgumentException("the tail benchmark requires a rate");
         }
         Map<String, Object> row = run.row("tail");
-        List<Appending> logs = run.create(plan.logs());
+        List<TrackedLog> logs = run.create(plan.logs());
         List<Follower> followers = new ArrayList<>();
         for (int i = 0; i < logs.size(); i++) {
             followers.add(new Follower(run, logs.get(i), i));
@@ -38,8 +39,8 @@ public final class TailLoad implements Workload {
         Histogram delivery;
         Histogram last;
         try {
-            delivery = steadily(run, logs, followers, row, curves);
-            last = withPauses(run, logs, followers);
+            delivery = runSteadyPhase(run, logs, followers, row, curves);
+            last = runBurstPhase(run, logs, followers);
         } finally {
             followers.forEach(Follower::close);
         }
@@ -51,117 +52,121 @@ public final class TailLoad implements Workload {
             Latencies.put(row, "last", last);
             curves.put("last before a pause", last);
         }
-        Verification found = new Verification();
+        Verification verification = new Verification();
         long missed = 0;
         for (int i = 0; i < logs.size(); i++) {
             missed += Math.max(0, logs.get(i).acknowledged() - followers.get(i).delivered());
-            followers.get(i).end(found);
+            followers.get(i).end(verification);
         }
         row.put("missed", missed);
-        return run.result(row, curves, logs, found);
+        return run.result(row, curves, logs, verification);
     }
 
-    /** Warms up and measures without pauses; gives the times to delivery. */
-    private static Histogram steadily(
+    /** Runs the warm-up and the measurement at a steady rate, and returns the delivery latencies. */
+    private static Histogram runSteadyPhase(
             LoadRun run,
-            List<Appending> logs,
+            List<TrackedLog> logs,
             List<Follower> followers,
             Map<String, Object> row,
             Map<String, Histogram> curves) {
         LoadPlan plan = run.plan();
         try (Appenders appenders = new Appenders(logs, plan, run.payloads(), run.clock())) {
-            List<Histogram> times = time(appenders, logs, followers, false);
+            List<Histogram> latencies = startTiming(appenders, logs, followers, false);
             followers.forEach(Follower::start);
             WriteLoad.measure(run, appenders, row);
             curves.put("append", appenders.latencies());
-            awaitLastOnes(run, logs, followers);
-            return Latencies.sum(times);
+            awaitCatchUp(run, logs, followers);
+            return Latencies.sum(latencies);
         }
     }
 
-    /** Appends with pauses; gives the times to delivery of the last records before them. */
-    private static Histogram withPauses(LoadRun run, List<Appending> logs, List<Follower> followers) {
+    /** Appends in bursts, and returns the delivery latencies of the last records before the pauses. */
+    private static Histogram runBurstPhase(LoadRun run, List<TrackedLog> logs, List<Follower> followers) {
         LoadPlan plan = run.plan();
         Pacing pacing = Pacing.pausing(plan.rate(), logs.size());
         try (Appenders appenders = new Appenders(logs, plan, pacing, run.payloads(), run.clock())) {
-            List<Histogram> times = time(appenders, logs, followers, true);
-            run.watch().begin("writing with pauses", run.target().recordsWord(), -1);
-            appenders.gate().measure(true); // until all have come, so that the slowest counts too
+            List<Histogram> latencies = startTiming(appenders, logs, followers, true);
+            run.monitor().begin("writing with pauses", run.target().recordsNoun(), -1);
+            // The measurement stays on until all records have been delivered, so that the slowest one is included.
+            appenders.gate().setMeasuring(true);
             appenders.start();
-            run.watch()
-                    .pause(
+            run.monitor()
+                    .waitFor(
                             run.clock(),
                             plan.duration().toNanos(),
                             appenders.gate().failed(),
                             appenders::acknowledged);
-            appenders.finish(run.watch());
-            awaitLastOnes(run, logs, followers);
-            return Latencies.sum(times);
+            appenders.finish(run.monitor());
+            awaitCatchUp(run, logs, followers);
+            return Latencies.sum(latencies);
         }
     }
 
-    /** From now on followers time what {@code appenders}, which have not started, append; gives where to. */
-    private static List<Histogram> time(
-            Appenders appenders, List<Appending> logs, List<Follower> followers, boolean lastOnly) {
-        List<Histogram> times = new ArrayList<>();
-        OpenLoop open = Objects.requireNonNull(appenders.open());
+    /**
+     * Makes the followers record delivery latencies for {@code appenders}, which must not have started yet. Returns one
+     * histogram per log.
+     */
+    private static List<Histogram> startTiming(
+            Appenders appenders, List<TrackedLog> logs, List<Follower> followers, boolean lastOnly) {
+        List<Histogram> latencies = new ArrayList<>();
+        OpenLoop openLoop = Objects.requireNonNull(appenders.openLoop());
         for (int i = 0; i < logs.size(); i++) {
-            Histogram into = Latencies.histogram();
-            times.add(into);
-            followers.get(i).time(new Timing(open, appenders.gate(), logs.get(i).submitted(), lastOnly, into));
+            Histogram histogram = Latencies.histogram();
+            latencies.add(histogram);
+            followers.get(i).startTiming(new Timing(openLoop, appenders.gate(), logs.get(i).submitted(), lastOnly, histogram));
             followers.get(i).failed().thenAccept(appenders.gate()::fail);
         }
-        return times;
+        return latencies;
     }
 
-    /** Every follower has to come to the end; a while is given to those behind. */
-    private static void awaitLastOnes(LoadRun run, List<Appending> logs, List<Follower> followers) {
-        run.watch().begin("waiting for the last", run.target().recordsWord(), -1);
+    /** Waits up to 30 seconds for the followers to receive all acknowledged records. */
+    private static void awaitCatchUp(LoadRun run, List<TrackedLog> logs, List<Follower> followers) {
+        run.monitor().begin("waiting for readers", run.target().recordsNoun(), -1);
         CompletableFuture<Throwable> never = new CompletableFuture<>();
-        long end = run.clock().nanos() + LAST_ONES_NANOS;
+        long end = run.clock().nanos() + CATCH_UP_TIMEOUT_NANOS;
         for (int i = 0; i < logs.size(); i++) {
             Follower follower = followers.get(i);
             long wanted = logs.get(i).acknowledged();
             while (follower.delivered() < wanted
                     && run.clock().nanos() < end
                     && !follower.failed().isDone()) {
-                run.watch().pause(run.clock(), Watch.TICK_NANOS / 10, never, follower::delivered);
+                run.monitor().waitFor(run.clock(), ProgressMonitor.TICK_NANOS / 10, never, follower::delivered);
             }
         }
     }
 
     /**
-     * What a follower times.
+     * Records the delivery latencies of one follower during one phase.
      *
-     * @param open says when each record was due
-     * @param gate says whether it counts
-     * @param first the record of the log that is the first of {@code open}
-     * @param lastOnly only those that are their log's last before a pause
-     * @param into of whoever delivers, one at a time
+     * @param openLoop provides the scheduled time of each record
+     * @param gate says whether the measurement is on
+     * @param firstPosition the position in the log of the first record that {@code openLoop} appends
+     * @param lastOnly whether to record only the last record before each pause
+     * @param histogram receives the latencies; written by the delivering thread
      */
-    private record Timing(OpenLoop open, LoadGate gate, long first, boolean lastOnly, Histogram into) {
+    private record Timing(OpenLoop openLoop, LoadGate gate, long firstPosition, boolean lastOnly, Histogram histogram) {
         void delivered(int index, long position, Clock clock) {
-            if (gate.measuring() && position >= first) {
-                long n = open.place(index, position - first);
-                if (!lastOnly || open.beforePause(n)) {
-                    into.recordValue(Latencies.bounded(clock.nanos() - open.dueNanos(n)));
+            if (gate.measuring() && position >= firstPosition) {
+                long n = openLoop.globalIndex(index, position - firstPosition);
+                if (!lastOnly || openLoop.beforePause(n)) {
+                    histogram.recordValue(Latencies.clamp(clock.nanos() - openLoop.dueNanos(n)));
                 }
             }
         }
     }
 
-    /** A reader of one log, with the times of what it got. */
+    /** Tails one log, verifies its records, and records their delivery latencies. */
     private static final class Follower implements RecordSink {
         private final LoadRun run;
-        private final Appending log;
+        private final TrackedLog log;
         private final int index;
         private final Verifier verifier;
         private final AtomicLong delivered = new AtomicLong();
         private final CompletableFuture<Throwable> failed = new CompletableFuture<>();
         private volatile @Nullable Timing timing;
-        private LoadTarget.@Nullable Following following;
+        private LoadTarget.@Nullable Subscription subscription;
 
-        Follower(LoadRun run, Appending log, int index) {
+        Follower(LoadRun run, TrackedLog log, int index) {
             this.run = run;
             this.log = log;
             this.index = index;
@@ -169,12 +174,12 @@ public final class TailLoad implements Workload {
         }
 
         void start() {
-            LoadTarget.Following reading = run.target().follow(log.log().id(), this);
+            LoadTarget.Subscription reading = run.target().follow(log.log().id(), this);
             reading.failed().thenAccept(failed::complete);
-            following = reading;
+            subscription = reading;
         }
 
-        void time(Timing next) {
+        void startTiming(Timing next) {
             timing = next;
         }
 
@@ -196,14 +201,14 @@ public final class TailLoad implements Workload {
             return delivered.get();
         }
 
-        void end(Verification found) {
+        void end(Verification verification) {
             verifier.end(log.acknowledged(), log.submitted());
-            found.add(verifier);
+            verification.add(verifier);
         }
 
         void close() {
-            if (following != null) {
-                following.close();
+            if (subscription != null) {
+                subscription.close();
             }
         }
     }

@@ -6,29 +6,31 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients and servers had used up to one moment; two of them make figures.
+ * A snapshot of the resource usage of servers and clients. Figures are computed from the difference of two snapshots.
  *
- * @param nanos when it was
- * @param server of the servers, null if not known
- * @param client of this process, null if not known
+ * @param nanos the clock time of the snapshot
+ * @param server the total usage of the servers, or null if unknown
+ * @param client the usage of the client, or null if unknown
  */
 public record Usage(
         long nanos, @Nullable ProcessStats server, @Nullable ProcessStats client) {
 
-    /** Of other processes of this machine. */
+    /** Takes a snapshot of the given server and client processes on this machine. */
     public static Usage of(List<Long> servers, List<Long> clients, Clock clock) {
         return new Usage(clock.nanos(), ProcessStats.of(servers), ProcessStats.of(clients));
     }
 
     static Usage now(Servers servers, Clock clock) {
-        return new Usage(clock.nanos(), ProcessStats.of(servers.pids()), ProcessStats.ofThis());
+        return new Usage(clock.nanos(), ProcessStats.of(servers.pids()), ProcessStats.ofCurrentProcess());
     }
 
     double secondsSince(Usage earlier) {
         return (nanos - earlier.nanos) / 1e9;
     }
 
-    /** Adds to {@code row} what was used since {@code earlier}, also divided by {@code records}; what is not known is left out. */
+    /**
+     * Adds the usage since {@code earlier} to {@code row}, both in total and per record. Unknown values are omitted.
+     */
     public void put(Map<String, Object> row, Usage earlier, long records) {
         ProcessStats servers = between(earlier.server, server);
         ProcessStats clients = between(earlier.client, client);

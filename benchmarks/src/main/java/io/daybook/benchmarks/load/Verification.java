@@ -2,17 +2,17 @@ package io.daybook.benchmarks.load;
 
 import org.jspecify.annotations.Nullable;
 
-/** What the verifiers of many logs found, added up. Safe from any thread. */
+/** The combined results of the {@link Verifier}s of several logs. Thread-safe. */
 final class Verification {
     private long verified;
     private long problems;
-    private @Nullable String first;
+    private @Nullable String firstProblem;
 
     synchronized void add(Verifier one) {
         verified += one.verified();
         problems += one.problems();
-        if (first == null) {
-            first = one.firstProblem();
+        if (firstProblem == null) {
+            firstProblem = one.firstProblem();
         }
     }
 
@@ -20,7 +20,7 @@ final class Verification {
         Verification sum = new Verification();
         sum.verified = verified + other.verified();
         sum.problems = problems + other.problems();
-        sum.first = first != null ? first : other.first();
+        sum.firstProblem = firstProblem != null ? firstProblem : other.firstProblem();
         return sum;
     }
 
@@ -32,14 +32,14 @@ final class Verification {
         return problems;
     }
 
-    synchronized @Nullable String first() {
-        return first;
+    synchronized @Nullable String firstProblem() {
+        return firstProblem;
     }
 
-    /** The first problem, and how many there are in all; null if there is none. */
+    /** Describes the first problem and the total number of problems, or returns null if there were none. */
     @Nullable
-    String sentence() {
-        String one = first();
+    String summary() {
+        String one = firstProblem();
         return one == null ? null : problems() == 1 ? one : "%s (%,d problems in all)".formatted(one, problems());
     }
 }

@@ -1,6 +1,6 @@
 package io.daybook.benchmarks.load;
 
-/** The system did not keep what it promised; the message says where. */
+/** Thrown when the system under test violates a guarantee, such as the order of acknowledgements. */
 public final class VerificationException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

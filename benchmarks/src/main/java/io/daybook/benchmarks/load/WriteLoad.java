@@ -6,15 +6,18 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 import org.HdrHistogram.Histogram;
 
-/** Appends for a while, then reads back and compares everything that was acknowledged, warm-up included. */
+/**
+ * A workload that appends for a fixed time, and then reads back and verifies all acknowledged records, including those
+ * of the warm-up.
+ */
 public final class WriteLoad implements Workload {
 
     @Override
     public LoadResult run(LoadRun run) {
         Map<String, Object> row = run.row("write");
-        long begun = run.clock().nanos();
-        List<Appending> logs = run.create(run.plan().logs());
-        double createSeconds = (run.clock().nanos() - begun) / 1e9;
+        long startNanos = run.clock().nanos();
+        List<TrackedLog> logs = run.create(run.plan().logs());
+        double createSeconds = (run.clock().nanos() - startNanos) / 1e9;
         Histogram latencies;
         try (Appenders appenders = new Appenders(logs, run.plan(), run.payloads(), run.clock())) {
             measure(run, appenders, row);
@@ -22,46 +25,48 @@ public final class WriteLoad implements Workload {
         }
         row.put("createSeconds", Figures.round(createSeconds, 2));
         run.close(logs);
-        Verification found = run.verify(logs);
-        return run.result(row, Map.of("append", latencies), logs, found);
+        Verification verification = run.verify(logs);
+        return run.result(row, Map.of("append", latencies), logs, verification);
     }
 
     /**
-     * Warms up, measures, and waits for what is in flight; the figures go to {@code row}. Returns the seconds that were measured: a system that
-     * acknowledges nothing for so long is measured until it does.
+     * Runs the warm-up and the measurement, waits for the appends in flight, and adds the figures to {@code row}.
+     * Returns the length of the measurement in seconds. If nothing is acknowledged within the planned duration, the
+     * measurement is extended until the first acknowledgement.
      */
     static double measure(LoadRun run, Appenders appenders, Map<String, Object> row) {
         LoadPlan plan = run.plan();
         LoadGate gate = appenders.gate();
         appenders.start();
-        run.watch().begin("warming up", run.target().recordsWord(), -1);
-        pass(run, plan.warmup(), gate, appenders::acknowledged);
-        run.watch().begin("writing", run.target().recordsWord(), -1);
+        run.monitor().begin("warming up", run.target().recordsNoun(), -1);
+        runPhase(run, plan.warmup(), gate, appenders::acknowledged);
+        run.monitor().begin("writing", run.target().recordsNoun(), -1);
         Usage before = run.usage();
         long acknowledgedBefore = appenders.acknowledged();
-        gate.measure(true);
-        pass(run, plan.duration(), gate, () -> appenders.acknowledged() - acknowledgedBefore);
+        gate.setMeasuring(true);
+        runPhase(run, plan.duration(), gate, () -> appenders.acknowledged() - acknowledgedBefore);
         long entries = appenders.acknowledged() - acknowledgedBefore;
         Usage after = run.usage();
-        gate.measure(false);
-        appenders.finish(run.watch());
+        gate.setMeasuring(false);
+        appenders.finish(run.monitor());
         double seconds = after.secondsSince(before);
-        rates(row, "", entries, entries * (double) plan.size(), seconds);
+        putThroughput(row, "", entries, entries * (double) plan.size(), seconds);
         Latencies.put(row, "", appenders.latencies());
-        row.put("errors", 0); // the first one ends a run
+        // Always 0, because the first error aborts the run.
+        row.put("errors", 0);
         after.put(row, before, entries);
         return seconds;
     }
 
-    private static void pass(LoadRun run, Duration time, LoadGate gate, LongSupplier done) {
-        run.watch().pause(run.clock(), time.toNanos(), gate.failed(), done);
+    private static void runPhase(LoadRun run, Duration time, LoadGate gate, LongSupplier done) {
+        run.monitor().waitFor(run.clock(), time.toNanos(), gate.failed(), done);
         while (done.getAsLong() == 0) {
-            run.watch().pause(run.clock(), Watch.TICK_NANOS / 10, gate.failed(), done);
+            run.monitor().waitFor(run.clock(), ProgressMonitor.TICK_NANOS / 10, gate.failed(), done);
         }
     }
 
-    /** Adds entries, seconds, entriesPerS and MBs, or with a prefix the last two. */
-    static void rates(Map<String, Object> row, String prefix, long entries, double bytes, double seconds) {
+    /** Adds the throughput figures to {@code row}. The key "seconds" is added only if {@code prefix} is empty. */
+    static void putThroughput(Map<String, Object> row, String prefix, long entries, double bytes, double seconds) {
         if (prefix.isEmpty()) {
             row.put("entries", entries);
             row.put("seconds", Figures.round(seconds, 2));

@@ -1,15 +1,19 @@
 /**
- * The load driver behind {@code daybook bench}: what a cluster does under a stated load, and whether it kept what it promised.
+ * The load generator behind {@code daybook bench}. It measures a cluster under a given load, and verifies that every
+ * acknowledged record can be read back.
  *
- * <p>Read {@link io.daybook.benchmarks.load.LoadTarget} (what is driven; {@link io.daybook.benchmarks.load.LedgerLoad} and {@link
- * io.daybook.benchmarks.load.StreamLoad}), then {@link io.daybook.benchmarks.load.ClosedLoop} (a window of appends) and {@link
- * io.daybook.benchmarks.load.OpenLoop} (a fixed rate, timed from when each append was due), then {@link io.daybook.benchmarks.load.Verifier}, and {@link
- * io.daybook.benchmarks.load.WriteLoad} for how they make a run. {@link io.daybook.benchmarks.load.LocalCluster} is a throw-away cluster of processes.
+ * <p>{@link io.daybook.benchmarks.load.LoadTarget} is the system under test, implemented by
+ * {@link io.daybook.benchmarks.load.LedgerLoad} and {@link io.daybook.benchmarks.load.StreamLoad}.
+ * {@link io.daybook.benchmarks.load.ClosedLoop} keeps a fixed number of appends in flight, and
+ * {@link io.daybook.benchmarks.load.OpenLoop} appends at a fixed rate. {@link io.daybook.benchmarks.load.Verifier}
+ * checks the records. {@link io.daybook.benchmarks.load.WriteLoad} shows how these parts form a run.
+ * {@link io.daybook.benchmarks.load.LocalCluster} starts a temporary cluster.
  *
- * <p><b>Threads.</b> One thread runs a workload and waits. Appends and acknowledgements of a closed loop happen on the client's own loops; an open loop
- * paces on one more. The driver shares the machine with what it measures, so it makes one copy and one clock reading per record, and takes no lock.
+ * <p>Thread safety: one thread runs the workload and waits for results. A closed loop appends on the client's own event
+ * loops, and an open loop uses one additional thread. The generator shares the machine with the system under test, so
+ * it takes no locks, and costs only one copy and one clock reading per record.
  *
- * <p>Nothing here knows the command line. Only the program may import it.
+ * <p>This package does not depend on the command line. Only the {@code daybook} command may import it.
  */
 @NullMarked
 package io.daybook.benchmarks.load;

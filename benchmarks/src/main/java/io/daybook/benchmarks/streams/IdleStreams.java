@@ -23,14 +23,16 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens many streams for writing in this process, appends one record to each, and says how long that took and how much memory each holds while it is
- * idle: heap that survives a collection, and the pool's direct memory. Then appends to all once more, to show that they were open.
+ * A program that measures the cost of idle streams. It opens many streams for writing, appends one record to each, and
+ * prints the time taken and the memory per stream (live heap and pooled direct memory). It then appends to every stream
+ * again, to prove that the writers were still open.
  *
- * <p>Arguments: the cluster's URI, and how many streams, 10,000 unless said otherwise. The cluster runs in other processes ({@code daybook dev}).
+ * <p>The arguments are the cluster's URI and the number of streams (10,000 by default). The cluster must run in another
+ * process, such as {@code daybook dev}.
  */
 public final class IdleStreams {
-    // Opens on their way, so that no queue of the metadata store grows without bound
-    private static final int AT_ONCE = 512;
+    // Limits concurrent operations, so that the queues of the metadata store stay bounded.
+    private static final int PARALLELISM = 512;
 
     private final Namespace namespace;
     private final AtomicReferenceArray<@Nullable StreamWriter> writers;
@@ -50,12 +52,14 @@ public final class IdleStreams {
 
     private void run(PrintStream out) throws InterruptedException {
         int count = writers.length();
-        forEach(Math.min(count, 200), this::openWarmUp); // classes, code, connections and arenas are nobody's stream
+        // Warm up first, so that classes, compiled code, connections and buffer arenas are not counted as per-stream
+        // memory.
+        forEach(Math.min(count, 200), this::openWarmUp);
         Memory before = Memory.now();
 
-        long began = SystemClock.INSTANCE.nanos();
+        long startNanos = SystemClock.INSTANCE.nanos();
         forEach(count, this::open);
-        double openSeconds = (SystemClock.INSTANCE.nanos() - began) / 1e9;
+        double openSeconds = (SystemClock.INSTANCE.nanos() - startNanos) / 1e9;
         Memory after = Memory.now();
         out.printf(
                 Locale.ROOT,
@@ -66,37 +70,37 @@ public final class IdleStreams {
                 (after.heap - before.heap) / count,
                 (after.direct - before.direct) / count);
 
-        began = SystemClock.INSTANCE.nanos();
+        startNanos = SystemClock.INSTANCE.nanos();
         forEach(count, this::append);
         out.printf(
                 Locale.ROOT,
                 "one append to each: %.2f s, all acknowledged%n",
-                (SystemClock.INSTANCE.nanos() - began) / 1e9);
-        Memory again = Memory.now();
+                (SystemClock.INSTANCE.nanos() - startNanos) / 1e9);
+        Memory afterAppend = Memory.now();
         out.printf(
                 Locale.ROOT,
-                "after it: heapBytesPerStream=%d directBytesPerStream=%d%n",
-                (again.heap - before.heap) / count,
-                (again.direct - before.direct) / count);
+                "after the second append: heapBytesPerStream=%d directBytesPerStream=%d%n",
+                (afterAppend.heap - before.heap) / count,
+                (afterAppend.direct - before.direct) / count);
 
-        began = SystemClock.INSTANCE.nanos();
+        startNanos = SystemClock.INSTANCE.nanos();
         forEach(count, i -> writer(i).close());
-        out.printf(Locale.ROOT, "closed: %.2f s%n", (SystemClock.INSTANCE.nanos() - began) / 1e9);
+        out.printf(Locale.ROOT, "closed: %.2f s%n", (SystemClock.INSTANCE.nanos() - startNanos) / 1e9);
     }
 
     private CompletableFuture<?> openWarmUp(int i) {
-        return opened("warm-up-", i)
+        return createAndOpen("warm-up-", i)
                 .thenCompose(writer -> writer.append(record()).thenCompose(done -> writer.close()));
     }
 
     private CompletableFuture<?> open(int i) {
-        return opened("idle-", i).thenCompose(writer -> {
+        return createAndOpen("idle-", i).thenCompose(writer -> {
             writers.set(i, writer);
             return writer.append(record());
         });
     }
 
-    private CompletableFuture<StreamWriter> opened(String prefix, int i) {
+    private CompletableFuture<StreamWriter> createAndOpen(String prefix, int i) {
         String name = prefix + ProcessHandle.current().pid() + "-" + i;
         return namespace
                 .create(name, StreamConfig.DEFAULT.withCodec(Codec.NONE))
@@ -117,37 +121,41 @@ public final class IdleStreams {
         return LogRecord.of(new byte[100]);
     }
 
-    /** Runs {@code step} for 0 to {@code count}, some at once, and waits for all; fails with the first failure. */
+    /**
+     * Runs {@code step} for each index below {@code count} with bounded parallelism, and waits for all of them. Throws
+     * the first failure.
+     */
     private static void forEach(int count, Step step) throws InterruptedException {
-        Semaphore room = new Semaphore(AT_ONCE);
+        Semaphore permits = new Semaphore(PARALLELISM);
         AtomicReference<@Nullable Throwable> failed = new AtomicReference<>();
         for (int i = 0; i < count && failed.get() == null; i++) {
-            room.acquire();
+            permits.acquire();
             step.run(i).whenComplete((done, failure) -> {
                 if (failure != null) {
                     failed.compareAndSet(null, failure);
                 }
-                room.release();
+                permits.release();
             });
         }
-        room.acquire(AT_ONCE);
+        permits.acquire(PARALLELISM);
         Throwable first = failed.get();
         if (first != null) {
-            throw new IllegalStateException("not all streams could be used: " + first.getMessage(), first);
+            throw new IllegalStateException("an operation on a stream failed: " + first.getMessage(), first);
         }
     }
 
-    /** What is done to the stream with a number. */
+    /** An asynchronous operation on the stream with the given index. */
     private interface Step {
         CompletableFuture<?> run(int i);
     }
 
-    /** Bytes in use after a collection. */
+    /** The bytes in use after a garbage collection. */
     private record Memory(long heap, long direct) {
         static Memory now() {
             MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
             memory.gc();
-            memory.gc(); // what the first one only made collectable
+            // The second collection frees objects that only became unreachable during the first.
+            memory.gc();
             return new Memory(
                     memory.getHeapMemoryUsage().getUsed(), Buffers.POOL.metric().usedDirectMemory());
         }

@@ -1,7 +1,7 @@
 /**
- * What many open streams cost: {@link io.daybook.benchmarks.streams.IdleStreams} opens them and weighs them.
+ * Measures the time and memory that many open streams cost; see {@link io.daybook.benchmarks.streams.IdleStreams}.
  *
- * <p>Uses the public API alone, as an application does. Method and figures: docs/benchmarks.md.
+ * <p>The streams are used through the public API, as in an application. The results are in docs/benchmarks.md.
  */
 @NullMarked
 package io.daybook.benchmarks.streams;

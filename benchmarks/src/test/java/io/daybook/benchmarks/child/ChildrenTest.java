@@ -40,7 +40,7 @@ final class ChildrenTest {
     }
 
     private static JavaCommand command(Class<?> main, String... words) {
-        return JavaCommand.ours(SMALL, main.getName(), List.of(words));
+        return JavaCommand.withCurrentClassPath(SMALL, main.getName(), List.of(words));
     }
 
     @Test
@@ -79,7 +79,7 @@ final class ChildrenTest {
 
             new ProcessBuilder("sh", "-c", "kill -INT " + child.pid()).start().waitFor();
 
-            assertThat(child.ended(200)).isFalse();
+            assertThat(child.waitForExit(200)).isFalse();
             assertThat(Files.readString(Path.of("/proc", Long.toString(child.pid()), "status")))
                     .as("signals that are ignored, among them number 2")
                     .containsPattern("SigIgn:\\s[0-9a-f]*[2367abef]\n");
@@ -120,14 +120,14 @@ final class ChildrenTest {
 
     @Test
     void itsOneClassFileIsEnoughForProgramsThatShareNothingWithOurs() throws Exception {
-        Path classes = EndsWithParent.copyTo(folder.resolve("classes"));
+        Path classes = ExitWithParent.copyTo(folder.resolve("classes"));
         JavaCommand alone = new JavaCommand(SMALL, classes.toString(), Endless.class.getName(), List.of());
 
         try (Children children = new Children()) {
             Child child = children.startLogged("it", alone, folder.resolve("log"));
 
             assertThat(child.exitCode()).isEqualTo(1);
-            assertThat(child.lastWords())
+            assertThat(child.lastLogLine())
                     .isEqualTo("there is no class %s on the class path".formatted(Endless.class.getName()));
         }
     }

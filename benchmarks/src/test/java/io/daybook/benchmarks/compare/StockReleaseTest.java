@@ -21,7 +21,7 @@ final class StockReleaseTest {
         Path guava = Files.createFile(folder.resolve("guava.jar"));
         Files.createFile(folder.resolve("NOTICE"));
 
-        StockRelease release = StockRelease.on(folder + "/*");
+        StockRelease release = StockRelease.fromClassPath(folder + "/*");
 
         assertThat(release.jars()).containsExactly(server, guava);
         assertThat(release.version()).isEqualTo("4.17.3");
@@ -29,7 +29,7 @@ final class StockReleaseTest {
 
     @Test
     void jarsCanBeNamedOneByOneAndMoreComeBehindThem() {
-        StockRelease release = StockRelease.on("/a/bookkeeper-server-4.16.0.jar" + File.pathSeparator + "/b/x.jar");
+        StockRelease release = StockRelease.fromClassPath("/a/bookkeeper-server-4.16.0.jar" + File.pathSeparator + "/b/x.jar");
 
         assertThat(release.version()).isEqualTo("4.16.0");
         assertThat(release.classPath(List.of(Path.of("/c/y.jar"))))
@@ -38,7 +38,7 @@ final class StockReleaseTest {
 
     @Test
     void aPathWithoutTheServerIsRefused() {
-        assertThatThrownBy(() -> StockRelease.on(folder + "/*"))
+        assertThatThrownBy(() -> StockRelease.fromClassPath(folder + "/*"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("no bookkeeper-server jar")
                 .hasMessageContaining(folder.toString());

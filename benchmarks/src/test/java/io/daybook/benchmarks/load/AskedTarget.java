@@ -44,12 +44,12 @@ final class AskedTarget implements LoadTarget {
     }
 
     @Override
-    public String logWord() {
+    public String logNoun() {
         return "ledger";
     }
 
     @Override
-    public String recordsWord() {
+    public String recordsNoun() {
         return "entries";
     }
 
@@ -75,7 +75,7 @@ final class AskedTarget implements LoadTarget {
     }
 
     @Override
-    public Following follow(String id, RecordSink sink) {
+    public Subscription follow(String id, RecordSink sink) {
         throw new UnsupportedOperationException();
     }
 
@@ -95,7 +95,7 @@ final class AskedTarget implements LoadTarget {
         }
 
         @Override
-        public void append(Payloads payloads, int number, long sequence, long token, Acks acks) {
+        public void append(Payloads payloads, int number, long sequence, long token, AppendCallback acks) {
             throw new UnsupportedOperationException();
         }
 

@@ -16,9 +16,9 @@ class ClosedLoopTest {
     private final Payloads payloads = new Payloads(64, 1);
 
     private ClosedLoop closed(int window, LoadLog... logs) {
-        List<Appending> appending = new java.util.ArrayList<>();
+        List<TrackedLog> appending = new java.util.ArrayList<>();
         for (LoadLog log : logs) {
-            appending.add(new Appending(log, appending.size()));
+            appending.add(new TrackedLog(log, appending.size()));
         }
         return new ClosedLoop(loop, appending, window, payloads, loop, gate);
     }
@@ -27,7 +27,7 @@ class ClosedLoopTest {
     void keepsItsWindowFullAndNeverMore() {
         SlowLog log = new SlowLog(loop, MILLISECOND);
         ClosedLoop closed = closed(10, log);
-        gate.measure(true);
+        gate.setMeasuring(true);
 
         closed.start();
         loop.runUntil(1000 * MILLISECOND);
@@ -73,7 +73,7 @@ class ClosedLoopTest {
 
         closed.start();
         loop.runUntil(50 * MILLISECOND);
-        gate.measure(true);
+        gate.setMeasuring(true);
         loop.runUntil(60 * MILLISECOND);
 
         assertThat(closed.lane().acknowledged()).isEqualTo(60);
@@ -87,7 +87,7 @@ class ClosedLoopTest {
         closed.start();
         loop.runUntil(15 * MILLISECOND);
 
-        gate.shut();
+        gate.close();
         loop.runUntil(19 * MILLISECOND);
         assertThat(closed.drained()).isNotDone();
         loop.runUntil(20 * MILLISECOND);
@@ -139,11 +139,11 @@ class ClosedLoopTest {
             }
 
             @Override
-            public void append(Payloads from, int number, long sequence, long token, Acks acks) {
+            public void append(Payloads from, int number, long sequence, long token, AppendCallback acks) {
                 if (++appended[0] == 1_000_000) {
-                    gate.shut();
+                    gate.close();
                 }
-                acks.done(number, sequence, token, null);
+                acks.onComplete(number, sequence, token, null);
             }
 
             @Override

@@ -14,24 +14,24 @@ class MadeLogsTest {
 
     private final AskedTarget target = new AskedTarget();
 
-    private LoadRun run(Watch watch) {
+    private LoadRun run(ProgressMonitor watch) {
         LoadPlan plan = new LoadPlan(100, 100, 0, 100, 1000, Duration.ZERO, Duration.ofSeconds(1));
         return new LoadRun(target, Servers.UNKNOWN, plan, watch, SystemClock.INSTANCE, 1);
     }
 
     /** Does {@code then} whenever somebody has waited for a while. */
-    private static Watch waiting(boolean told, Runnable then) {
-        return new Watch() {
+    private static ProgressMonitor waiting(boolean told, Runnable then) {
+        return new ProgressMonitor() {
             @Override
             public void begin(String task, String unit, long total) {}
 
             @Override
-            public void at(long done) {
+            public void onProgress(long done) {
                 then.run();
             }
 
             @Override
-            public boolean told() {
+            public boolean isCancelled() {
                 return told;
             }
         };
@@ -39,14 +39,14 @@ class MadeLogsTest {
 
     @Test
     void allAreTriedThoughSomeCannotBeRemovedAndThoseAreStillCounted() {
-        MadeLogs made = new MadeLogs(target);
+        CreatedLogs made = new CreatedLogs(target);
         for (int i = 0; i < 200; i++) {
             made.create();
         }
         target.answerAll();
         target.stuck(id -> Integer.parseInt(id) % 50 == 0);
 
-        assertThatThrownBy(() -> made.remove(Watch.NOBODY, LONG))
+        assertThatThrownBy(() -> made.remove(ProgressMonitor.NONE, LONG))
                 .isInstanceOf(RemovalException.class)
                 .hasMessage("4 of the 200 ledgers that this run made could not be removed: log 0 is stuck")
                 .hasCauseInstanceOf(IllegalStateException.class);
@@ -54,7 +54,7 @@ class MadeLogsTest {
         assertThat(target.logs()).containsExactly("0", "100", "150", "50");
         assertThat(made.count()).isEqualTo(4);
         target.stuck(id -> false);
-        made.remove(Watch.NOBODY, LONG);
+        made.remove(ProgressMonitor.NONE, LONG);
         assertThat(made.count()).isZero();
         assertThat(target.logs()).isEmpty();
     }
@@ -65,11 +65,11 @@ class MadeLogsTest {
 
         assertThatThrownBy(() -> run.create(100)).isInstanceOf(CancellationException.class);
         assertThat(target.asked()).isEqualTo(64);
-        assertThat(run.left()).isEqualTo(64);
+        assertThat(run.remainingLogs()).isEqualTo(64);
         run.removeAll(waiting(false, target::answerAll));
 
         assertThat(target.logs()).isEmpty();
-        assertThat(run.left()).isZero();
+        assertThat(run.remainingLogs()).isZero();
     }
 
     @Test
@@ -83,28 +83,28 @@ class MadeLogsTest {
                 .isInstanceOf(CompletionException.class)
                 .hasMessageContaining("no bookie for log 0");
         assertThat(target.logs()).hasSize(63);
-        assertThat(run.left()).isEqualTo(63);
-        run.removeAll(Watch.NOBODY);
+        assertThat(run.remainingLogs()).isEqualTo(63);
+        run.removeAll(ProgressMonitor.NONE);
 
         assertThat(target.logs()).isEmpty();
-        assertThat(run.left()).isZero();
+        assertThat(run.remainingLogs()).isZero();
     }
 
     @Test
     void aTargetThatNeverAnswersIsWaitedForNoLongerThanPatienceLasts() {
-        MadeLogs made = new MadeLogs(target);
+        CreatedLogs made = new CreatedLogs(target);
         made.create();
         made.create();
         target.refuse(0);
 
-        assertThatThrownBy(() -> made.remove(Watch.NOBODY, Duration.ofMillis(1)))
+        assertThatThrownBy(() -> made.remove(ProgressMonitor.NONE, Duration.ofMillis(1)))
                 .isInstanceOf(RemovalException.class)
                 .hasMessageContaining("1 of the 1 ledgers")
                 .hasMessageContaining("no answer came");
 
         target.answerAll();
         assertThat(made.count()).isEqualTo(1);
-        made.remove(Watch.NOBODY, LONG);
+        made.remove(ProgressMonitor.NONE, LONG);
         assertThat(target.logs()).isEmpty();
     }
 }

@@ -44,12 +44,12 @@ final class MemoryTarget implements LoadTarget {
     }
 
     @Override
-    public String logWord() {
+    public String logNoun() {
         return "ledger";
     }
 
     @Override
-    public String recordsWord() {
+    public String recordsNoun() {
         return "entries";
     }
 
@@ -78,12 +78,12 @@ final class MemoryTarget implements LoadTarget {
     }
 
     @Override
-    public Following follow(String id, RecordSink sink) {
+    public Subscription follow(String id, RecordSink sink) {
         loop.execute(() -> {
             MemoryLog log = logs.get(Integer.parseInt(id));
             log.follower = sink;
         });
-        return new Following() {
+        return new Subscription() {
             private final CompletableFuture<Throwable> failed = new CompletableFuture<>();
 
             @Override
@@ -138,11 +138,11 @@ final class MemoryTarget implements LoadTarget {
         }
 
         @Override
-        public void append(Payloads payloads, int number, long sequence, long token, Acks acks) {
+        public void append(Payloads payloads, int number, long sequence, long token, AppendCallback acks) {
             byte[] record = payloads.array(number, sequence);
             loop.execute(() -> {
                 if (abandoned) {
-                    acks.done(number, -1, token, new IllegalStateException("the writer is gone"));
+                    acks.onComplete(number, -1, token, new IllegalStateException("the writer is gone"));
                     return;
                 }
                 records.add(record);
@@ -151,7 +151,7 @@ final class MemoryTarget implements LoadTarget {
                 if (withTheNext) {
                     loop.schedule(PATIENCE_NANOS, () -> deliver(all));
                 }
-                acks.done(number, records.size() - 1, token, null);
+                acks.onComplete(number, records.size() - 1, token, null);
             });
         }
 

@@ -22,9 +22,9 @@ class OpenLoopTest {
     }
 
     private OpenLoop open(Pacing pacing, int outstandingMax, SlowLog... logs) {
-        List<Appending> appending = new ArrayList<>();
+        List<TrackedLog> appending = new ArrayList<>();
         for (SlowLog log : logs) {
-            appending.add(new Appending(log, appending.size()));
+            appending.add(new TrackedLog(log, appending.size()));
         }
         return new OpenLoop(loop, appending, pacing, outstandingMax, payloads, loop, gate);
     }
@@ -38,7 +38,7 @@ class OpenLoopTest {
         SlowLog first = new SlowLog(loop, MILLISECOND);
         SlowLog second = new SlowLog(loop, MILLISECOND);
         OpenLoop open = open(1000, 100, first, second);
-        gate.measure(true);
+        gate.setMeasuring(true);
 
         open.start();
         loop.runUntil(10 * SECOND - 1);
@@ -69,7 +69,7 @@ class OpenLoopTest {
         SlowLog log = new SlowLog(loop, MILLISECOND);
         log.stall(5 * SECOND, 6 * SECOND);
         OpenLoop open = open(1000, 100_000, log);
-        gate.measure(true);
+        gate.setMeasuring(true);
 
         open.start();
         loop.runUntil(10 * SECOND + 10 * MILLISECOND);
@@ -86,8 +86,8 @@ class OpenLoopTest {
     void theSameStallHardlyShowsInAClosedLoopWhichIsWhyThereIsAnOpenOne() {
         SlowLog log = new SlowLog(loop, MILLISECOND);
         log.stall(5 * SECOND, 6 * SECOND);
-        ClosedLoop closed = new ClosedLoop(loop, List.of(new Appending(log, 0)), 1, payloads, loop, gate);
-        gate.measure(true);
+        ClosedLoop closed = new ClosedLoop(loop, List.of(new TrackedLog(log, 0)), 1, payloads, loop, gate);
+        gate.setMeasuring(true);
 
         closed.start();
         loop.runUntil(10 * SECOND);
@@ -101,7 +101,7 @@ class OpenLoopTest {
         SlowLog log = new SlowLog(loop, MILLISECOND);
         log.stall(5 * SECOND, 6 * SECOND);
         OpenLoop open = open(1000, 10, log);
-        gate.measure(true);
+        gate.setMeasuring(true);
 
         open.start();
         loop.runUntil(20 * SECOND);
@@ -120,7 +120,7 @@ class OpenLoopTest {
         open.start();
         loop.runUntil(100 * MILLISECOND + 1);
 
-        gate.shut();
+        gate.close();
         loop.runUntil(109 * MILLISECOND);
         assertThat(open.drained()).isNotDone();
         loop.runUntil(120 * MILLISECOND);
@@ -137,7 +137,7 @@ class OpenLoopTest {
         open.start();
         loop.runUntil(SECOND + 500 * MILLISECOND);
 
-        gate.shut();
+        gate.close();
         loop.runUntil(3 * SECOND);
 
         assertThat(open.drained()).isDone();
@@ -189,8 +189,8 @@ class OpenLoopTest {
 
         open.start();
 
-        assertThat(open.dueNanos(open.place(0, 0))).isZero();
-        assertThat(open.dueNanos(open.place(1, 0))).isEqualTo(MILLISECOND);
-        assertThat(open.dueNanos(open.place(0, 5))).isEqualTo(10 * MILLISECOND);
+        assertThat(open.dueNanos(open.globalIndex(0, 0))).isZero();
+        assertThat(open.dueNanos(open.globalIndex(1, 0))).isEqualTo(MILLISECOND);
+        assertThat(open.dueNanos(open.globalIndex(0, 5))).isEqualTo(10 * MILLISECOND);
     }
 }

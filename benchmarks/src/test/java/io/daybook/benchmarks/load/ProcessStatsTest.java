@@ -12,7 +12,7 @@ class ProcessStatsTest {
     @Test
     @EnabledOnOs(OS.LINUX)
     void knowsThisProcess() {
-        ProcessStats stats = ProcessStats.ofThis();
+        ProcessStats stats = ProcessStats.ofCurrentProcess();
 
         assertThat(stats).isNotNull();
         assertThat(stats.cpu()).isPositive();

@@ -62,7 +62,7 @@ final class SlowLog implements LoadLog {
     }
 
     @Override
-    public void append(Payloads payloads, int number, long sequence, long token, Acks acks) {
+    public void append(Payloads payloads, int number, long sequence, long token, AppendCallback acks) {
         appended.add(sequence);
         mostOutstanding = Math.max(mostOutstanding, ++outstanding);
         long at = loop.nanos() + latencyNanos;
@@ -72,7 +72,7 @@ final class SlowLog implements LoadLog {
         loop.schedule(at - loop.nanos(), () -> {
             outstanding--;
             long position = acknowledgeTwiceAt >= 0 && sequence > acknowledgeTwiceAt ? sequence - 1 : sequence;
-            acks.done(number, position, token, sequence == failAt ? new IllegalStateException("no room") : null);
+            acks.onComplete(number, position, token, sequence == failAt ? new IllegalStateException("no room") : null);
         });
     }
 

@@ -17,25 +17,25 @@ import org.junit.jupiter.api.Timeout;
 
 class WorkloadsTest {
     /** Lets no phase end before bursts and pauses were in it, however late a busy machine is. */
-    private static final Watch UNTIL_ENOUGH = new Watch() {
+    private static final ProgressMonitor UNTIL_ENOUGH = new ProgressMonitor() {
         private static final int RECORDS = 100; // bursts have 40
 
         @Override
         public void begin(String task, String unit, long total) {}
 
         @Override
-        public void at(long done) {}
+        public void onProgress(long done) {}
 
         @Override
-        public boolean told() {
+        public boolean isCancelled() {
             return false;
         }
 
         @Override
-        public void pause(Clock clock, long nanos, CompletableFuture<Throwable> failed, LongSupplier done) {
-            Watch.super.pause(clock, nanos, failed, done);
+        public void waitFor(Clock clock, long nanos, CompletableFuture<Throwable> failed, LongSupplier done) {
+            ProgressMonitor.super.waitFor(clock, nanos, failed, done);
             while (done.getAsLong() < RECORDS) {
-                Watch.super.pause(clock, TICK_NANOS / 10, failed, done);
+                ProgressMonitor.super.waitFor(clock, TICK_NANOS / 10, failed, done);
             }
         }
     };
@@ -47,13 +47,13 @@ class WorkloadsTest {
         target.close();
     }
 
-    private LoadRun run(double rate, int logs, Watch watch) {
+    private LoadRun run(double rate, int logs, ProgressMonitor watch) {
         LoadPlan plan = new LoadPlan(100, 50, rate, logs, 100_000, Duration.ofMillis(20), Duration.ofMillis(60));
         return new LoadRun(target, Servers.UNKNOWN, plan, watch, SystemClock.INSTANCE, 1);
     }
 
     private LoadRun run(double rate, int logs) {
-        return run(rate, logs, Watch.NOBODY);
+        return run(rate, logs, ProgressMonitor.NONE);
     }
 
     @Test
@@ -62,13 +62,13 @@ class WorkloadsTest {
             LoadRun run = run(0, 3);
 
             LoadResult result = work.run(run);
-            run.removeAll(Watch.NOBODY);
+            run.removeAll(ProgressMonitor.NONE);
 
             assertThat(result.problem()).isNull();
             assertThat((Long) result.figures().get("acknowledged")).isPositive();
             assertThat(result.verified())
                     .isGreaterThanOrEqualTo((Long) result.figures().get("acknowledged"));
-            assertThat(run.left()).isZero();
+            assertThat(run.remainingLogs()).isZero();
         }
         assertThat(target.deleted()).isEqualTo(target.made());
     }
@@ -134,17 +134,17 @@ class WorkloadsTest {
 
     @Test
     void aRunThatIsToldToEndEndsAndKnowsWhatItMade() {
-        Watch impatient = new Watch() {
+        ProgressMonitor impatient = new ProgressMonitor() {
             private int looks;
 
             @Override
             public void begin(String task, String unit, long total) {}
 
             @Override
-            public void at(long done) {}
+            public void onProgress(long done) {}
 
             @Override
-            public boolean told() {
+            public boolean isCancelled() {
                 return ++looks > 0;
             }
         };
@@ -152,6 +152,6 @@ class WorkloadsTest {
         LoadRun run = new LoadRun(target, Servers.UNKNOWN, plan, impatient, SystemClock.INSTANCE, 1);
 
         assertThatThrownBy(() -> new WriteLoad().run(run)).isInstanceOf(CancellationException.class);
-        assertThat(run.left()).isEqualTo(target.made()).isPositive();
+        assertThat(run.remainingLogs()).isEqualTo(target.made()).isPositive();
     }
 }

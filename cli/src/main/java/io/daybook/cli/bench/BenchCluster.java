@@ -106,7 +106,7 @@ record BenchCluster(String uri, Servers servers, @Nullable Path directory) imple
      */
     private static void abortOnExit(LocalCluster cluster) {
         try {
-            cluster.giveUp();
+            cluster.cancelStart();
             cluster.awaitClosed(SHUTDOWN_TIMEOUT);
         } catch (InterruptedException e) {
             System.err.println("daybook: interrupted during shutdown; exiting anyway");

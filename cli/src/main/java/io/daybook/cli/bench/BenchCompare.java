@@ -190,7 +190,7 @@ final class BenchCompare implements Callable<Integer> {
             path = Path.of(home, "bookie", "target", "stock-lib", "*").toString();
         }
         try {
-            return StockRelease.on(path);
+            return StockRelease.fromClassPath(path);
         } catch (IllegalArgumentException notFound) {
             throw new CommandFailure(
                     stockClassPath == null ? ExitCode.FAILED : ExitCode.USAGE,
@@ -235,7 +235,7 @@ final class BenchCompare implements Callable<Integer> {
             Map<String, Ratio> ratios = new LinkedHashMap<>();
             for (Comparison.Row row : comparison.rows()) {
                 ratios.put(
-                        row.figure().key(), new Ratio(row.ours(), row.theirs(), row.ratio(), row.least(), row.most()));
+                        row.figure().key(), new Ratio(row.ours(), row.theirs(), row.ratio(), row.minRatio(), row.maxRatio()));
             }
             JsonOutput.print(new Summary(
                     name,
@@ -256,14 +256,14 @@ final class BenchCompare implements Callable<Integer> {
         Table<FigureRow> table = new Table<>(FigureRow.class);
         for (Comparison.Row row : comparison.rows()) {
             table.add(new FigureRow(
-                    row.figure().words(),
+                    row.figure().label(),
                     row.figure().unit(),
                     number(row.ours()),
                     number(row.theirs()),
                     ratio(row.ratio()),
-                    ratio(row.least()),
-                    ratio(row.most()),
-                    row.figure().moreIsBetter() ? "more" : "less"));
+                    ratio(row.minRatio()),
+                    ratio(row.maxRatio()),
+                    row.figure().higherIsBetter() ? "more" : "less"));
         }
         output.print(table);
     }

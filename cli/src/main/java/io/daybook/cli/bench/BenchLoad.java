@@ -216,7 +216,7 @@ abstract class BenchLoad implements Callable<Integer> {
             // Remove the progress bar before the result is printed.
             progress.close();
             report.print(output);
-            List<String> ended = cluster.servers().ended();
+            List<String> ended = cluster.servers().exitedServers();
             if (!ended.isEmpty()) {
                 System.err.printf(
                         "daybook: %s exited during the benchmark, which affects these results; the logs are deleted with the cluster%n",
@@ -333,7 +333,7 @@ abstract class BenchLoad implements Callable<Integer> {
                     plan,
                     load.replication(),
                     cluster,
-                    loaded.recordsWord(),
+                    loaded.recordsNoun(),
                     spec.root().commandLine().getParseResult());
         } catch (VerificationException mismatch) {
             throw new CommandFailure(ExitCode.PROBLEMS, String.valueOf(mismatch.getMessage()), mismatch);

@@ -1,7 +1,7 @@
 package io.daybook.cli.bench;
 
 import io.daybook.base.time.SystemClock;
-import io.daybook.benchmarks.load.Watch;
+import io.daybook.benchmarks.load.ProgressMonitor;
 import io.daybook.cli.output.Progress;
 import io.daybook.cli.support.ShutdownSignal;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Shows the progress of a benchmark on standard error, and cancels the benchmark when the process receives a shutdown
  * signal. Not thread-safe.
  */
-final class BenchProgress implements Watch, AutoCloseable {
+final class BenchProgress implements ProgressMonitor, AutoCloseable {
     private final ShutdownSignal shutdown;
 
     private @Nullable Progress progress;
@@ -26,32 +26,32 @@ final class BenchProgress implements Watch, AutoCloseable {
     }
 
     @Override
-    public void at(long done) {
+    public void onProgress(long done) {
         if (progress != null) {
             progress.reach(done);
         }
     }
 
     @Override
-    public boolean told() {
+    public boolean isCancelled() {
         return shutdown.received();
     }
 
     /** Returns a view that shows progress but ignores the shutdown signal, for cleanup that must always finish. */
-    Watch uncancellable() {
-        return new Watch() {
+    ProgressMonitor uncancellable() {
+        return new ProgressMonitor() {
             @Override
             public void begin(String task, String unit, long total) {
                 BenchProgress.this.begin(task, unit, total);
             }
 
             @Override
-            public void at(long done) {
-                BenchProgress.this.at(done);
+            public void onProgress(long done) {
+                BenchProgress.this.onProgress(done);
             }
 
             @Override
-            public boolean told() {
+            public boolean isCancelled() {
                 return false;
             }
         };

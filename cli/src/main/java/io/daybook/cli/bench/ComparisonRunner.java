@@ -102,7 +102,7 @@ final class ComparisonRunner {
         return runInDirectory("daybook", rep, directory -> {
             try (LocalCluster cluster = new LocalCluster(directory, ProgramInfo.MAIN_CLASS, bookies, SERVER_MEMORY);
                     Children clients = new Children()) {
-                shutdownActions.add(cluster::giveUp);
+                shutdownActions.add(cluster::cancelStart);
                 shutdownActions.add(clients::close);
                 cluster.start(Connection::init);
                 return measure(load -> runDaybookClient(load, cluster, clients, directory));
@@ -120,7 +120,7 @@ final class ComparisonRunner {
                             concat(tempDirectoryOption(directory), SERVER_MEMORY, BOOKKEEPER_JVM_OPTIONS));
                     StockRun run =
                             new StockRun(release, directory, concat(tempDirectoryOption(directory), CLIENT_MEMORY))) {
-                shutdownActions.add(metadata::giveUp);
+                shutdownActions.add(metadata::cancelStart);
                 shutdownActions.add(cluster::close);
                 shutdownActions.add(run::close);
                 metadata.start(Connection::init);
@@ -181,7 +181,7 @@ final class ComparisonRunner {
         System.err.printf("  reached %,d appends per second; now measuring at half that rate …%n", maxRate.longValue());
         int outstandingMax = (int) LedgerLoad.inFlightMax(options.read().client(), plan.logs(), plan.size());
         figures = client.run(plan.atRate(Math.max(1, maxRate.longValue() / 2), outstandingMax));
-        figures.put(Comparison.MOST_KEY, maxRate);
+        figures.put(Comparison.MAX_THROUGHPUT_KEY, maxRate);
         return figures;
     }
 
@@ -201,7 +201,7 @@ final class ComparisonRunner {
         arguments.addAll(List.of("--duration", load.duration().toMillis() + "ms"));
         Child client = clients.start(
                 "the client",
-                JavaCommand.ours(CLIENT_MEMORY, ProgramInfo.MAIN_CLASS, arguments),
+                JavaCommand.withCurrentClassPath(CLIENT_MEMORY, ProgramInfo.MAIN_CLASS, arguments),
                 directory.resolve("client.log"));
         Map<String, Object> figures = null;
         for (String line = client.output().readLine();
@@ -210,7 +210,7 @@ final class ComparisonRunner {
             figures = figures(line);
         }
         if (figures == null || client.exitCode() != 0) {
-            throw new IOException("the client exited without a result: " + client.lastWords());
+            throw new IOException("the client exited without a result: " + client.lastLogLine());
         }
         return figures;
     }

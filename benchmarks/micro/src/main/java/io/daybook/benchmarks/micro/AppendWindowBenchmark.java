@@ -1,7 +1,7 @@
 package io.daybook.benchmarks.micro;
 
 import io.daybook.ledger.Replication;
-import io.daybook.ledger.write.AppendDoor;
+import io.daybook.ledger.write.AppendProtocolDriver;
 import io.netty.buffer.ByteBuf;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -16,18 +16,21 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/** A writer's state machine with a full window: per operation one entry is appended, and the oldest is answered by its three bookies. */
+/**
+ * Measures the ledger writer's state machine with a full window. Each operation appends one entry, and delivers the
+ * acknowledgements of three bookies for the oldest entry.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 @Fork(
         value = 1,
         jvmArgsAppend = {
-            LoopThreads.KIND,
-            LoopThreads.CLASS,
-            LoopThreads.OPEN,
-            LoopThreads.REFLECTION,
-            LoopThreads.LEAKS
+            LoopThreads.CUSTOM_EXECUTOR,
+            LoopThreads.EXECUTOR_CLASS,
+            LoopThreads.OPEN_NIO,
+            LoopThreads.NETTY_REFLECTION,
+            LoopThreads.NO_LEAK_DETECTION
         })
 public class AppendWindowBenchmark {
     static final int GROUP = 64;
@@ -38,11 +41,11 @@ public class AppendWindowBenchmark {
     private final Object waiter = new Object();
     private final ByteBuf body = Bytes.direct(1064);
 
-    private AppendDoor writer = new AppendDoor(Replication.DEFAULT);
+    private AppendProtocolDriver writer = new AppendProtocolDriver(Replication.DEFAULT);
 
     @Setup
     public void fill() {
-        writer = new AppendDoor(Replication.DEFAULT);
+        writer = new AppendProtocolDriver(Replication.DEFAULT);
         for (int i = 1; i < window; i++) {
             writer.append(body.retain(), 1024, waiter);
         }
@@ -58,13 +61,15 @@ public class AppendWindowBenchmark {
     public long appendAndConfirm() {
         writer.append(body.retain(), 1024, waiter);
         long oldest = writer.nextEntry() - window;
-        writer.stored(0, oldest);
-        writer.stored(1, oldest);
-        writer.stored(2, oldest);
+        writer.acknowledge(0, oldest);
+        writer.acknowledge(1, oldest);
+        writer.acknowledge(2, oldest);
         return writer.acknowledged();
     }
 
-    /** As bookies answer that take groups: {@value #GROUP} entries at a time. */
+    /**
+     * Measures the same path for bookies that support group adds, which acknowledge {@value #GROUP} entries at a time.
+     */
     @Benchmark
     @OperationsPerInvocation(GROUP)
     public long appendAndConfirmGroup() {
@@ -72,13 +77,14 @@ public class AppendWindowBenchmark {
             writer.append(body.retain(), 1024, waiter);
         }
         long oldest = writer.nextEntry() - window - GROUP + 1;
-        long[] entries = new long[GROUP]; // the connection has one for each group it sent
+        // The real connection also allocates one array for each group that it sends.
+        long[] entries = new long[GROUP];
         for (int i = 0; i < GROUP; i++) {
             entries[i] = oldest + i;
         }
-        writer.stored(0, entries);
-        writer.stored(1, entries);
-        writer.stored(2, entries);
+        writer.acknowledge(0, entries);
+        writer.acknowledge(1, entries);
+        writer.acknowledge(2, entries);
         return writer.acknowledged();
     }
 }

@@ -37,37 +37,44 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bookie from frame to answer on one thread, each of its loops turned by hand and timed by itself: connection, ledgers, write cache, journal, flush and index
- * of production, over a disk that is done at once. Entries of 1 KiB, each of another ledger than the one before, in frames as one pass of a client fills them.
+ * Measures a bookie's write path, from request frame to response, on one thread. The loops are run manually and timed
+ * separately. The connection handler, ledger state, write cache, journal, flush and index are production code, and only
+ * the disk is replaced.
+ *
+ * <p>Entries are 1 KiB, go round robin to the ledgers, and arrive in full group add frames.
  */
 final class BookiePath implements ManyLedgers.Path {
-    private static final int FRAME = 57; // entries that a frame of 64 KiB holds
-    private static final int FRAMES = 4; // of one group of the journal
-    private static final int FLUSHED = 48_000; // entries of one flush
+    // The number of entries that fit in a frame of 64 KiB.
+    private static final int ENTRIES_PER_FRAME = 57;
+    private static final int FRAMES_PER_JOURNAL_GROUP = 4;
+    private static final int ENTRIES_PER_FLUSH = 48_000;
     private static final long FIRST_LEDGER = 5_000;
     private static final byte[] KEY = CodecsBenchmark.KEY;
 
     private final ByteBufAllocator buffers = PooledByteBufAllocator.DEFAULT;
-    private final HandLoop serving = new HandLoop();
-    private final HandLoop journalling = HandLoop.punctual();
-    private final HandLoop flushing = new HandLoop();
-    private final Conn conn = new Answered();
+    private final ManualLoop requestLoop = new ManualLoop();
+    private final ManualLoop journalLoop = ManualLoop.withTimers();
+    private final ManualLoop flushLoop = new ManualLoop();
+    private final Conn conn = new DiscardingConn();
     private final EntryDigest digest = EntryDigest.of(DigestType.CRC32C, Password.EMPTY);
-    private final byte[] payload = Bytes.array(ManyLedgers.PAYLOAD);
-    private final Runnable emptyCaches;
+    private final byte[] payload = Bytes.array(ManyLedgers.PAYLOAD_BYTES);
+    private final Runnable evictCpuCaches;
     private final TieredEntryStore store;
     private final ConnHandler session;
-    private final long[] written; // entries of each ledger
+    // The number of entries written to each ledger.
+    private final long[] written;
     private long frames;
-    private int next; // ledger
-    private int unflushed; // entries
+    private int nextLedger;
+    private int unflushedEntries;
 
-    /** @param index an empty folder */
-    BookiePath(int ledgers, Path index, Runnable emptyCaches) {
+    /**
+     * @param index an empty directory for the entry index
+     */
+    BookiePath(int ledgers, Path index, Runnable evictCpuCaches) {
         this.written = new long[ledgers];
-        this.emptyCaches = emptyCaches;
-        Journal journal = JournalGroupBenchmark.open(JournalConfig.in(Path.of("/journal")), journalling);
-        Loops owners = new Loops(List.of(serving));
+        this.evictCpuCaches = evictCpuCaches;
+        Journal journal = JournalGroupBenchmark.open(JournalConfig.in(Path.of("/journal")), journalLoop);
+        Loops owners = new Loops(List.of(requestLoop));
         StorageConfig config = new StorageConfig(
                 List.of(Path.of("/data")),
                 DataSize.mebibytes(160),
@@ -79,37 +86,38 @@ final class BookiePath implements ManyLedgers.Path {
         @Nullable TieredEntryStore[] opened = new TieredEntryStore[1];
         TieredEntryStore.open(
                         config,
-                        new ForgetfulDisk(),
-                        new StoreLoops(owners, flushing, owners),
+                        new DiscardingDisk(),
+                        new StoreLoops(owners, flushLoop, owners),
                         EntryIndex.rocks(index, DataSize.mebibytes(64), 256),
                         buffers,
                         failure -> {
                             throw failure;
                         },
-                        flushing,
+                        flushLoop,
                         new Metrics())
                 .thenAccept(done -> opened[0] = done);
-        turn(null);
+        runLoops(null);
         store = Objects.requireNonNull(opened[0], "the store did not open");
-        turn(store.replay(flushing).finish(() -> {
+        runLoops(store.replay(flushLoop).finish(() -> {
             JournalPosition at = journal.writtenPosition();
             return caller -> journal.release(at, caller);
         }));
         RequestDispatcher dispatcher = new RequestDispatcher(
                 owners,
-                new LedgerServices(store, journal, BookiePath::known, new WriteGate()),
+                new LedgerServices(store, journal, BookiePath::lookUpLedger, new WriteGate()),
                 ServerLimits.within(DataSize.mebibytes(64), DataSize.mebibytes(5)),
                 caller -> caller.promise(),
                 buffers);
         session = dispatcher.accept(conn);
-        for (int entries = 0; entries < ledgers; entries += FRAME) { // each is loaded and looked up once
+        for (int entries = 0; entries < ledgers; entries += ENTRIES_PER_FRAME) {
+            // Write to every ledger once, so that loading its state is not part of the measurement.
             session.onFrame(conn, frame());
-            turn(null);
+            runLoops(null);
         }
-        turn(store.flush(flushing));
+        runLoops(store.flush(flushLoop));
     }
 
-    private static Promise<LedgerLookup.@Nullable Facts> known(long ledger, Loop owner) {
+    private static Promise<LedgerLookup.@Nullable Facts> lookUpLedger(long ledger, Loop owner) {
         Promise<LedgerLookup.@Nullable Facts> facts = owner.promise();
         facts.complete(new LedgerLookup.Facts(true, true, KEY, DigestType.CRC32C));
         return facts;
@@ -117,48 +125,51 @@ final class BookiePath implements ManyLedgers.Path {
 
     @Override
     public List<String> stages() {
-        return List.of("loop", "journal", "answer", "flush");
+        return List.of("loop", "journal", "response", "flush");
     }
 
     @Override
     public long run(int entriesMin, long[] nanos) {
         long entries = 0;
-        while (entries < entriesMin || unflushed > 0) {
-            ByteBuf[] group = new ByteBuf[FRAMES];
-            for (int i = 0; i < FRAMES; i++) {
+        while (entries < entriesMin || unflushedEntries > 0) {
+            ByteBuf[] group = new ByteBuf[FRAMES_PER_JOURNAL_GROUP];
+            for (int i = 0; i < FRAMES_PER_JOURNAL_GROUP; i++) {
                 group[i] = frame();
             }
             time(nanos, 0, () -> {
                 for (ByteBuf frame : group) {
                     session.onFrame(conn, frame);
                 }
-                serving.turn();
+                requestLoop.runPending();
             });
-            time(nanos, 1, journalling::turn);
-            time(nanos, 2, serving::turn);
-            entries += FRAMES * FRAME;
-            unflushed += FRAMES * FRAME;
-            if (unflushed >= FLUSHED) {
-                time(nanos, 3, () -> turn(store.flush(flushing)));
-                unflushed = 0;
+            time(nanos, 1, journalLoop::runPending);
+            time(nanos, 2, requestLoop::runPending);
+            entries += FRAMES_PER_JOURNAL_GROUP * ENTRIES_PER_FRAME;
+            unflushedEntries += FRAMES_PER_JOURNAL_GROUP * ENTRIES_PER_FRAME;
+            if (unflushedEntries >= ENTRIES_PER_FLUSH) {
+                time(nanos, 3, () -> runLoops(store.flush(flushLoop)));
+                unflushedEntries = 0;
             }
         }
         return entries;
     }
 
     private void time(long[] nanos, int stage, Runnable work) {
-        emptyCaches.run();
-        long begun = System.nanoTime();
+        evictCpuCaches.run();
+        long startNanos = System.nanoTime();
         work.run();
-        nanos[stage] += System.nanoTime() - begun;
+        nanos[stage] += System.nanoTime() - startNanos;
     }
 
-    /** Turns all loops until {@code done} completes; null: until nothing is left to do. */
-    private void turn(@Nullable Promise<Void> done) {
+    /**
+     * Runs all loops until {@code done} completes. If {@code done} is null, runs 100 rounds, which drains all pending
+     * work.
+     */
+    private void runLoops(@Nullable Promise<Void> done) {
         for (int i = 0; i < 1_000_000 && (done == null ? i < 100 : !done.isDone()); i++) {
-            flushing.turn();
-            serving.turn();
-            journalling.turn();
+            flushLoop.runPending();
+            requestLoop.runPending();
+            journalLoop.runPending();
         }
         if (done != null) {
             done.join();
@@ -167,26 +178,26 @@ final class BookiePath implements ManyLedgers.Path {
 
     private ByteBuf frame() {
         ByteBuf group = buffers.directBuffer(64 << 10);
-        for (int i = 0; i < FRAME; i++) {
-            long entry = written[next]++;
+        for (int i = 0; i < ENTRIES_PER_FRAME; i++) {
+            long entry = written[nextLedger]++;
             group.writeInt(payload.length + digest.overhead());
             digest.packInto(
                     group,
-                    FIRST_LEDGER + next,
+                    FIRST_LEDGER + nextLedger,
                     entry,
                     entry - 1,
                     (entry + 1) * payload.length,
                     Unpooled.wrappedBuffer(payload));
-            next = (next + 1) % written.length;
+            nextLedger = (nextLedger + 1) % written.length;
         }
-        return WireV3.encode(new Request.GroupAdd(new Tag(Tag.V3, ++frames, 0), KEY, FRAME, group), buffers);
+        return WireV3.encode(new Request.GroupAdd(new Tag(Tag.V3, ++frames, 0), KEY, ENTRIES_PER_FRAME, group), buffers);
     }
 
-    /** The other side takes every answer. */
-    private final class Answered implements Conn {
+    /** A connection that discards all responses. */
+    private final class DiscardingConn implements Conn {
         @Override
         public Loop loop() {
-            return serving;
+            return requestLoop;
         }
 
         @Override
@@ -201,7 +212,7 @@ final class BookiePath implements ManyLedgers.Path {
 
         @Override
         public void send(ByteBuf head, ByteBuf body) {
-            throw new AssertionError("nothing is read here");
+            throw new AssertionError("this benchmark does not read entries");
         }
 
         @Override

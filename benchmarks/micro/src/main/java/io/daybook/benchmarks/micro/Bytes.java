@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.util.SplittableRandom;
 
-/** Payloads that do not compress. */
+/** Generates incompressible payloads. */
 final class Bytes {
     private Bytes() {}
 
@@ -14,7 +14,7 @@ final class Bytes {
         return bytes;
     }
 
-    /** Pooled direct memory, as what comes from a socket. */
+    /** Returns a payload in pooled direct memory, like data received from a socket. */
     static ByteBuf direct(int size) {
         return PooledByteBufAllocator.DEFAULT.directBuffer(size).writeBytes(array(size));
     }

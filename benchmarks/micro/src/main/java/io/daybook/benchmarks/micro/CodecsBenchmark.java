@@ -23,18 +23,18 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/** Frames of an add and of its answer, on both wire formats, encoded and decoded as connections do it. */
+/** Measures encoding and decoding of add requests and their responses, in both versions of the wire protocol. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 @Fork(
         value = 1,
         jvmArgsAppend = {
-            LoopThreads.KIND,
-            LoopThreads.CLASS,
-            LoopThreads.OPEN,
-            LoopThreads.REFLECTION,
-            LoopThreads.LEAKS
+            LoopThreads.CUSTOM_EXECUTOR,
+            LoopThreads.EXECUTOR_CLASS,
+            LoopThreads.OPEN_NIO,
+            LoopThreads.NETTY_REFLECTION,
+            LoopThreads.NO_LEAK_DETECTION
         })
 public class CodecsBenchmark {
     static final byte[] KEY = Bytes.array(20);
@@ -52,7 +52,7 @@ public class CodecsBenchmark {
     private boolean v3;
     private ResponseDecoder responses = new ResponseDecoder(true);
     private ByteBuf add = buffers.buffer(0);
-    private ByteBuf answer = buffers.buffer(0);
+    private ByteBuf response = buffers.buffer(0);
     private int end;
     private long entry;
 
@@ -61,19 +61,19 @@ public class CodecsBenchmark {
         v3 = wire.equals("V3");
         responses = new ResponseDecoder(v3);
         add.release();
-        answer.release();
+        response.release();
         add = addFrame(v3, size, buffers);
         end = add.writerIndex();
-        answer = encodeAnswer(v3, 77, 1 << 20, buffers);
+        response = encodeResponse(v3, 77, 1 << 20, buffers);
     }
 
     @TearDown
     public void release() {
         add.release();
-        answer.release();
+        response.release();
     }
 
-    /** The bytes before the body, which is sent as it is. */
+    /** Encodes only the head of the frame, because the body is sent without copying. */
     @Benchmark
     public int encodeAdd() {
         ByteBuf head = encodeAddHead(v3, ++entry, size, buffers);
@@ -92,17 +92,17 @@ public class CodecsBenchmark {
     }
 
     @Benchmark
-    public int encodeAnswer() {
-        ByteBuf frame = encodeAnswer(v3, ++entry, entry, buffers);
+    public int encodeResponse() {
+        ByteBuf frame = encodeResponse(v3, ++entry, entry, buffers);
         int bytes = frame.readableBytes();
         frame.release();
         return bytes;
     }
 
     @Benchmark
-    public Response decodeAnswer() {
-        Response decoded = responses.decode(answer.retain());
-        answer.readerIndex(0);
+    public Response decodeResponse() {
+        Response decoded = responses.decode(response.retain());
+        response.readerIndex(0);
         return decoded;
     }
 
@@ -112,7 +112,7 @@ public class CodecsBenchmark {
                 : WireV2.encodeAddHead(KEY, false, buffers);
     }
 
-    /** A whole frame in one buffer, as a bookie finds it. */
+    /** Returns a complete add frame in one buffer, as a bookie receives it. */
     static ByteBuf addFrame(boolean v3, int size, ByteBufAllocator buffers) {
         ByteBuf head = encodeAddHead(v3, 1 << 20, size, buffers);
         ByteBuf frame = buffers.directBuffer(head.readableBytes() + size).writeBytes(head);
@@ -123,9 +123,9 @@ public class CodecsBenchmark {
         return frame;
     }
 
-    static ByteBuf encodeAnswer(boolean v3, long txn, long entry, ByteBufAllocator buffers) {
+    static ByteBuf encodeResponse(boolean v3, long txn, long entry, ByteBufAllocator buffers) {
         Tag tag = v3 ? new Tag(Tag.V3, txn, 0) : Tag.V2;
-        Response answer = new Response.Add(tag, Status.OK, LEDGER, entry);
-        return v3 ? WireV3.encode(answer, buffers) : WireV2.encode(answer, buffers);
+        Response response = new Response.Add(tag, Status.OK, LEDGER, entry);
+        return v3 ? WireV3.encode(response, buffers) : WireV2.encode(response, buffers);
     }
 }

@@ -19,18 +19,18 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/** An entry packed by its writer, and verified by a reader; the bare checksum beside it for scale. */
+/** Measures adding a digest to an entry and verifying it, with a plain CRC32C computation as the baseline. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 @Fork(
         value = 1,
         jvmArgsAppend = {
-            LoopThreads.KIND,
-            LoopThreads.CLASS,
-            LoopThreads.OPEN,
-            LoopThreads.REFLECTION,
-            LoopThreads.LEAKS
+            LoopThreads.CUSTOM_EXECUTOR,
+            LoopThreads.EXECUTOR_CLASS,
+            LoopThreads.OPEN_NIO,
+            LoopThreads.NETTY_REFLECTION,
+            LoopThreads.NO_LEAK_DETECTION
         })
 public class DigestsBenchmark {
 
@@ -67,17 +67,17 @@ public class DigestsBenchmark {
 
     @Benchmark
     public int packEntry() {
-        ByteBuf made = digest.pack(7, ++entry, entry - 1, entry * size, payload.retain(), buffers);
-        int bytes = made.readableBytes();
-        made.release();
+        ByteBuf packedEntry = digest.pack(7, ++entry, entry - 1, entry * size, payload.retain(), buffers);
+        int bytes = packedEntry.readableBytes();
+        packedEntry.release();
         return bytes;
     }
 
     @Benchmark
     public long unpackEntry() {
-        var found = digest.unpack(7, 41, packed.retain());
-        long id = found.entryId();
-        found.close();
+        var unpacked = digest.unpack(7, 41, packed.retain());
+        long id = unpacked.entryId();
+        unpacked.close();
         packed.setIndex(0, end);
         return id;
     }

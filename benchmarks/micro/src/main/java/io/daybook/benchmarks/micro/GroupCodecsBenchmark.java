@@ -25,18 +25,21 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/** Group adds of {@value #GROUP} entries and their answers, as Daybook speaks to Daybook. One operation is one entry. */
+/**
+ * Measures the codecs for group adds of {@value #GROUP} entries, which Daybook clients send to Daybook bookies, and for
+ * their responses. One operation is one entry.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 @Fork(
         value = 1,
         jvmArgsAppend = {
-            LoopThreads.KIND,
-            LoopThreads.CLASS,
-            LoopThreads.OPEN,
-            LoopThreads.REFLECTION,
-            LoopThreads.LEAKS
+            LoopThreads.CUSTOM_EXECUTOR,
+            LoopThreads.EXECUTOR_CLASS,
+            LoopThreads.OPEN_NIO,
+            LoopThreads.NETTY_REFLECTION,
+            LoopThreads.NO_LEAK_DETECTION
         })
 public class GroupCodecsBenchmark {
     static final int GROUP = 64;
@@ -49,37 +52,37 @@ public class GroupCodecsBenchmark {
     private final ResponseDecoder responses = new ResponseDecoder(true);
 
     private ByteBuf add = buffers.buffer(0);
-    private ByteBuf answer = buffers.buffer(0);
+    private ByteBuf response = buffers.buffer(0);
     private int end;
 
     @Setup
     public void encode() {
         add.release();
-        answer.release();
+        response.release();
         ByteBuf entries = group(size, 0);
         add = WireV3.encode(new Request.GroupAdd(new Tag(Tag.V3, 77, 0), CodecsBenchmark.KEY, GROUP, entries), buffers);
         end = add.writerIndex();
-        answer = encoded();
+        response = responseFrame();
     }
 
     @TearDown
     public void release() {
         add.release();
-        answer.release();
+        response.release();
     }
 
-    /** The request, and a walk over its entries. */
+    /** Decodes the request and iterates over its entries. */
     @Benchmark
     @OperationsPerInvocation(GROUP)
     public long decodeAdds() {
         Request.GroupAdd decoded = (Request.GroupAdd) requests.decode(add.retain());
         ByteBuf entries = decoded.entries();
-        EntryGroup walk = new EntryGroup(entries);
+        EntryGroup iterator = new EntryGroup(entries);
         long sum = 0;
-        while (walk.next()) {
+        while (iterator.next()) {
             sum += entries.getLong(entries.readerIndex() + 8);
         }
-        walk.rewind();
+        iterator.rewind();
         decoded.release();
         add.setIndex(0, end);
         return sum;
@@ -87,8 +90,8 @@ public class GroupCodecsBenchmark {
 
     @Benchmark
     @OperationsPerInvocation(GROUP)
-    public int encodeAnswer() {
-        ByteBuf frame = encoded();
+    public int encodeResponse() {
+        ByteBuf frame = responseFrame();
         int bytes = frame.readableBytes();
         frame.release();
         return bytes;
@@ -96,18 +99,18 @@ public class GroupCodecsBenchmark {
 
     @Benchmark
     @OperationsPerInvocation(GROUP)
-    public Response decodeAnswer() {
-        Response decoded = responses.decode(answer.retain());
-        answer.readerIndex(0);
+    public Response decodeResponse() {
+        Response decoded = responses.decode(response.retain());
+        response.readerIndex(0);
         return decoded;
     }
 
-    private ByteBuf encoded() {
+    private ByteBuf responseFrame() {
         return WireV3.encode(
                 new Response.GroupAdd(new Tag(Tag.V3, 77, 0), Status.OK, AddOutcomes.all(Status.OK, GROUP)), buffers);
     }
 
-    /** Entries from {@code first} on, each of {@code size} bytes behind its length. */
+    /** Builds a group of length-prefixed entries of {@code size} bytes, with ids that start at {@code first}. */
     static ByteBuf group(int size, long first) {
         ByteBuf entries = PooledByteBufAllocator.DEFAULT.directBuffer(GROUP * (size + EntryGroup.LENGTH_SIZE));
         byte[] entry = Bytes.array(size);

@@ -14,17 +14,18 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Runs the hot paths in turns for a fixed number of short rounds, and reports the lowest time and allocation per
- * operation of each, so that other load on the machine does not change the result.
+ * Runs the hot paths alternately for a fixed number of short rounds, and reports the lowest time and allocation per
+ * operation of each path. Taking the minimum keeps other load on the machine out of the result.
  */
 final class HotPaths {
-    private static final int ROUND = 256; // operations
+    private static final int OPERATIONS_PER_ROUND = 256;
 
     private static final com.sun.management.ThreadMXBean THREADS =
             (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     private final List<Path> paths = new ArrayList<>();
-    private long sink; // keeps results alive
+    // Consumes the results, so that the JIT compiler cannot eliminate the work.
+    private long sink;
 
     private HotPaths() {}
 
@@ -40,8 +41,8 @@ final class HotPaths {
                         "-XX:+UseSerialGC",
                         // Wait for the compiler, so that a round runs the same code on a busy machine.
                         "-Xbatch",
-                        LoopThreads.OPEN,
-                        LoopThreads.REFLECTION,
+                        LoopThreads.OPEN_NIO,
+                        LoopThreads.NETTY_REFLECTION,
                         // Leak detection allocates.
                         "-Dio.netty.leakDetection.level=disabled",
                         "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
@@ -59,7 +60,7 @@ final class HotPaths {
                             fields[0], new Cost(Double.parseDouble(fields[1]), Double.parseDouble(fields[2]))));
         }
         if (process.waitFor() != 0) {
-            throw new IOException("the measuring JVM ended with status " + process.exitValue());
+            throw new IOException("the measuring JVM exited with status " + process.exitValue());
         }
         return costs;
     }
@@ -77,11 +78,11 @@ final class HotPaths {
         GroupCodecsBenchmark group = new GroupCodecsBenchmark();
         group.encode();
         add("group-add-decode", GroupCodecsBenchmark.GROUP, group::decodeAdds);
-        add("group-answer-encode", GroupCodecsBenchmark.GROUP, group::encodeAnswer);
+        add("group-response-encode", GroupCodecsBenchmark.GROUP, group::encodeResponse);
         add(
-                "group-answer-decode",
+                "group-response-decode",
                 GroupCodecsBenchmark.GROUP,
-                () -> group.decodeAnswer().status().ordinal());
+                () -> group.decodeResponse().status().ordinal());
         DigestsBenchmark digests = new DigestsBenchmark();
         digests.pack();
         add("crc32c", digests::bareCrc32c);
@@ -106,7 +107,7 @@ final class HotPaths {
         add("batch-decode", BatchBenchmark.RECORDS, () -> batch.decode().size());
         StreamAppendBenchmark streams = new StreamAppendBenchmark();
         streams.open();
-        add("stream-append", StreamAppendBenchmark.AT_ONCE, streams::append);
+        add("stream-append", StreamAppendBenchmark.APPENDS_PER_PASS, streams::append);
         addPlanted(digests);
         measure(rounds);
     }
@@ -117,11 +118,14 @@ final class HotPaths {
         codecs.encode();
         add(name + "-add-encode", codecs::encodeAdd);
         add(name + "-add-decode", codecs::decodeAdd);
-        add(name + "-answer-encode", codecs::encodeAnswer);
-        add(name + "-answer-decode", () -> codecs.decodeAnswer().status().ordinal());
+        add(name + "-response-encode", codecs::encodeResponse);
+        add(name + "-response-decode", () -> codecs.decodeResponse().status().ordinal());
     }
 
-    /** Regressions of the kind that must be noticed: a copy of each entry, and checksums again and again. */
+    /**
+     * Adds deliberate regressions, which prove that the tests' bounds detect an extra copy of each entry and repeated
+     * checksums.
+     */
     private void addPlanted(DigestsBenchmark digests) {
         CodecsBenchmark codecs = new CodecsBenchmark();
         codecs.encode();
@@ -162,7 +166,8 @@ final class HotPaths {
 
     private static final class Path {
         private final String name;
-        private final int operations; // of one call
+        // The number of operations that one call performs.
+        private final int operations;
         private final LongSupplier work;
         private double nanos = Double.MAX_VALUE;
         private double bytes = Double.MAX_VALUE;
@@ -174,17 +179,17 @@ final class HotPaths {
         }
 
         long round() {
-            int calls = Math.max(1, ROUND / operations);
+            int calls = Math.max(1, OPERATIONS_PER_ROUND / operations);
             long sum = 0;
             long allocated = THREADS.getCurrentThreadAllocatedBytes();
-            long began = SystemClock.INSTANCE.nanos();
+            long startNanos = SystemClock.INSTANCE.nanos();
             for (int i = 0; i < calls; i++) {
                 sum += work.getAsLong();
             }
-            long took = SystemClock.INSTANCE.nanos() - began;
+            long elapsedNanos = SystemClock.INSTANCE.nanos() - startNanos;
             allocated = THREADS.getCurrentThreadAllocatedBytes() - allocated;
             int all = calls * operations;
-            nanos = Math.min(nanos, (double) took / all);
+            nanos = Math.min(nanos, (double) elapsedNanos / all);
             bytes = Math.min(bytes, (double) allocated / all);
             return sum;
         }

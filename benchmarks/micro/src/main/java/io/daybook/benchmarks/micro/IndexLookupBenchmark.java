@@ -28,8 +28,9 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
 /**
- * Where does an entry stand? 200,000 runs of 60 entries, 100 ledgers, 20 files, in the index of production and in the one of the
- * simulator; then the runs of a whole range of 1 MiB.
+ * Measures lookups in the entry index, for a single entry and for a range of 1 MiB. The index holds 200,000 runs of 60
+ * consecutive entries, from 100 ledgers in 20 files. Both the RocksDB index and the simulator's heap index are
+ * measured.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -38,35 +39,36 @@ import org.openjdk.jmh.annotations.TearDown;
 public class IndexLookupBenchmark {
     private static final int FILES = 20;
     private static final int LEDGERS = 100;
-    private static final int RUNS = 100; // of each ledger in each file
-    private static final int ENTRIES = 60; // of each run
-    private static final int BLOCK = 64 << 10;
+    // The number of runs per ledger in each file.
+    private static final int RUNS = 100;
+    private static final int ENTRIES_PER_RUN = 60;
+    private static final int BLOCK_BYTES = 64 << 10;
 
     @Param({"rocks", "heap"})
     public String kind = "heap";
 
     private final SplittableRandom random = new SplittableRandom(7);
 
-    private @Nullable Path folder;
+    private @Nullable Path directory;
     private EntryIndex index = EntryIndex.heap();
 
     @Setup
     public void publish() throws IOException {
         if (kind.equals("rocks")) {
-            folder = Files.createTempDirectory("daybook-index");
-            index = EntryIndex.rocks(folder, DataSize.mebibytes(64), 256);
+            directory = Files.createTempDirectory("daybook-index");
+            index = EntryIndex.rocks(directory, DataSize.mebibytes(64), 256);
         }
         for (int file = 0; file < FILES; file++) {
             List<EntryRun> runs = new ArrayList<>();
             for (long ledger = 0; ledger < LEDGERS; ledger++) {
                 for (int run = 0; run < RUNS; run++) {
-                    long first = (long) (file * RUNS + run) * ENTRIES;
-                    long[] ids = new long[ENTRIES];
-                    for (int i = 0; i < ENTRIES; i++) {
+                    long first = (long) (file * RUNS + run) * ENTRIES_PER_RUN;
+                    long[] ids = new long[ENTRIES_PER_RUN];
+                    for (int i = 0; i < ENTRIES_PER_RUN; i++) {
                         ids[i] = first + i;
                     }
-                    long offset = (ledger * RUNS + run) * BLOCK;
-                    runs.add(new EntryRun(ledger, EntryIds.of(ids, ENTRIES), file + 1, offset, BLOCK, 32, BLOCK - 32));
+                    long offset = (ledger * RUNS + run) * BLOCK_BYTES;
+                    runs.add(new EntryRun(ledger, EntryIds.of(ids, ENTRIES_PER_RUN), file + 1, offset, BLOCK_BYTES, 32, BLOCK_BYTES - 32));
                 }
             }
             index.publish(new FileContents(file + 1, true, List.of(), runs));
@@ -76,9 +78,9 @@ public class IndexLookupBenchmark {
     @TearDown
     public void close() throws IOException {
         index.close();
-        if (folder != null) {
+        if (directory != null) {
             List<Path> all;
-            try (Stream<Path> found = Files.walk(folder)) {
+            try (Stream<Path> found = Files.walk(directory)) {
                 all = found.sorted(Comparator.reverseOrder()).toList();
             }
             for (Path each : all) {
@@ -90,12 +92,12 @@ public class IndexLookupBenchmark {
     @Benchmark
     public Object find() {
         return Objects.requireNonNull(
-                index.find(random.nextInt(LEDGERS), random.nextInt(FILES * RUNS * ENTRIES), 0, 0));
+                index.find(random.nextInt(LEDGERS), random.nextInt(FILES * RUNS * ENTRIES_PER_RUN), 0, 0));
     }
 
     @Benchmark
     public Object findRange() {
         return Objects.requireNonNull(
-                index.find(random.nextInt(LEDGERS), random.nextInt(FILES * RUNS * ENTRIES), Long.MAX_VALUE, 1 << 20));
+                index.find(random.nextInt(LEDGERS), random.nextInt(FILES * RUNS * ENTRIES_PER_RUN), Long.MAX_VALUE, 1 << 20));
     }
 }

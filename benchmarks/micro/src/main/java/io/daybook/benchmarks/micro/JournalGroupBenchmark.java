@@ -26,18 +26,21 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/** Entries made durable in groups of {@value #GROUP}, over a disk that is done at once: first the bytes alone, then the whole journal. One operation is one entry. */
+/**
+ * Measures journal writes in groups of {@value #GROUP} entries, on a disk that completes immediately. One operation is
+ * one entry.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 @Fork(
         value = 1,
         jvmArgsAppend = {
-            LoopThreads.KIND,
-            LoopThreads.CLASS,
-            LoopThreads.OPEN,
-            LoopThreads.REFLECTION,
-            LoopThreads.LEAKS
+            LoopThreads.CUSTOM_EXECUTOR,
+            LoopThreads.EXECUTOR_CLASS,
+            LoopThreads.OPEN_NIO,
+            LoopThreads.NETTY_REFLECTION,
+            LoopThreads.NO_LEAK_DETECTION
         })
 public class JournalGroupBenchmark {
     static final int GROUP = 128;
@@ -45,7 +48,7 @@ public class JournalGroupBenchmark {
     @Param("1024")
     public int size = 1024;
 
-    private final HandLoop loop = HandLoop.punctual();
+    private final ManualLoop loop = ManualLoop.withTimers();
     private final JournalConfig config = JournalConfig.in(Path.of("/journal"));
     private final JournalGroupAccess group =
             new JournalGroupAccess(config.groupSizeMax().intBytes(), loop);
@@ -74,53 +77,53 @@ public class JournalGroupBenchmark {
     @TearDown
     public void release() {
         journal.close(loop);
-        loop.turn();
+        loop.runPending();
         entry.release();
         entries.release();
     }
 
-    /** Copy, record header, checksum; then the header of the group. */
+    /** Measures only the encoding: the copy, header and checksum of each record, and the header of the group. */
     @Benchmark
     @OperationsPerInvocation(GROUP)
-    public int bytesOfAGroup() {
+    public int encodeGroup() {
         for (int i = 0; i < GROUP; i++) {
             group.add(7, ++id, entry.retain());
         }
         return group.seal();
     }
 
-    /** The way there and back: queue, group, write, sync, completion. */
+    /** Measures the full round trip: queueing, grouping, write, sync and completion callback. */
     @Benchmark
     @OperationsPerInvocation(GROUP)
     public long appendAndSync() {
         for (int i = 0; i < GROUP; i++) {
             journal.append(Kind.ENTRY, 7, ++id, entry.retain(), loop, completion);
         }
-        loop.turn();
+        loop.runPending();
         if (id % (GROUP * 1024) < GROUP) {
             journal.release(journal.writtenPosition(), loop);
-            loop.turn();
+            loop.runPending();
         }
         return durable;
     }
 
-    /** As {@link #appendAndSync}, from two group adds. */
+    /** Measures the full round trip for entries that arrive as two group adds. */
     @Benchmark
     @OperationsPerInvocation(GROUP)
     public long appendAllAndSync() {
         for (int i = 0; i < GROUP / GroupCodecsBenchmark.GROUP; i++) {
             journal.appendAll(entries.retain(), GroupCodecsBenchmark.GROUP, loop, completion);
         }
-        loop.turn();
+        loop.runPending();
         if (++groups % 1024 == 0) {
             journal.release(journal.writtenPosition(), loop);
-            loop.turn();
+            loop.runPending();
         }
         return durable;
     }
 
-    static Journal open(JournalConfig config, HandLoop loop) {
-        ForgetfulDisk disk = new ForgetfulDisk();
+    static Journal open(JournalConfig config, ManualLoop loop) {
+        DiscardingDisk disk = new DiscardingDisk();
         Journal[] opened = new Journal[1];
         JournalReplay.run(config, disk, loop, JournalGroupBenchmark::unexpected)
                 .thenCompose(replayed -> Journal.open(
@@ -135,12 +138,12 @@ public class JournalGroupBenchmark {
                         },
                         new Metrics()))
                 .thenAccept(journal -> opened[0] = journal);
-        loop.turn();
+        loop.runPending();
         return Objects.requireNonNull(opened[0], "the journal did not open");
     }
 
     private static CompletableFuture<Void> unexpected(
             JournalPosition group, Kind kind, long ledgerId, long entryId, ByteBuf payload) {
-        throw new AssertionError("an empty disk has a record");
+        throw new AssertionError("replay found a record on an empty disk");
     }
 }

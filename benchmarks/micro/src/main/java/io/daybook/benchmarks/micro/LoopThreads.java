@@ -6,22 +6,23 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads benchmarks run on: of the kind that event loops have. Netty keeps buffers in a cache of the thread only for those, so on another
- * thread each buffer would cost more than it does in production. JMH makes it by its name.
+ * An executor that runs benchmarks on the same kind of thread as event loops use. Netty has thread-local buffer caches
+ * only for such threads, so allocating a buffer on any other thread would cost more than in production. JMH
+ * instantiates this class by name.
  */
 public final class LoopThreads extends ThreadPoolExecutor {
 
-    /** What tells JMH to use it. */
-    static final String KIND = "-Djmh.executor=CUSTOM";
+    /** The JVM options that make JMH use this executor. */
+    static final String CUSTOM_EXECUTOR = "-Djmh.executor=CUSTOM";
 
-    static final String CLASS = "-Djmh.executor.class=io.daybook.benchmarks.micro.LoopThreads";
+    static final String EXECUTOR_CLASS = "-Djmh.executor.class=io.daybook.benchmarks.micro.LoopThreads";
 
-    /** As production has it; the options of the launcher. */
-    static final String OPEN = "--add-opens=java.base/java.nio=ALL-UNNAMED";
+    /** The JVM options that the launcher script sets in production. */
+    static final String OPEN_NIO = "--add-opens=java.base/java.nio=ALL-UNNAMED";
 
-    static final String LEAKS = "-Dio.netty.leakDetection.level=disabled";
+    static final String NO_LEAK_DETECTION = "-Dio.netty.leakDetection.level=disabled";
 
-    static final String REFLECTION = "-Dio.netty.tryReflectionSetAccessible=true";
+    static final String NETTY_REFLECTION = "-Dio.netty.tryReflectionSetAccessible=true";
 
     public LoopThreads(int threads, String prefix) {
         super(threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), new DefaultThreadFactory(prefix));

@@ -26,8 +26,9 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 
 /**
- * Streams with one record outstanding each, {@value #AT_ONCE} of them in a pass: every record is a batch and an entry of its own. One operation is one
- * record from the caller's append to its result; ledgers cost a promise.
+ * Measures stream appends in the worst case for batching: {@value #APPENDS_PER_PASS} streams each append one record per
+ * loop pass, so every record becomes its own batch and entry. One operation is one record, from the append call to its
+ * result. The ledger client only completes a promise.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -35,14 +36,14 @@ import org.openjdk.jmh.annotations.State;
 @Fork(
         value = 1,
         jvmArgsAppend = {
-            LoopThreads.KIND,
-            LoopThreads.CLASS,
-            LoopThreads.OPEN,
-            LoopThreads.REFLECTION,
-            LoopThreads.LEAKS
+            LoopThreads.CUSTOM_EXECUTOR,
+            LoopThreads.EXECUTOR_CLASS,
+            LoopThreads.OPEN_NIO,
+            LoopThreads.NETTY_REFLECTION,
+            LoopThreads.NO_LEAK_DETECTION
         })
 public class StreamAppendBenchmark {
-    static final int AT_ONCE = 64;
+    static final int APPENDS_PER_PASS = 64;
 
     @Param({"64", "1024"})
     public int streams = 64;
@@ -50,53 +51,54 @@ public class StreamAppendBenchmark {
     @Param("1024")
     public int size = 1024;
 
-    private final HandLoop loop = new HandLoop();
-    private final ForgetfulLedgers ledgers = new ForgetfulLedgers(loop);
+    private final ManualLoop loop = new ManualLoop();
+    private final DiscardingLedgerClient ledgers = new DiscardingLedgerClient(loop);
     private StreamWriter[] writers = new StreamWriter[0];
     private LogRecord record = LogRecord.of(new byte[0]);
-    private int turn;
-    private long told;
+    private int nextWriter;
+    private long offsetSum;
 
     @Setup
     public void open() {
         record = LogRecord.of(Bytes.array(size));
-        HeldStreams records = new HeldStreams();
+        InMemoryStreams metadata = new InMemoryStreams();
         StreamWriters factory = new StreamWriters(
-                records,
+                metadata,
                 ledgers,
-                records,
+                metadata,
                 WriterConfig.DEFAULT,
                 new Loops(List.of(loop)),
-                new Numbers(),
+                new FastEntropy(),
                 SystemClock.INSTANCE,
                 PooledByteBufAllocator.DEFAULT);
         writers = new StreamWriter[streams];
         for (int i = 0; i < streams; i++) {
             int at = i;
-            factory.open(records.create(i + 1, StreamConfig.DEFAULT.withCodec(Codec.NONE)), WriterOptions.DEFAULT)
+            factory.open(metadata.create(i + 1, StreamConfig.DEFAULT.withCodec(Codec.NONE)), WriterOptions.DEFAULT)
                     .thenAccept(writer -> writers[at] = writer);
         }
-        loop.turn();
-        for (int i = 0; i < streams; i += AT_ONCE) {
-            append(); // opens their segments
+        loop.runPending();
+        for (int i = 0; i < streams; i += APPENDS_PER_PASS) {
+            // The first append to a stream opens its segment.
+            append();
         }
     }
 
     @Benchmark
-    @OperationsPerInvocation(AT_ONCE)
+    @OperationsPerInvocation(APPENDS_PER_PASS)
     public long append() {
-        for (int i = 0; i < AT_ONCE; i++) {
-            writers[turn].append(record).thenAccept(place -> told += place.lastOffset());
-            turn = turn + 1 == streams ? 0 : turn + 1;
+        for (int i = 0; i < APPENDS_PER_PASS; i++) {
+            writers[nextWriter].append(record).thenAccept(result -> offsetSum += result.lastOffset());
+            nextWriter = nextWriter + 1 == streams ? 0 : nextWriter + 1;
         }
-        loop.turn();
+        loop.runPending();
         ledgers.acknowledge();
-        loop.turn();
-        return told;
+        loop.runPending();
+        return offsetSum;
     }
 
-    /** Numbers that only have to differ. */
-    private static final class Numbers implements Entropy {
+    /** A fast source of random numbers. The benchmark only needs them to be distinct. */
+    private static final class FastEntropy implements Entropy {
         private final SplittableRandom random = new SplittableRandom(7);
 
         @Override

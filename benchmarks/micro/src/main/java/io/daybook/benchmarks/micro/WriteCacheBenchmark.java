@@ -18,22 +18,23 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
-/** Entries put into a bookie's write cache in order, round robin over ledgers, and got back in any order. */
+/** Measures a bookie's write cache: sequential puts that go round robin to the ledgers, and random gets. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 @Fork(
         value = 1,
         jvmArgsAppend = {
-            LoopThreads.KIND,
-            LoopThreads.CLASS,
-            LoopThreads.OPEN,
-            LoopThreads.REFLECTION,
-            LoopThreads.LEAKS
+            LoopThreads.CUSTOM_EXECUTOR,
+            LoopThreads.EXECUTOR_CLASS,
+            LoopThreads.OPEN_NIO,
+            LoopThreads.NETTY_REFLECTION,
+            LoopThreads.NO_LEAK_DETECTION
         })
 public class WriteCacheBenchmark {
     private static final long CACHE_BYTES = 64 << 20;
-    private static final int KEPT = 16_384; // entries that `get` finds
+    // The number of entries in the cache that get() reads from.
+    private static final int CACHED_ENTRIES = 16_384;
 
     @Param("1024")
     public int size = 1024;
@@ -53,10 +54,10 @@ public class WriteCacheBenchmark {
     public void fill() {
         body.release();
         body = Bytes.direct(size + 36);
-        full.flushed();
-        for (int i = 0; i < KEPT; i++) {
+        full.reset();
+        for (int i = 0; i < CACHED_ENTRIES; i++) {
             if (!full.put(i % ledgers, i / ledgers, body)) {
-                throw new AssertionError("the cache has no room for entry " + i);
+                throw new AssertionError("the cache is full at entry " + i);
             }
         }
     }
@@ -70,7 +71,7 @@ public class WriteCacheBenchmark {
     public boolean put() {
         boolean fits = filling.put(next % ledgers, next / ledgers, body);
         if (!fits) {
-            filling.flushed();
+            filling.reset();
             fits = filling.put(next % ledgers, next / ledgers, body);
         }
         next++;
@@ -79,7 +80,7 @@ public class WriteCacheBenchmark {
 
     @Benchmark
     public int get() {
-        int at = random.nextInt(KEPT);
+        int at = random.nextInt(CACHED_ENTRIES);
         ByteBuf found = Objects.requireNonNull(full.get(at % ledgers, at / ledgers, buffers));
         int bytes = found.readableBytes();
         found.release();

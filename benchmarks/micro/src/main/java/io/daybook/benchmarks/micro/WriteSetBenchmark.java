@@ -12,7 +12,7 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 
-/** Where an entry's copies go, and whether a bookie has one. */
+/** Measures computing the write set of an entry, and the checks for write set membership and coverage. */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -22,31 +22,31 @@ public class WriteSetBenchmark {
     @Param({"3/3/2", "5/3/2"})
     public String replication = "3/3/2";
 
-    private Replication spread = Replication.DEFAULT;
+    private Replication parsed = Replication.DEFAULT;
     private long entry;
 
     @Setup
     public void parse() {
-        spread = Replication.parse(replication);
+        parsed = Replication.parse(replication);
     }
 
     @Benchmark
     public long slotsOfAnEntry() {
         entry++;
         long slots = 0;
-        for (int i = 0; i < spread.writeQuorum(); i++) {
-            slots |= 1L << spread.slot(entry, i);
+        for (int i = 0; i < parsed.writeQuorum(); i++) {
+            slots |= 1L << parsed.slot(entry, i);
         }
         return slots;
     }
 
     @Benchmark
     public boolean holds() {
-        return spread.holds(1, ++entry);
+        return parsed.holds(1, ++entry);
     }
 
     @Benchmark
     public boolean covers() {
-        return spread.covers(++entry & 0b11111);
+        return parsed.covers(++entry & 0b11111);
     }
 }

@@ -1,10 +1,10 @@
 /**
- * The hot paths one by one, measured with JMH: what one entry costs in time and in bytes allocated.
+ * JMH microbenchmarks, which measure the time and allocation per entry of each hot path.
  *
- * <p>{@code ./daybook bench micro} runs them; see docs/benchmarks.md. They drive production
- * classes through their public surface, and where there is none through a "door" that stands beside the class among the tests of its module. {@link
- * io.daybook.benchmarks.micro.HotPathTest} bounds their allocations in each build, and {@link
- * io.daybook.benchmarks.micro.HotPathSpeedTest} their times with {@code --all}.
+ * <p>Run them with {@code ./daybook bench micro}; see docs/benchmarks.md. They call production classes through their
+ * public methods. Package-private classes are reached through small helpers that this module places in the same
+ * package, such as {@link io.daybook.bookie.storage.WriteCacheAccess}. {@code HotPathTest} limits the allocations in
+ * every build, and {@code HotPathSpeedTest}, a benchmark test, limits the times.
  */
 @NullMarked
 package io.daybook.benchmarks.micro;

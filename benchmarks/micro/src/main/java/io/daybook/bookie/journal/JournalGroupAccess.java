@@ -5,7 +5,7 @@ import io.daybook.bookie.DurableLog;
 import io.daybook.bookie.DurableLog.Kind;
 import io.netty.buffer.ByteBuf;
 
-/** Lets benchmarks build the bytes of journal groups without a journal around them. */
+/** Gives benchmarks access to the package-private encoder of journal groups, without a running journal. */
 public final class JournalGroupAccess {
     private static final int MASK = 0x5AD7_00D5;
 
@@ -16,20 +16,24 @@ public final class JournalGroupAccess {
     private int sequence;
     private long offset = JournalFormat.FILE_HEADER;
 
-    /** For groups of up to {@code size} bytes, appended from {@code caller}. */
+    /**
+     * Creates an encoder for groups of up to {@code size} bytes, whose entries are appended from the loop
+     * {@code caller}.
+     */
     public JournalGroupAccess(int size, Loop caller) {
         this.buffer = new GroupBuffer(size);
         this.caller = caller;
     }
 
-    /** Copies one entry in. Takes {@code payload} over. */
+    /** Copies an entry into the current group, and takes ownership of {@code payload}. */
     public void add(long ledgerId, long entryId, ByteBuf payload) {
         var append = new PendingAppend(Kind.ENTRY, ledgerId, entryId, payload, caller, completion);
         buffer.add(append, sequence + buffer.records(), MASK);
-        append.releasePayload(); // as whoever tells of it does
+        // In production, the payload is released when the append's completion is reported.
+        append.releasePayload();
     }
 
-    /** Ends the group; returns how many bytes would be written. */
+    /** Finishes the current group, and returns the number of bytes that would be written. */
     public int seal() {
         JournalPosition at = new JournalPosition(1, offset);
         int first = sequence;

@@ -4,7 +4,10 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import org.jspecify.annotations.Nullable;
 
-/** Lets benchmarks fill a write cache, look into it, and begin anew when it is full, as a loop's shard of the store does. */
+/**
+ * Gives benchmarks access to the package-private write cache, which they fill, read and reset like a shard of the entry
+ * store does.
+ */
 public final class WriteCacheAccess {
     private final ChunkPool pool;
     private WriteCache cache;
@@ -14,18 +17,18 @@ public final class WriteCacheAccess {
         cache = new WriteCache(pool);
     }
 
-    /** Copies {@code body}, which is borrowed, in; false if there is no room. */
+    /** Copies an entry into the cache, and returns false if the cache is full. Borrows {@code body}. */
     public boolean put(long ledgerId, long entryId, ByteBuf body) {
         return cache.put(ledgerId, entryId, body);
     }
 
-    /** A copy of an entry, or null. */
+    /** Returns a copy of an entry, or null if the entry is not in the cache. */
     public @Nullable ByteBuf get(long ledgerId, long entryId, ByteBufAllocator buffers) {
         return cache.copy(ledgerId, entryId, buffers);
     }
 
-    /** Drops all, as after a flush. */
-    public void flushed() {
+    /** Empties the cache, as happens after a flush. */
+    public void reset() {
         cache.recycle();
         cache = new WriteCache(pool);
     }

@@ -10,8 +10,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Bounds the time of each hot path, as a multiple of one checksum of 1 KiB that is computed in turns with it on the same
- * thread. Each bound is about three times the usual value.
+ * Limits the time of each hot path, as a multiple of the time for one checksum of 1 KiB that is measured alternately on
+ * the same thread. Each limit is about three times the usual value.
  */
 @Tag("benchmark")
 final class HotPathSpeedTest {
@@ -26,15 +26,15 @@ final class HotPathSpeedTest {
     @CsvSource({
         "v2-add-encode, 8",
         "v2-add-decode, 5",
-        "v2-answer-encode, 8",
-        "v2-answer-decode, 3",
+        "v2-response-encode, 8",
+        "v2-response-decode, 3",
         "v3-add-encode, 14",
         "v3-add-decode, 14",
-        "v3-answer-encode, 14",
-        "v3-answer-decode, 9",
+        "v3-response-encode, 14",
+        "v3-response-decode, 9",
         "group-add-decode, 1",
-        "group-answer-encode, 0.5",
-        "group-answer-decode, 0.5",
+        "group-response-encode, 0.5",
+        "group-response-decode, 0.5",
         "pack, 12",
         "unpack, 10",
         "append-window, 6",
@@ -51,7 +51,7 @@ final class HotPathSpeedTest {
     }
 
     @Test
-    void v3CostsFewTimesWhatV2Costs() {
+    void v3IsAtMostAFewTimesSlowerThanV2() {
         assertThat(costs.get("v3-add-decode").nanos()
                         / costs.get("v2-add-decode").nanos())
                 .isLessThanOrEqualTo(10);
@@ -61,7 +61,7 @@ final class HotPathSpeedTest {
     }
 
     @Test
-    void workAsLongAsTwentyChecksumsWouldBeSeen() {
+    void detectsTwentyExtraChecksums() {
         assertThat(inChecksums("planted-checksums")).isGreaterThan(14);
     }
 

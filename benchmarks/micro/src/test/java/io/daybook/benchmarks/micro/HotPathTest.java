@@ -21,15 +21,15 @@ final class HotPathTest {
     @CsvSource({
         "v2-add-encode, 32",
         "v2-add-decode, 96",
-        "v2-answer-encode, 64",
-        "v2-answer-decode, 128",
+        "v2-response-encode, 64",
+        "v2-response-decode, 128",
         "v3-add-encode, 96",
         "v3-add-decode, 160",
-        "v3-answer-encode, 128",
-        "v3-answer-decode, 128",
+        "v3-response-encode, 128",
+        "v3-response-decode, 128",
         "group-add-decode, 8",
-        "group-answer-encode, 8",
-        "group-answer-decode, 8",
+        "group-response-encode, 8",
+        "group-response-decode, 8",
         "pack, 32",
         "unpack, 320",
         "append-window, 96",
@@ -46,7 +46,7 @@ final class HotPathTest {
     }
 
     @Test
-    void aCopyOfEachEntryWouldBeSeen() {
+    void detectsAnExtraCopyOfEachEntry() {
         assertThat(costs.get("planted-copy").bytes()).isGreaterThan(160);
     }
 }

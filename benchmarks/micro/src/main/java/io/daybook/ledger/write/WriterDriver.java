@@ -39,32 +39,33 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets benchmarks drive the writers of one loop, as applications do, without bookies: the groups that would be sent are kept, and the benchmark says when
- * they are answered.
+ * Lets benchmarks use the ledger writers of one loop like an application does, but without bookies. Group adds are
+ * queued instead of sent, and the benchmark decides when they are acknowledged.
  */
-public final class WriterDoor {
+public final class WriterDriver {
     private static final int BOOKIES = 3;
 
     private final List<BookieId> bookies = new ArrayList<>();
-    private final List<ArrayDeque<Sent>> sent = new ArrayList<>(); // by bookie, oldest first
-    private final ClientLoop home;
+    // The unacknowledged groups of each bookie, oldest first.
+    private final List<ArrayDeque<SentGroup>> sent = new ArrayList<>();
+    private final ClientLoop clientLoop;
 
-    private record Sent(int count, Bookies.AddListener listener) {}
+    private record SentGroup(int count, Bookies.AddListener listener) {}
 
-    public WriterDoor(Loop loop) {
+    public WriterDriver(Loop loop) {
         for (int i = 0; i < BOOKIES; i++) {
             bookies.add(new BookieId("b" + i));
             sent.add(new ArrayDeque<>());
         }
-        MetaStore none = (MetaStore) Proxy.newProxyInstance(
+        MetaStore unusedStore = (MetaStore) Proxy.newProxyInstance(
                 MetaStore.class.getClassLoader(), new Class<?>[] {MetaStore.class}, (proxy, method, arguments) -> {
-                    throw new AssertionError("no benchmark changes metadata");
+                    throw new AssertionError("this benchmark must not access metadata");
                 });
-        home = new ClientLoop(
+        clientLoop = new ClientLoop(
                 loop,
-                new ClientLoop.Connections(new Kept(), () -> {}),
+                new ClientLoop.Connections(new QueueingBookies(), () -> {}),
                 new LedgerMetadataStore(
-                        none, new ClusterLayout("/ledgers", LedgerTree.HIERARCHICAL, null), new SecureEntropy()),
+                        unusedStore, new ClusterLayout("/ledgers", LedgerTree.HIERARCHICAL, null), new SecureEntropy()),
                 ClientConfig.DEFAULT,
                 new EntryLimit(ClientConfig.DEFAULT, () -> Membership.UNKNOWN),
                 new RandomPlacement(new SecureEntropy()),
@@ -75,17 +76,20 @@ public final class WriterDoor {
                 RecoveryLimits.DEFAULT);
     }
 
-    /** A writer of a new ledger. */
+    /** Returns a writer for a new ledger. */
     public LedgerWriter open(long ledger) {
-        LedgerMetadata record = LedgerMetadata.open(
+        LedgerMetadata metadata = LedgerMetadata.open(
                 new Replication(BOOKIES, BOOKIES, 2), DigestType.CRC32C, Password.EMPTY, bookies, 0, 1, Map.of());
         return QuorumWriter.open(
-                new NewLedger(new LedgerId(ledger), new Versioned<>(record, 0)), LedgerOptions.DEFAULT, home);
+                new NewLedger(new LedgerId(ledger), new Versioned<>(metadata, 0)), LedgerOptions.DEFAULT, clientLoop);
     }
 
-    /** The bookie of this number says that it has the entries of the oldest group it was sent; how many these are, 0 if there is none. */
-    public int stored(int bookie) {
-        @Nullable Sent group = sent.get(bookie).poll();
+    /**
+     * Acknowledges the oldest pending group of the bookie with the given index. Returns the number of entries in that
+     * group, or 0 if no group is pending.
+     */
+    public int acknowledgeOldestGroup(int bookie) {
+        @Nullable SentGroup group = sent.get(bookie).poll();
         if (group == null) {
             return 0;
         }
@@ -93,34 +97,36 @@ public final class WriterDoor {
         return group.count;
     }
 
-    private final class Kept implements Bookies {
+    private final class QueueingBookies implements Bookies {
         @Override
         public void add(BookieId bookie, Request.GroupAdd group, Duration timeout, Bookies.AddListener listener) {
-            sent.get(bookies.indexOf(bookie)).add(new Sent(group.count(), listener));
+            sent.get(bookies.indexOf(bookie)).add(new SentGroup(group.count(), listener));
             group.release();
         }
 
         @Override
         public long outstandingBytes(BookieId bookie) {
-            return 0; // nobody lags
+            // No bookie ever falls behind.
+            return 0;
         }
 
         @Override
         public <R extends Response> Promise<R> call(
-                BookieId bookie, Request request, Class<R> answer, Duration timeout) {
+                BookieId bookie, Request request, Class<R> responseType, Duration timeout) {
             request.release();
-            return home.loop().promise(); // an announcement: nobody waits for its answer
+            // This is an explicit LAC (last add confirmed) update. The writer does not wait for its response.
+            return clientLoop.loop().promise();
         }
 
         @Override
         public <R extends Response> Promise<Traced<R>> callTraced(
-                BookieId bookie, Request request, Class<R> answer, Duration timeout) {
-            throw new AssertionError("no benchmark defers");
+                BookieId bookie, Request request, Class<R> responseType, Duration timeout) {
+            throw new AssertionError("this benchmark does not use deferred sync");
         }
 
         @Override
         public Promise<Response.Force> force(BookieId bookie, long ledgerId, int connection, Duration timeout) {
-            throw new AssertionError("no benchmark defers");
+            throw new AssertionError("this benchmark does not use deferred sync");
         }
     }
 }

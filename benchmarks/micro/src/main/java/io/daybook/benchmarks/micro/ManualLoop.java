@@ -7,31 +7,36 @@ import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 
-/** A loop turned by hand, on the thread that turns it. Timers never fire, as a benchmark ends before, unless it is {@link #punctual}. */
-final class HandLoop implements Loop {
-    private final boolean punctual;
+/**
+ * A loop that runs its tasks on the calling thread when {@link #runPending} is called. Timers never fire, unless the
+ * loop was created by {@link #withTimers}.
+ */
+final class ManualLoop implements Loop {
+    private final boolean timersEnabled;
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final ArrayDeque<Runnable> afterPass = new ArrayDeque<>();
-    private final PriorityQueue<Due> timers = new PriorityQueue<>(Comparator.comparingLong(Due::nanos));
+    private final PriorityQueue<ScheduledTask> timers = new PriorityQueue<>(Comparator.comparingLong(ScheduledTask::nanos));
 
-    private record Due(long nanos, Runnable task) {}
+    private record ScheduledTask(long nanos, Runnable task) {}
 
-    HandLoop() {
+    ManualLoop() {
         this(false);
     }
 
-    private HandLoop(boolean punctual) {
-        this.punctual = punctual;
+    private ManualLoop(boolean timersEnabled) { this.timersEnabled = timersEnabled;
     }
 
-    /** A loop whose timers fire with the first turn after they are due: a journal makes its files ready by them. */
-    static HandLoop punctual() {
-        return new HandLoop(true);
+    /**
+     * Returns a loop whose timers fire in the first {@link #runPending} call after they are due. The journal needs
+     * timers to prepare its files.
+     */
+    static ManualLoop withTimers() {
+        return new ManualLoop(true);
     }
 
-    /** Runs all there is to run, and what comes of it. */
-    void turn() {
-        for (Due due = timers.peek(); due != null && due.nanos() <= clock().nanos(); due = timers.peek()) {
+    /** Runs all due timers and queued tasks, including any tasks that they queue. */
+    void runPending() {
+        for (ScheduledTask due = timers.peek(); due != null && due.nanos() <= clock().nanos(); due = timers.peek()) {
             timers.remove();
             tasks.add(due.task());
         }
@@ -47,7 +52,7 @@ final class HandLoop implements Loop {
 
     @Override
     public String name() {
-        return "hand";
+        return "manual";
     }
 
     @Override
@@ -62,10 +67,10 @@ final class HandLoop implements Loop {
 
     @Override
     public Timer schedule(long delayNanos, Runnable task) {
-        if (!punctual) {
+        if (!timersEnabled) {
             return () -> {};
         }
-        Due due = new Due(clock().nanos() + delayNanos, task);
+        ScheduledTask due = new ScheduledTask(clock().nanos() + delayNanos, task);
         timers.add(due);
         return () -> timers.remove(due);
     }

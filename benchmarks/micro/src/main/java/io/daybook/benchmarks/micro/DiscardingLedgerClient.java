@@ -19,27 +19,31 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Ledgers that keep nothing and acknowledge when they are told to, in order: what a benchmark of streams writes to. One thread. */
-final class ForgetfulLedgers implements LedgerClient {
+/**
+ * A ledger client for stream benchmarks. It discards all entries, and acknowledges them in order when
+ * {@link #acknowledge} is called. Not thread-safe.
+ */
+final class DiscardingLedgerClient implements LedgerClient {
     private final Loop loop;
-    private final ArrayDeque<Ledger> unanswered = new ArrayDeque<>(); // one for each entry, oldest first
-    private long made;
+    // The ledger of each unacknowledged entry, oldest entry first.
+    private final ArrayDeque<Ledger> unacknowledged = new ArrayDeque<>();
+    private long nextLedgerId;
 
-    ForgetfulLedgers(Loop loop) {
+    DiscardingLedgerClient(Loop loop) {
         this.loop = loop;
     }
 
-    /** Acknowledges all that was appended up to now. */
+    /** Acknowledges all entries appended so far. */
     void acknowledge() {
-        for (int left = unanswered.size(); left > 0; left--) {
-            unanswered.remove().acknowledge();
+        for (int left = unacknowledged.size(); left > 0; left--) {
+            unacknowledged.remove().acknowledge();
         }
     }
 
     @Override
     public CompletableFuture<LedgerWriter> create(LedgerOptions options) {
         Promise<LedgerWriter> created = loop.promise();
-        created.complete(new Ledger(new LedgerId(made++), options));
+        created.complete(new Ledger(new LedgerId(nextLedgerId++), options));
         return created;
     }
 
@@ -137,7 +141,7 @@ final class ForgetfulLedgers implements LedgerClient {
             pushed++;
             Promise<Long> waiter = loop.promise();
             waiters.add(waiter);
-            unanswered.add(this);
+            unacknowledged.add(this);
             return waiter;
         }
 

@@ -14,20 +14,20 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Records of streams on the heap, and one process that owns them all. One thread. */
-final class HeldStreams implements StreamMetadataStore, Ownership {
-    private final Map<StreamId, Versioned<StreamMetadata>> records = new HashMap<>();
+/** An in-memory store of stream metadata, in which the current process owns every stream. Not thread-safe. */
+final class InMemoryStreams implements StreamMetadataStore, Ownership {
+    private final Map<StreamId, Versioned<StreamMetadata>> metadata = new HashMap<>();
 
-    /** A stream that nobody wrote to. */
+    /** Creates an empty stream. */
     StreamId create(long number, StreamConfig config) {
         StreamId id = new StreamId(number);
-        records.put(id, new Versioned<>(StreamMetadata.created(id, "s" + number, config, 0), 0));
+        metadata.put(id, new Versioned<>(StreamMetadata.created(id, "s" + number, config, 0), 0));
         return id;
     }
 
     @Override
     public Promise<@Nullable Versioned<StreamMetadata>> read(StreamId stream, Loop loop) {
-        return done(loop, records.get(stream));
+        return completed(loop, metadata.get(stream));
     }
 
     @Override
@@ -38,8 +38,8 @@ final class HeldStreams implements StreamMetadataStore, Ownership {
     @Override
     public Promise<Versioned<StreamMetadata>> replace(StreamMetadata next, int expectedVersion, Loop loop) {
         Versioned<StreamMetadata> now = new Versioned<>(next, expectedVersion + 1);
-        records.put(next.id(), now);
-        return done(loop, now);
+        metadata.put(next.id(), now);
+        return completed(loop, now);
     }
 
     @Override
@@ -64,7 +64,7 @@ final class HeldStreams implements StreamMetadataStore, Ownership {
 
     @Override
     public Promise<Boolean> isLive(StreamOwner owner, StreamId stream, Loop loop) {
-        return done(loop, true);
+        return completed(loop, true);
     }
 
     @Override
@@ -72,7 +72,7 @@ final class HeldStreams implements StreamMetadataStore, Ownership {
         return () -> {};
     }
 
-    private static <T> Promise<T> done(Loop loop, T value) {
+    private static <T> Promise<T> completed(Loop loop, T value) {
         Promise<T> promise = loop.promise();
         promise.complete(value);
         return promise;

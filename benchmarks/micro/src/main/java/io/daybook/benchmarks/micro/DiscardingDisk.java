@@ -11,17 +11,20 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A disk that is done at once and keeps names and sizes, no bytes: what is left of a benchmark over it is the code above. */
-final class ForgetfulDisk implements Disk {
-    private static final long ROOM = 1L << 50;
+/**
+ * A disk that completes every operation immediately, and stores file names and sizes but no data. A benchmark that uses
+ * it measures only the code above the disk.
+ */
+final class DiscardingDisk implements Disk {
+    private static final long CAPACITY_BYTES = 1L << 50;
 
     private final TreeMap<Path, File> files = new TreeMap<>();
 
     @Override
     public Promise<DiskFile> create(Path file, Access access, Loop owner) {
-        File made = new File(file, owner);
-        files.put(file, made);
-        return done(owner, made);
+        File created = new File(file, owner);
+        files.put(file, created);
+        return completed(owner, created);
     }
 
     @Override
@@ -32,7 +35,7 @@ final class ForgetfulDisk implements Disk {
             none.completeExceptionally(new NoSuchFileException(file.toString()));
             return none;
         }
-        return done(owner, found);
+        return completed(owner, found);
     }
 
     @Override
@@ -41,18 +44,18 @@ final class ForgetfulDisk implements Disk {
         if (moved != null) {
             files.put(to, moved);
         }
-        return done(caller, null);
+        return completed(caller, null);
     }
 
     @Override
     public Promise<Void> delete(Path file, Loop caller) {
         files.remove(file);
-        return done(caller, null);
+        return completed(caller, null);
     }
 
     @Override
     public Promise<Void> createDirectories(Path directory, Loop caller) {
-        return done(caller, null);
+        return completed(caller, null);
     }
 
     @Override
@@ -62,20 +65,20 @@ final class ForgetfulDisk implements Disk {
                 .map(path -> path.getFileName().toString())
                 .sorted()
                 .toList();
-        return done(caller, names);
+        return completed(caller, names);
     }
 
     @Override
     public Promise<Void> syncDirectory(Path directory, Loop caller) {
-        return done(caller, null);
+        return completed(caller, null);
     }
 
     @Override
     public Promise<Space> space(Path directory, Loop caller) {
-        return done(caller, new Space(ROOM, ROOM));
+        return completed(caller, new Space(CAPACITY_BYTES, CAPACITY_BYTES));
     }
 
-    private static <T> Promise<T> done(Loop loop, @Nullable T value) {
+    private static <T> Promise<T> completed(Loop loop, @Nullable T value) {
         Promise<T> promise = loop.promise();
         promise.complete(value);
         return promise;
@@ -105,41 +108,41 @@ final class ForgetfulDisk implements Disk {
         public Promise<Void> write(long position, ByteBuf data) {
             size = Math.max(size, position + data.readableBytes());
             data.release();
-            return done(owner, null);
+            return completed(owner, null);
         }
 
         @Override
         public Promise<Integer> read(long position, int length, ByteBuf into) {
             int bytes = (int) Math.max(0, Math.min(length, size - position));
             into.writeZero(bytes);
-            return done(owner, bytes);
+            return completed(owner, bytes);
         }
 
         @Override
         public Promise<Void> sync() {
-            return done(owner, null);
+            return completed(owner, null);
         }
 
         @Override
         public Promise<Void> truncate(long to) {
             size = to;
-            return done(owner, null);
+            return completed(owner, null);
         }
 
         @Override
         public Promise<Long> size() {
-            return done(owner, size);
+            return completed(owner, size);
         }
 
         @Override
         public Promise<Void> preallocate(long to) {
             size = Math.max(size, to);
-            return done(owner, null);
+            return completed(owner, null);
         }
 
         @Override
         public Promise<Void> close() {
-            return done(owner, null);
+            return completed(owner, null);
         }
     }
 }

@@ -16,10 +16,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Lets benchmarks drive a writer's state machine as {@link QuorumWriter} drives it, without bookies: what it wants sent is counted, and the
- * benchmark answers for them.
+ * Lets benchmarks drive the writer's state machine like {@link QuorumWriter} does, but without bookies. Add requests
+ * are only counted, and the benchmark supplies the responses.
  */
-public final class AppendDoor {
+public final class AppendProtocolDriver {
     private static final LedgerId LEDGER = new LedgerId(7);
     private static final long BOOKIE_BUDGET = 64 << 20;
 
@@ -29,28 +29,28 @@ public final class AppendDoor {
     private long sent;
     private long acknowledged;
 
-    public AppendDoor(Replication replication) {
+    public AppendProtocolDriver(Replication replication) {
         for (int slot = 0; slot < replication.ensemble(); slot++) {
             bookies.add(new BookieId("b" + slot));
         }
         LedgerMetadata created =
                 LedgerMetadata.open(replication, DigestType.CRC32C, Password.EMPTY, bookies, 0, 1, Map.of());
         protocol =
-                new AppendProtocol<>(LEDGER, created, 0, 32, BOOKIE_BUDGET, new Counted(), DecisionTrace.none(LEDGER));
+                new AppendProtocol<>(LEDGER, created, 0, 32, BOOKIE_BUDGET, new CountingEffects(), DecisionTrace.none(LEDGER));
     }
 
-    /** Sends the next entry. Takes {@code body} over. */
+    /** Appends the next entry, and takes ownership of {@code body}. */
     public void append(ByteBuf body, int payloadBytes, Object waiter) {
         protocol.append(body, payloadBytes, waiter);
     }
 
-    /** The bookie at {@code slot} says that it has {@code entry}. */
-    public void stored(int slot, long entry) {
-        stored(slot, new long[] {entry});
+    /** Delivers an acknowledgement of {@code entry} from the bookie at {@code slot} in the ensemble. */
+    public void acknowledge(int slot, long entry) {
+        acknowledge(slot, new long[] {entry});
     }
 
-    /** The bookie at {@code slot} says that it has {@code entries}. */
-    public void stored(int slot, long[] entries) {
+    /** Delivers an acknowledgement of {@code entries} from the bookie at {@code slot} in the ensemble. */
+    public void acknowledge(int slot, long[] entries) {
         protocol.onAddReplies(bookies.get(slot), slot, 0, entries, 0, entries.length, Status.OK, null);
     }
 
@@ -58,22 +58,22 @@ public final class AppendDoor {
         return protocol.nextEntry();
     }
 
-    /** Adds the bookies were sent so far, over all copies. */
+    /** Returns the total number of adds sent to all bookies. */
     public long sent() {
         return sent;
     }
 
-    /** Appends that succeeded so far. */
+    /** Returns the number of appends that have succeeded. */
     public long acknowledged() {
         return acknowledged;
     }
 
-    /** Drops what is pending and releases its bytes. */
+    /** Abandons the pending appends and releases their buffers. */
     public void close() {
         protocol.abandon("the benchmark is over");
     }
 
-    private final class Counted implements AppendEffects<Object> {
+    private final class CountingEffects implements AppendEffects<Object> {
         @Override
         public void send(BookieId bookie, int slot, int tenure, long entry, ByteBuf body) {
             sent++;
@@ -86,14 +86,15 @@ public final class AppendDoor {
 
         @Override
         public long outstandingBytes(BookieId bookie) {
-            return 0; // nobody lags
+            // No bookie ever falls behind.
+            return 0;
         }
 
         @Override
-        public void failed(Object waiter, LedgerException why) {}
+        public void failed(Object waiter, LedgerException reason) {}
 
         @Override
-        public void ended(WriterFailure why) {}
+        public void ended(WriterFailure reason) {}
 
         @Override
         public void compareAndSet(LedgerMetadata next, int version) {
@@ -106,17 +107,17 @@ public final class AppendDoor {
         }
 
         @Override
-        public void bookieFailed(BookieId bookie, String why) {
+        public void bookieFailed(BookieId bookie, String reason) {
             throw unexpected();
         }
 
         @Override
-        public void retrySlot(int slot, int tenure, long pauseNanos) {
+        public void retrySlot(int slot, int tenure, long backoffNanos) {
             throw unexpected();
         }
 
         @Override
-        public void retryChange(long pauseNanos) {
+        public void retryChange(long backoffNanos) {
             throw unexpected();
         }
 
@@ -131,7 +132,7 @@ public final class AppendDoor {
         }
 
         private AssertionError unexpected() {
-            return new AssertionError("no bookie of a benchmark ever fails");
+            return new AssertionError("bookies never fail in a benchmark");
         }
     }
 }
