@@ -24,7 +24,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** The decoders of this module. */
+/** The fuzz targets for the decoders in this module. */
 public final class StreamTargets implements Targets {
 
     @Override
@@ -54,7 +54,7 @@ public final class StreamTargets implements Targets {
         return all;
     }
 
-    /** A page of a record that names it. */
+    /** Decodes the input as a page of segments that stream metadata refers to. */
     private static void page(byte[] input) {
         SegmentPage page = StreamMetadataFormat.page(input);
         StreamRecord record = StreamRecord.newBuilder()

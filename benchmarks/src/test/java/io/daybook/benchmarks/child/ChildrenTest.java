@@ -20,7 +20,7 @@ final class ChildrenTest {
     @TempDir
     private Path folder;
 
-    /** Says its words, and runs until it is told to end. */
+    /** Prints its arguments and runs until it is stopped. */
     public static final class Endless {
         public static void main(String[] words) throws InterruptedException {
             Runtime.getRuntime().addShutdownHook(new Thread(() -> {
@@ -32,7 +32,7 @@ final class ChildrenTest {
         }
     }
 
-    /** Ends by itself, and not well. */
+    /** Exits with an exception. */
     public static final class Failing {
         public static void main(String[] words) {
             throw new IllegalStateException("no " + words[0]);
@@ -44,7 +44,7 @@ final class ChildrenTest {
     }
 
     @Test
-    void theyEndInAnOrderlyWayAndAreGoneThen() throws Exception {
+    void stopsChildrenGracefullyAndWaitsForTheirExit() throws Exception {
         try (Children children = new Children()) {
             Child child = children.start("it", command(Endless.class, "a", "b c"), folder.resolve("log"));
             assertThat(child.output().readLine()).isEqualTo("ready a b c");
@@ -64,7 +64,7 @@ final class ChildrenTest {
     }
 
     @Test
-    void theyHaveTheirNativeLibrariesWhereThisProcessHasThem() {
+    void childrenInheritTheNativeLibraryPaths() {
         assertThat(command(Endless.class).line())
                 .contains(
                         "-Djava.library.path=" + System.getProperty("java.library.path"),
@@ -72,7 +72,7 @@ final class ChildrenTest {
     }
 
     @Test
-    void theyLeaveCtrlCToTheirParent() throws Exception {
+    void childrenIgnoreCtrlC() throws Exception {
         try (Children children = new Children()) {
             Child child = children.start("it", command(Endless.class), folder.resolve("log"));
             assertThat(child.output().readLine()).isEqualTo("ready ");
@@ -87,7 +87,7 @@ final class ChildrenTest {
     }
 
     @Test
-    void noneStartsOnceTheyAreClosed() {
+    void cannotStartAChildAfterClose() {
         Children children = new Children();
         children.close();
 
@@ -97,7 +97,7 @@ final class ChildrenTest {
     }
 
     @Test
-    void whatAProgramThrowsEndsItAndStandsInItsLog() throws Exception {
+    void anUncaughtExceptionEndsTheChildAndIsLogged() throws Exception {
         try (Children children = new Children()) {
             Child child = children.start("it", command(Failing.class, "luck"), folder.resolve("log"));
 
@@ -107,7 +107,7 @@ final class ChildrenTest {
     }
 
     @Test
-    void itEndsAtOnceWhenItsInputDoesAsItDoesWhenItsParentIsKilled() throws Exception {
+    void childExitsWhenItsStandardInputCloses() throws Exception {
         Process process = new ProcessBuilder(command(Endless.class).line())
                 .redirectOutput(folder.resolve("out").toFile())
                 .start();
@@ -119,7 +119,7 @@ final class ChildrenTest {
     }
 
     @Test
-    void itsOneClassFileIsEnoughForProgramsThatShareNothingWithOurs() throws Exception {
+    void exitWithParentNeedsOnlyItsOwnClassFile() throws Exception {
         Path classes = ExitWithParent.copyTo(folder.resolve("classes"));
         JavaCommand alone = new JavaCommand(SMALL, classes.toString(), Endless.class.getName(), List.of());
 

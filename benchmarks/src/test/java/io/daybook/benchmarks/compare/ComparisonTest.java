@@ -11,7 +11,7 @@ final class ComparisonTest {
     private final Comparison comparison = new Comparison();
 
     @Test
-    void tellsTheMedianOfEachSideAndTheMedianAndExtremesOfTheRatiosPairByPair() {
+    void reportsMediansAndTheRangeOfPerPairRatios() {
         comparison.add(Map.of("entriesPerS", 400L), Map.of("entriesPerS", 100L));
         comparison.add(Map.of("entriesPerS", 300L), Map.of("entriesPerS", 50L));
         comparison.add(Map.of("entriesPerS", 500L), Map.of("entriesPerS", 100L));
@@ -20,7 +20,7 @@ final class ComparisonTest {
     }
 
     @Test
-    void anEvenNumberOfPairsHasItsMedianBetweenTheMiddleTwo() {
+    void medianOfAnEvenCountAveragesTheMiddleValues() {
         comparison.add(Map.of("P50us", 1.0), Map.of("P50us", 2.0));
         comparison.add(Map.of("P50us", 3.0), Map.of("P50us", 2.0));
 
@@ -36,14 +36,14 @@ final class ComparisonTest {
     }
 
     @Test
-    void aZeroIsNoFigureToDivideBy() {
+    void omitsAFigureThatIsZero() {
         comparison.add(Map.of("entriesPerS", 100L), Map.of("entriesPerS", 0L));
 
         assertThat(comparison.rows()).isEmpty();
     }
 
     @Test
-    void withoutRunsThereIsNothingToTell() {
+    void hasNoRowsWithoutRuns() {
         assertThat(comparison.rows()).isEmpty();
         assertThat(comparison.pairs()).isZero();
     }

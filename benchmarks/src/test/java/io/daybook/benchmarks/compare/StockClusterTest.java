@@ -24,7 +24,8 @@ final class StockClusterTest {
     @Test
     void startsNothingOnceItIsClosed() {
         try (StockCluster cluster = cluster()) {
-            cluster.close(); // as a process does that is told to end
+            // This happens when the process is interrupted during startup.
+            cluster.close();
 
             assertThatThrownBy(() -> cluster.start(URI, 2, Map.of()))
                     .isInstanceOf(IOException.class)
@@ -34,7 +35,7 @@ final class StockClusterTest {
     }
 
     @Test
-    void tellsTheLastWordsOfABookieThatDidNotStartAndEndsTheOthers() {
+    void reportsTheLastLogLineOfAFailedBookieAndStopsTheOthers() {
         StockCluster cluster = cluster();
         List<ProcessHandle> started;
         try (cluster) {

@@ -16,7 +16,7 @@ final class StockReleaseTest {
     private Path folder;
 
     @Test
-    void aStarMeansAllJarsOfAFolder() throws IOException {
+    void wildcardExpandsToAllJarsInADirectory() throws IOException {
         Path server = Files.createFile(folder.resolve("bookkeeper-server-4.17.3.jar"));
         Path guava = Files.createFile(folder.resolve("guava.jar"));
         Files.createFile(folder.resolve("NOTICE"));
@@ -28,7 +28,7 @@ final class StockReleaseTest {
     }
 
     @Test
-    void jarsCanBeNamedOneByOneAndMoreComeBehindThem() {
+    void extraClassPathEntriesFollowTheListedJars() {
         StockRelease release = StockRelease.fromClassPath("/a/bookkeeper-server-4.16.0.jar" + File.pathSeparator + "/b/x.jar");
 
         assertThat(release.version()).isEqualTo("4.16.0");
@@ -45,7 +45,7 @@ final class StockReleaseTest {
     }
 
     @Test
-    void figuresOfTheDriverKeepTheirKind() {
+    void parsesDriverFiguresAsIntegersOrDecimals() {
         assertThat(StockRun.figures("result entries=12 P50us=3.5"))
                 .containsEntry("entries", 12L)
                 .containsEntry("P50us", 3.5);

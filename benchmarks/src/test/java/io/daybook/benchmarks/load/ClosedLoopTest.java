@@ -24,7 +24,7 @@ class ClosedLoopTest {
     }
 
     @Test
-    void keepsItsWindowFullAndNeverMore() {
+    void keepsExactlyTheWindowInFlight() {
         SlowLog log = new SlowLog(loop, MILLISECOND);
         ClosedLoop closed = closed(10, log);
         gate.setMeasuring(true);
@@ -39,7 +39,7 @@ class ClosedLoopTest {
     }
 
     @Test
-    void goesRoundItsLogs() {
+    void appendsToLogsRoundRobin() {
         SlowLog first = new SlowLog(loop, MILLISECOND);
         SlowLog second = new SlowLog(loop, MILLISECOND);
         SlowLog third = new SlowLog(loop, MILLISECOND);
@@ -67,7 +67,7 @@ class ClosedLoopTest {
     }
 
     @Test
-    void countsNoLatencyBeforeItIsToMeasure() {
+    void recordsNoLatencyBeforeTheMeasurementStarts() {
         SlowLog log = new SlowLog(loop, MILLISECOND);
         ClosedLoop closed = closed(1, log);
 
@@ -81,7 +81,7 @@ class ClosedLoopTest {
     }
 
     @Test
-    void isDrainedWhenTheGateIsShutAndTheLastAppendHasEnded() {
+    void drainsAfterTheGateClosesAndTheLastAppendCompletes() {
         SlowLog log = new SlowLog(loop, 10 * MILLISECOND);
         ClosedLoop closed = closed(4, log);
         closed.start();
@@ -98,7 +98,7 @@ class ClosedLoopTest {
     }
 
     @Test
-    void stopsAtTheFirstFailureAndTellsIt() {
+    void stopsAtTheFirstFailureAndReportsIt() {
         SlowLog log = new SlowLog(loop, MILLISECOND);
         log.failAt(20);
         ClosedLoop closed = closed(4, log);
@@ -112,7 +112,7 @@ class ClosedLoopTest {
     }
 
     @Test
-    void aPositionThatIsGivenTwiceEndsTheRun() {
+    void aDuplicatePositionFailsTheRun() {
         SlowLog log = new SlowLog(loop, MILLISECOND);
         log.acknowledgeTwiceAt(7);
 
@@ -125,7 +125,7 @@ class ClosedLoopTest {
     }
 
     @Test
-    void needsNoStackForAppendsThatAreAcknowledgedAtOnce() {
+    void doesNotRecurseOnSynchronousAcknowledgements() {
         long[] appended = new long[1];
         LoadLog instant = new LoadLog() {
             @Override

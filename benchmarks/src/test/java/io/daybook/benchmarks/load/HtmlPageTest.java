@@ -34,7 +34,7 @@ class HtmlPageTest {
     }
 
     @Test
-    void needsNothingFromAnywhereElse() {
+    void referencesNoExternalResources() {
         String text = page(histogram()).text();
 
         assertThat(text)
@@ -51,7 +51,7 @@ class HtmlPageTest {
     }
 
     @Test
-    void drawsOneLinePerCurveThatRises() throws Exception {
+    void drawsOneRisingLinePerHistogram() throws Exception {
         String text = page(histogram()).text();
         String svg = text.substring(text.indexOf("<svg"), text.indexOf("</svg>") + 6);
         var lines = DocumentBuilderFactory.newInstance()
@@ -79,7 +79,7 @@ class HtmlPageTest {
     }
 
     @Test
-    void drawsNothingWhereNothingWasTimed() {
+    void drawsNoChartWithoutLatencies() {
         assertThat(page(Latencies.histogram()).text()).doesNotContain("<svg");
     }
 }

@@ -11,22 +11,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Logs in memory, on a thread of their own; what is read from them can be tampered with. */
+/** A target that keeps logs in memory on its own thread. Tests can tamper with the records that readers receive. */
 final class MemoryTarget implements LoadTarget {
     private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final ThreadLoop loop = ThreadLoop.start("memory", SystemClock.INSTANCE);
-    private final List<MemoryLog> logs = new ArrayList<>(); // the loop, as is everything in them
+    // The logs and their contents are accessed only on the loop.
+    private final List<MemoryLog> logs = new ArrayList<>();
     private final List<String> deleted = new ArrayList<>();
     private UnaryOperator<List<byte[]>> tamper = UnaryOperator.identity();
     private volatile boolean withTheNext;
 
-    /** What readers get of each log instead of what was written. */
+    /** Sets a function that transforms the records of each log before readers receive them. */
     void tamper(UnaryOperator<List<byte[]>> with) {
         tamper = with;
     }
 
-    /** Whether followers get each record with the one after it only, or a good while later. */
+    /** Sets whether tailing readers receive a record only together with the next one, or else after a long delay. */
     void deliverWithTheNext(boolean on) {
         withTheNext = on;
     }

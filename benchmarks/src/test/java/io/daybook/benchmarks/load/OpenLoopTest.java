@@ -34,7 +34,7 @@ class OpenLoopTest {
     }
 
     @Test
-    void appendsAtItsRateRoundItsLogs() {
+    void appendsRoundRobinAtTheGivenRate() {
         SlowLog first = new SlowLog(loop, MILLISECOND);
         SlowLog second = new SlowLog(loop, MILLISECOND);
         OpenLoop open = open(1000, 100, first, second);
@@ -51,7 +51,7 @@ class OpenLoopTest {
     }
 
     @Test
-    void holdsBackWhatIsDueUntilEachLogHasHadItsFirstAppend() {
+    void limitsAppendsInFlightUntilEachLogHasHadItsFirst() {
         SlowLog[] logs =
                 Stream.generate(() -> new SlowLog(loop, SECOND)).limit(100).toArray(SlowLog[]::new);
         OpenLoop open = open(1000, 100_000, logs);
@@ -77,13 +77,13 @@ class OpenLoopTest {
         Histogram seen = latencies(open);
         assertThat(seen.getTotalCount()).isBetween(10_000L, 10_010L);
         assertThat(seen.getValueAtPercentile(50)).isBetween(MILLISECOND, 2 * MILLISECOND);
-        // a tenth of all appends waited, and they waited evenly between nothing and a second
+        // A tenth of all appends were delayed, by times that are spread evenly between zero and one second.
         assertThat(seen.getValueAtPercentile(95)).isBetween(480 * MILLISECOND, 520 * MILLISECOND);
         assertThat(seen.getValueAtPercentile(99)).isBetween(880 * MILLISECOND, 920 * MILLISECOND);
     }
 
     @Test
-    void theSameStallHardlyShowsInAClosedLoopWhichIsWhyThereIsAnOpenOne() {
+    void aClosedLoopHidesTheSameStall() {
         SlowLog log = new SlowLog(loop, MILLISECOND);
         log.stall(5 * SECOND, 6 * SECOND);
         ClosedLoop closed = new ClosedLoop(loop, List.of(new TrackedLog(log, 0)), 1, payloads, loop, gate);
@@ -97,7 +97,7 @@ class OpenLoopTest {
     }
 
     @Test
-    void whatIsDueWhileTheWindowIsFullWaitsOnTheClock() {
+    void waitingForAFullWindowCountsAsLatency() {
         SlowLog log = new SlowLog(loop, MILLISECOND);
         log.stall(5 * SECOND, 6 * SECOND);
         OpenLoop open = open(1000, 10, log);
@@ -108,13 +108,14 @@ class OpenLoopTest {
 
         assertThat(log.mostOutstanding()).isEqualTo(10);
         assertThat(open.sent()).as("nothing is left out").isBetween(19_999L, 20_001L);
-        // 1000 of 20,000 were due in the stall; after it ten go out per millisecond until the backlog is gone
+        // 1,000 of 20,000 appends were due during the stall. Afterwards, ten are sent per millisecond until the backlog
+        // is gone.
         assertThat(latencies(open).getValueAtPercentile(99)).isGreaterThan(800 * MILLISECOND);
         assertThat(latencies(open).getMaxValue()).isGreaterThan(980 * MILLISECOND);
     }
 
     @Test
-    void isDrainedWhenTheGateIsShutAndTheLastAppendHasEnded() {
+    void drainsAfterTheGateClosesAndTheLastAppendCompletes() {
         SlowLog log = new SlowLog(loop, 10 * MILLISECOND);
         OpenLoop open = open(1000, 100, log);
         open.start();
@@ -130,7 +131,7 @@ class OpenLoopTest {
     }
 
     @Test
-    void isDrainedEvenIfTheGateIsShutWhileItWaitsForRoom() {
+    void drainsIfTheGateClosesWhileTheWindowIsFull() {
         SlowLog log = new SlowLog(loop, MILLISECOND);
         log.stall(SECOND, 2 * SECOND);
         OpenLoop open = open(1000, 5, log);
@@ -145,10 +146,11 @@ class OpenLoopTest {
     }
 
     @Test
-    void pausesAfterEachBurstWhenEachLogHasHadEquallyMany() {
+    void eachBurstGivesAllLogsTheSameNumberOfAppends() {
         SlowLog first = new SlowLog(loop, MILLISECOND);
         SlowLog second = new SlowLog(loop, MILLISECOND);
-        OpenLoop open = open(Pacing.pausing(1000, 2), 100, first, second); // 20 appends, then 50 ms without
+        // Bursts of 20 appends alternate with pauses of 50 ms.
+        OpenLoop open = open(Pacing.pausing(1000, 2), 100, first, second);
 
         open.start();
         loop.runUntil(19 * MILLISECOND);
@@ -166,7 +168,7 @@ class OpenLoopTest {
     }
 
     @Test
-    void pausesAfterEveryAppendOfALogAtARateSoLowThatTheyAreFarApart() {
+    void atALowRateEachBurstHasOneAppendPerLog() {
         OpenLoop open =
                 open(Pacing.pausing(2, 3), 100, new SlowLog(loop, 1), new SlowLog(loop, 1), new SlowLog(loop, 1));
 
@@ -175,14 +177,14 @@ class OpenLoopTest {
     }
 
     @Test
-    void withoutPausesNoAppendIsTheLastForAWhile() {
+    void aSteadyScheduleHasNoAppendBeforeAPause() {
         OpenLoop open = open(1000, 100, new SlowLog(loop, 1));
 
         assertThat(LongStream.range(0, 100).noneMatch(open::beforePause)).isTrue();
     }
 
     @Test
-    void saysWhenARecordOfALogWasDue() {
+    void computesTheScheduledTimeOfALogsRecord() {
         SlowLog first = new SlowLog(loop, MILLISECOND);
         SlowLog second = new SlowLog(loop, MILLISECOND);
         OpenLoop open = open(1000, 100, first, second);

@@ -11,7 +11,7 @@ class ProcessStatsTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void knowsThisProcess() {
+    void readsTheCurrentProcess() {
         ProcessStats stats = ProcessStats.ofCurrentProcess();
 
         assertThat(stats).isNotNull();
@@ -22,7 +22,7 @@ class ProcessStatsTest {
     }
 
     @Test
-    void knowsNothingOfNobodyOrOfAProcessThatIsGone() throws Exception {
+    void returnsNullForNoProcessesOrAnExitedProcess() throws Exception {
         Process gone = new ProcessBuilder("true").start();
         gone.waitFor();
 

@@ -6,7 +6,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** A log that acknowledges each append after a fixed time, except that nothing is acknowledged during a stall. Virtual time, one thread. */
+/**
+ * A log that acknowledges each append after a fixed delay in virtual time, but acknowledges nothing during a stall. Not
+ * thread-safe.
+ */
 final class SlowLog implements LoadLog {
     static final long MILLISECOND = 1_000_000;
 
@@ -34,7 +37,7 @@ final class SlowLog implements LoadLog {
         failAt = sequence;
     }
 
-    /** Gives the position of this record to the one after it as well. */
+    /** Makes the log acknowledge this record and the next one with the same position. */
     void acknowledgeTwiceAt(long sequence) {
         acknowledgeTwiceAt = sequence;
     }

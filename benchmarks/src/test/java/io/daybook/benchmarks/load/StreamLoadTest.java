@@ -36,7 +36,7 @@ final class StreamLoadTest {
     }
 
     @Test
-    void aStreamThatCannotBeRemovedEitherIsToldWithTheFirstFailure() {
+    void aFailedCleanupIsReportedWithTheOriginalFailure() {
         IllegalStateException undeleted = new IllegalStateException("planted: no stream can be removed");
         StreamLoad load = load(name -> CompletableFuture.failedFuture(undeleted));
 
@@ -50,7 +50,7 @@ final class StreamLoadTest {
     }
 
     @Test
-    void aStreamIsRemovedOnlyWhenItsWriterHasEndedAndMakesNoMoreLedgers() {
+    void deletesAStreamOnlyAfterItsWriterHasClosed() {
         CompletableFuture<Void> ended = new CompletableFuture<>();
         StreamWriter writer = fake(StreamWriter.class, (self, method, arguments) -> {
             assertThat(method.getName()).isEqualTo("close");

@@ -22,7 +22,7 @@ class VerifierTest {
     }
 
     @Test
-    void findsNothingWhereEveryRecordCameOnceInOrder() {
+    void acceptsRecordsThatArriveOnceInOrder() {
         deliverTo(100_000);
         verifier.end(100_000, 100_000);
 
@@ -32,7 +32,7 @@ class VerifierTest {
     }
 
     @Test
-    void whatWasInFlightMayBeThereOrNot() {
+    void unacknowledgedRecordsAreOptional() {
         deliverTo(10);
         verifier.end(8, 12);
 
@@ -40,7 +40,7 @@ class VerifierTest {
     }
 
     @Test
-    void namesARecordThatIsLost() {
+    void reportsALostRecord() {
         deliverTo(10);
         deliver(10, 11);
         deliver(11, 12);
@@ -50,7 +50,7 @@ class VerifierTest {
     }
 
     @Test
-    void namesAllOfSeveralThatAreLost() {
+    void reportsARangeOfLostRecords() {
         deliverTo(10);
         deliver(10, 15);
 
@@ -68,7 +68,7 @@ class VerifierTest {
     }
 
     @Test
-    void noticesMoreThanWasAppended() {
+    void reportsMoreRecordsThanWereAppended() {
         deliverTo(10);
         verifier.end(9, 9);
 
@@ -76,15 +76,15 @@ class VerifierTest {
     }
 
     @Test
-    void namesARecordThatCameTwice() {
+    void reportsADuplicateRecord() {
         deliverTo(10);
         deliver(10, 9);
 
-        assertThat(verifier.firstProblem()).isEqualTo("ledger 12, position 10: record 9 came again or too late");
+        assertThat(verifier.firstProblem()).isEqualTo("ledger 12, position 10: record 9 is duplicated or out of order");
     }
 
     @Test
-    void namesRecordsThatChangedPlaces() {
+    void reportsSwappedRecords() {
         deliverTo(10);
         deliver(10, 11);
         deliver(11, 10);
@@ -95,7 +95,7 @@ class VerifierTest {
     }
 
     @Test
-    void namesARecordOfWhichAnySingleByteChanged() {
+    void reportsAnyChangedByte() {
         for (int i = 0; i < payloads.size(); i++) {
             Verifier each = new Verifier("ledger 12", LOG, payloads);
             byte[] damaged = payloads.array(LOG, 0);
@@ -108,7 +108,7 @@ class VerifierTest {
     }
 
     @Test
-    void namesARecordThatIsShorterOrLonger() {
+    void reportsARecordOfTheWrongSize() {
         byte[] record = payloads.array(LOG, 0);
 
         verifier.record(0, ByteBuffer.wrap(record, 0, 99));
@@ -118,22 +118,22 @@ class VerifierTest {
     }
 
     @Test
-    void namesARecordOfAnotherLog() {
+    void reportsARecordOfAnotherLog() {
         deliverTo(10);
         verifier.record(10, ByteBuffer.wrap(payloads.array(LOG + 1, 10)));
 
-        assertThat(verifier.firstProblem()).contains("position 10", "no record of this log");
+        assertThat(verifier.firstProblem()).contains("position 10", "does not belong to this log");
     }
 
     @Test
-    void namesARecordThatIsDeliveredUnderAnotherPosition() {
+    void reportsAWrongPosition() {
         deliver(1, 0);
 
         assertThat(verifier.firstProblem()).isEqualTo("ledger 12: record 0 was delivered as position 1");
     }
 
     @Test
-    void recordsAreTheSameInBothForms() {
+    void arrayAndBufferPayloadsAreEqual() {
         var buffer = io.netty.buffer.Unpooled.buffer(100);
         payloads.write(LOG, 123_456, buffer);
 

@@ -6,7 +6,7 @@ import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 
-/** A loop whose time passes only when a test lets it. One thread. */
+/** A loop with a virtual clock that only the test advances. Not thread-safe. */
 final class VirtualLoop implements Loop, Clock {
     private final ArrayDeque<Runnable> ready = new ArrayDeque<>();
     private final PriorityQueue<Timed> timed =
@@ -17,7 +17,7 @@ final class VirtualLoop implements Loop, Clock {
 
     private record Timed(long atNanos, long number, Runnable task) {}
 
-    /** Runs everything up to {@code endNanos}, which is the time then. */
+    /** Runs all tasks that are due up to {@code endNanos}, and advances the clock to that time. */
     void runUntil(long endNanos) {
         while (true) {
             Runnable next = ready.poll();

@@ -16,9 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 class WorkloadsTest {
-    /** Lets no phase end before bursts and pauses were in it, however late a busy machine is. */
+    /** Extends each phase until it has included bursts and pauses, so that the tests also pass on a busy machine. */
     private static final ProgressMonitor UNTIL_ENOUGH = new ProgressMonitor() {
-        private static final int RECORDS = 100; // bursts have 40
+        // One burst has 40 records.
+        private static final int RECORDS = 100;
 
         @Override
         public void begin(String task, String unit, long total) {}
@@ -57,7 +58,7 @@ class WorkloadsTest {
     }
 
     @Test
-    void everyWorkloadVerifiesEverythingItWroteAndRemovesWhatItMade() {
+    void everyWorkloadVerifiesItsRecordsAndDeletesItsLogs() {
         for (Workload work : List.of(new WriteLoad(), new ReadLoad(), new MixedLoad(), new RecoveryLoad())) {
             LoadRun run = run(0, 3);
 
@@ -74,7 +75,7 @@ class WorkloadsTest {
     }
 
     @Test
-    void aPacedWriteKeepsItsRateAndTellsLatencies() {
+    void aPacedWriteKeepsItsRateAndReportsLatencies() {
         LoadResult result = new WriteLoad().run(run(2000, 2));
 
         assertThat((Long) result.figures().get("entries")).isPositive();
@@ -98,8 +99,9 @@ class WorkloadsTest {
 
     @Test
     @Timeout(value = 2, unit = TimeUnit.MINUTES)
-    void aTailTimesTheLastRecordBeforeEachPauseWithoutAnotherThatCouldBringIt() {
-        target.deliverWithTheNext(true); // as a system does whose readers learn of a record with the one after it
+    void tailMeasuresTheLastRecordBeforeEachPauseSeparately() {
+        // This imitates a system whose readers learn of a record only when the next one is appended.
+        target.deliverWithTheNext(true);
 
         LoadResult late = new TailLoad().run(run(2000, 1, UNTIL_ENOUGH));
         target.deliverWithTheNext(false);
@@ -114,7 +116,7 @@ class WorkloadsTest {
     }
 
     @Test
-    void aRecordThatIsLostOrDamagedIsAProblemOfTheResult() {
+    void theResultReportsLostOrDamagedRecords() {
         target.tamper(records -> {
             records.remove(records.size() / 2);
             return records;
@@ -133,7 +135,7 @@ class WorkloadsTest {
     }
 
     @Test
-    void aRunThatIsToldToEndEndsAndKnowsWhatItMade() {
+    void aCancelledRunStopsAndStillTracksItsLogs() {
         ProgressMonitor impatient = new ProgressMonitor() {
             private int looks;
 

@@ -1,4 +1,7 @@
-/** Tests of the load driver: its loops in virtual time, its workloads on a target in memory that can be made to lie. */
+/**
+ * Tests of the load generator. The loops run in virtual time, and the workloads run on an in-memory target that can
+ * return wrong data.
+ */
 @NullMarked
 package io.daybook.benchmarks.load;
 

@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Batches under fuzz, with and without compression, of records and of control. */
+/** The fuzz targets for data batches and control batches, with and without compression. */
 public final class BatchTargets {
     private static final int CLAIM_BYTES = 25;
     private static final BatchStamp STAMP = new BatchStamp(77, 3, 7, 0, false, 10, 0, 0);
@@ -47,7 +47,9 @@ public final class BatchTargets {
                         .allocatingUpTo(2L * RecordFormat.BODY_BYTES_MAX));
     }
 
-    /** What a client claims of a body, and the body. */
+    /**
+     * Returns seed inputs, each consisting of the properties that a client declares for an encoded body, and that body.
+     */
     private static List<byte[]> encoded() {
         List<byte[]> samples = new ArrayList<>();
         for (Codec codec : Codec.values()) {
@@ -82,7 +84,8 @@ public final class BatchTargets {
         EncodedRecords records = EncodedRecords.checked(
                 new EncodedBody(codec, bytes, crc, count, plainLength, firstTxid, lastTxid), 1 << 20);
         long content = 0;
-        for (LogRecord record : records) { // what passed can be read
+        for (LogRecord record : records) {
+            // Every record that passed validation must be readable.
             content += record.contentBytes();
         }
         if (content != records.contentBytes()) {
@@ -135,7 +138,7 @@ public final class BatchTargets {
         }
     }
 
-    /** Both checksums, and the length of the body. */
+    /** Repairs both checksums and the body length, so that a mutated input gets past those checks. */
     private static byte[] seal(byte[] input) {
         ByteBuf entry = Unpooled.wrappedBuffer(input);
         if (input.length >= RecordFormat.HEADER_BYTES) {

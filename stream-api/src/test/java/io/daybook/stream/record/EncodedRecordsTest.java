@@ -42,7 +42,7 @@ class EncodedRecordsTest {
 
     @ParameterizedTest
     @EnumSource(Codec.class)
-    void whatIsEncodedPassesTheCheckAndIsStoredByteForByte(Codec codec) {
+    void encodedRecordsPassValidationAndAreStoredUnchanged(Codec codec) {
         for (boolean txids : new boolean[] {false, true}) {
             List<LogRecord> records = records(300, txids);
             EncodedBody sent = EncodedRecords.encode(records, codec).body();
@@ -67,9 +67,9 @@ class EncodedRecordsTest {
         }
     }
 
-    /** Nothing passes that a reader could not read, and nothing is refused that it could. */
+    /** Validation must accept exactly those bodies that a reader can decode. */
     @Test
-    void refusesExactlyWhatAReaderRefuses() {
+    void rejectsExactlyTheBodiesThatAReaderRejects() {
         int refusals = 0;
         int changes = 0;
         for (boolean txids : new boolean[] {false, true}) {
@@ -131,7 +131,7 @@ class EncodedRecordsTest {
 
     @ParameterizedTest
     @EnumSource(Codec.class)
-    void refusesFalseClaims(Codec codec) {
+    void rejectsWrongDeclaredProperties(Codec codec) {
         EncodedBody body = EncodedRecords.encode(records(100, false), codec).body();
 
         for (int plainLength : new int[] {-1, 0, 1, body.plainLength() - 1, body.plainLength() + 1, MANY}) {
@@ -154,7 +154,7 @@ class EncodedRecordsTest {
     }
 
     @Test
-    void aSmallBodyThatIsHugeOnceDecompressedIsRefusedByItsClaim() {
+    void rejectsADecompressionBombByItsDeclaredLength() {
         for (Codec codec : new Codec[] {Codec.LZ4, Codec.ZSTD}) {
             EncodedBody bomb = EncodedRecords.encode(List.of(LogRecord.of(new byte[9 << 20])), codec)
                     .body();

@@ -110,7 +110,7 @@ class RecordBatchTest {
     }
 
     @Test
-    void noBatchSurvivesBeingCutAnywhere() {
+    void rejectsABatchTruncatedAtAnyByte() {
         GOLDEN.forEach((name, bytes) -> {
             for (int length = 1; length < bytes.length; length++) {
                 ByteBuf cut = Unpooled.copiedBuffer(bytes, 0, length);
@@ -123,7 +123,7 @@ class RecordBatchTest {
     }
 
     @Test
-    void noBitOfABatchCanBeChangedUnnoticed() {
+    void detectsEveryFlippedBit() {
         GOLDEN.forEach((name, bytes) -> {
             for (int bit = 0; bit < bytes.length * 8; bit++) {
                 byte[] damaged = bytes.clone();
@@ -138,7 +138,7 @@ class RecordBatchTest {
     }
 
     @Test
-    void refusesAnUnknownVersionWhoseHeaderIsWhole() {
+    void rejectsAnUnknownVersionWithAnIntactHeader() {
         ByteBuf entry = Unpooled.copiedBuffer(GOLDEN.get("data-plain"));
         entry.setByte(2, 2);
         entry.setInt(8, RecordFormat.headerCrc(entry, 100));
@@ -174,7 +174,7 @@ class RecordBatchTest {
     }
 
     @Test
-    void anyBodyIsReadOrRefusedWhateverItsBytes() {
+    void arbitraryBodyBytesAreEitherDecodedOrRejected() {
         byte[] whole = GOLDEN.get("data-txids");
         for (int at = 100; at < whole.length; at++) {
             for (int value : new int[] {0, 1, 0x7F, 0x80, 0xFF}) {

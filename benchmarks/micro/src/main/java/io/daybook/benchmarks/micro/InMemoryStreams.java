@@ -72,7 +72,7 @@ final class InMemoryStreams implements StreamMetadataStore, Ownership {
         return () -> {};
     }
 
-    private static <T> Promise<T> completed(Loop loop, T value) {
+    private static <T> Promise<T> completed(Loop loop, @Nullable T value) {
         Promise<T> promise = loop.promise();
         promise.complete(value);
         return promise;

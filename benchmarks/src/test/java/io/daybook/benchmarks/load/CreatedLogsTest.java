@@ -9,18 +9,18 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
-class MadeLogsTest {
+class CreatedLogsTest {
     private static final Duration LONG = Duration.ofMinutes(1);
 
-    private final AskedTarget target = new AskedTarget();
+    private final ScriptedTarget target = new ScriptedTarget();
 
     private LoadRun run(ProgressMonitor watch) {
         LoadPlan plan = new LoadPlan(100, 100, 0, 100, 1000, Duration.ZERO, Duration.ofSeconds(1));
         return new LoadRun(target, Servers.UNKNOWN, plan, watch, SystemClock.INSTANCE, 1);
     }
 
-    /** Does {@code then} whenever somebody has waited for a while. */
-    private static ProgressMonitor waiting(boolean told, Runnable then) {
+    /** Returns a monitor that runs {@code then} while the code under test is waiting. */
+    private static ProgressMonitor waiting(boolean cancelled, Runnable then) {
         return new ProgressMonitor() {
             @Override
             public void begin(String task, String unit, long total) {}
@@ -32,23 +32,23 @@ class MadeLogsTest {
 
             @Override
             public boolean isCancelled() {
-                return told;
+                return cancelled;
             }
         };
     }
 
     @Test
-    void allAreTriedThoughSomeCannotBeRemovedAndThoseAreStillCounted() {
+    void triesToDeleteAllLogsAndCountsTheFailures() {
         CreatedLogs made = new CreatedLogs(target);
         for (int i = 0; i < 200; i++) {
             made.create();
         }
-        target.answerAll();
+        target.completePendingCreates();
         target.stuck(id -> Integer.parseInt(id) % 50 == 0);
 
         assertThatThrownBy(() -> made.remove(ProgressMonitor.NONE, LONG))
                 .isInstanceOf(RemovalException.class)
-                .hasMessage("4 of the 200 ledgers that this run made could not be removed: log 0 is stuck")
+                .hasMessage("4 of the 200 ledgers that this run created could not be removed: log 0 is stuck")
                 .hasCauseInstanceOf(IllegalStateException.class);
 
         assertThat(target.logs()).containsExactly("0", "100", "150", "50");
@@ -60,23 +60,23 @@ class MadeLogsTest {
     }
 
     @Test
-    void logsThatComeToBeAfterTheRunWasToldToEndAreRemoved() {
+    void deletesLogsWhoseCreationCompletesAfterCancellation() {
         LoadRun run = run(waiting(true, () -> {}));
 
         assertThatThrownBy(() -> run.create(100)).isInstanceOf(CancellationException.class);
         assertThat(target.asked()).isEqualTo(64);
         assertThat(run.remainingLogs()).isEqualTo(64);
-        run.removeAll(waiting(false, target::answerAll));
+        run.removeAll(waiting(false, target::completePendingCreates));
 
         assertThat(target.logs()).isEmpty();
         assertThat(run.remainingLogs()).isZero();
     }
 
     @Test
-    void logsThatWereUnderWayWhenOneFailedAreRemoved() {
+    void deletesLogsThatWereBeingCreatedWhenAnotherCreationFailed() {
         LoadRun run = run(waiting(false, () -> {
             target.refuse(0);
-            target.answerAll();
+            target.completePendingCreates();
         }));
 
         assertThatThrownBy(() -> run.create(100))
@@ -91,7 +91,7 @@ class MadeLogsTest {
     }
 
     @Test
-    void aTargetThatNeverAnswersIsWaitedForNoLongerThanPatienceLasts() {
+    void stopsWaitingForAnUnresponsiveTargetAfterTheTimeout() {
         CreatedLogs made = new CreatedLogs(target);
         made.create();
         made.create();
@@ -100,9 +100,9 @@ class MadeLogsTest {
         assertThatThrownBy(() -> made.remove(ProgressMonitor.NONE, Duration.ofMillis(1)))
                 .isInstanceOf(RemovalException.class)
                 .hasMessageContaining("1 of the 1 ledgers")
-                .hasMessageContaining("no answer came");
+                .hasMessageContaining("the requests to create them got no response");
 
-        target.answerAll();
+        target.completePendingCreates();
         assertThat(made.count()).isEqualTo(1);
         made.remove(ProgressMonitor.NONE, LONG);
         assertThat(target.logs()).isEmpty();

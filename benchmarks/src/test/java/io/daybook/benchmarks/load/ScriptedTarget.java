@@ -8,19 +8,22 @@ import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Makes logs when a test lets it, and refuses to remove those that a test names. One thread. */
-final class AskedTarget implements LoadTarget {
+/**
+ * A target whose create requests complete only when the test says so, and which can fail to delete chosen logs. Not
+ * thread-safe.
+ */
+final class ScriptedTarget implements LoadTarget {
     private final List<CompletableFuture<LoadLog>> asked = new ArrayList<>();
     private final TreeSet<String> logs = new TreeSet<>();
     private Predicate<String> stuck = id -> false;
 
-    /** Which logs cannot be removed. */
+    /** Selects the logs whose deletion fails. */
     void stuck(Predicate<String> which) {
         stuck = which;
     }
 
-    /** Makes all that was asked for; they are called 0, 1, … */
-    void answerAll() {
+    /** Completes all pending create requests. The logs get the ids 0, 1, and so on. */
+    void completePendingCreates() {
         for (int i = 0; i < asked.size(); i++) {
             String id = Integer.toString(i);
             if (!asked.get(i).isDone()) {
@@ -38,7 +41,7 @@ final class AskedTarget implements LoadTarget {
         return asked.size();
     }
 
-    /** Those that are there. */
+    /** Returns the ids of the logs that exist. */
     TreeSet<String> logs() {
         return logs;
     }
@@ -87,7 +90,7 @@ final class AskedTarget implements LoadTarget {
     @Override
     public void close() {}
 
-    /** A log that only has a name. */
+    /** A log that has an id but supports no operations. */
     private record NamedLog(String id) implements LoadLog {
         @Override
         public Executor lane() {
