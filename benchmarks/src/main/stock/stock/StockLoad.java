@@ -150,7 +150,10 @@ public final class StockLoad {
 
     private void append(int ledgerIndex, long startNanos) {
         ledgers.get(ledgerIndex)
-                .asyncAddEntry(payload(numbers.getAndIncrement()), (code, ledger, entry, context) -> onAddComplete(code, ledgerIndex, startNanos), null);
+                .asyncAddEntry(
+                        payload(numbers.getAndIncrement()),
+                        (code, ledger, entry, context) -> onAddComplete(code, ledgerIndex, startNanos),
+                        null);
     }
 
     private byte[] payload(long number) {

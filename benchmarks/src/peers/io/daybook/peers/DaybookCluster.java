@@ -43,9 +43,17 @@ public final class DaybookCluster implements Cluster {
         this.portBase = portBase;
         this.params = params;
         Files.createDirectories(dir);
-        spawn("zk", List.of("-Xmx384m", "-XX:+UseSerialGC"), "zookeeper", "--data", dir.resolve("zk").toString(), "--port", "" + portBase);
+        spawn(
+                "zk",
+                List.of("-Xmx384m", "-XX:+UseSerialGC"),
+                "zookeeper",
+                "--data",
+                dir.resolve("zk").toString(),
+                "--port",
+                "" + portBase);
         awaitReady("zk");
-        int code = spawn("init", List.of("-Xmx256m"), "cluster", "init", "--metadata", uri()).waitFor();
+        int code = spawn("init", List.of("-Xmx256m"), "cluster", "init", "--metadata", uri())
+                .waitFor();
         processes.remove("init");
         if (code != 0) {
             throw new IOException("cluster init exited with status " + code + "; see " + dir.resolve("init.log"));
@@ -56,8 +64,16 @@ public final class DaybookCluster implements Cluster {
     private void startBookies() throws Exception {
         for (int i = 0; i < BOOKIES; i++) {
             List<String> args = new ArrayList<>(List.of(
-                    "bookie", "start", "--metadata", uri(), "--port", "" + port(i),
-                    "--journal", dir.resolve("bk" + i + "/journal").toString(), "--data", dir.resolve("bk" + i + "/data").toString()));
+                    "bookie",
+                    "start",
+                    "--metadata",
+                    uri(),
+                    "--port",
+                    "" + port(i),
+                    "--journal",
+                    dir.resolve("bk" + i + "/journal").toString(),
+                    "--data",
+                    dir.resolve("bk" + i + "/data").toString()));
             params.forEach((key, value) -> {
                 if (key.startsWith("server.")) {
                     args.add("--set");
@@ -96,7 +112,8 @@ public final class DaybookCluster implements Cluster {
         command.addAll(List.of(args));
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(dir.resolve(name + ".log").toFile()));
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(
+                        dir.resolve(name + ".log").toFile()));
         if (args[0].equals("bookie")) {
             builder.environment().putIfAbsent("GLIBC_TUNABLES", ALLOCATOR);
         }

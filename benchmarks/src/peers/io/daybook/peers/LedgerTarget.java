@@ -68,7 +68,8 @@ public final class LedgerTarget implements LogTarget {
 
     @Override
     public AutoCloseable tail(String id, Sink sink) {
-        LedgerReader reader = client.open(new LedgerId(Long.parseLong(id)), OpenOptions.DEFAULT).join();
+        LedgerReader reader = client.open(new LedgerId(Long.parseLong(id)), OpenOptions.DEFAULT)
+                .join();
         follow(reader, 0, sink);
         return reader;
     }
@@ -107,8 +108,11 @@ public final class LedgerTarget implements LogTarget {
     @Override
     public void readAll(List<String> ids, long expected, Sink sink) {
         for (String id : ids) {
-            try (LedgerReader reader = client.open(new LedgerId(Long.parseLong(id)), OpenOptions.DEFAULT).join()) {
-                long last = reader.closed() ? reader.lastAddConfirmed() : reader.readLastAddConfirmed().join();
+            try (LedgerReader reader = client.open(new LedgerId(Long.parseLong(id)), OpenOptions.DEFAULT)
+                    .join()) {
+                long last = reader.closed()
+                        ? reader.lastAddConfirmed()
+                        : reader.readLastAddConfirmed().join();
                 ArrayDeque<CompletableFuture<LedgerEntries>> pendingReads = new ArrayDeque<>();
                 long next = 0;
                 while (next <= last || !pendingReads.isEmpty()) {
@@ -127,7 +131,9 @@ public final class LedgerTarget implements LogTarget {
 
     @Override
     public void recover(String id) {
-        client.openAndRecover(new LedgerId(Long.parseLong(id)), OpenOptions.DEFAULT).join().close();
+        client.openAndRecover(new LedgerId(Long.parseLong(id)), OpenOptions.DEFAULT)
+                .join()
+                .close();
     }
 
     @Override

@@ -59,7 +59,10 @@ public final class StreamTarget implements LogTarget {
         List<Log> logs = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             StreamWriter writer = pending.get(i).join();
-            logs.add(config.codec() == Codec.NONE ? new StreamLog(names.get(i), writer) : new RandomPayloadLog(names.get(i), writer));
+            logs.add(
+                    config.codec() == Codec.NONE
+                            ? new StreamLog(names.get(i), writer)
+                            : new RandomPayloadLog(names.get(i), writer));
         }
         return logs;
     }
@@ -149,7 +152,8 @@ public final class StreamTarget implements LogTarget {
     @Override
     public void readAll(List<String> ids, long expected, Sink sink) {
         for (String id : ids) {
-            try (StreamReader reader = namespace.openReader(id, StartPosition.head()).join()) {
+            try (StreamReader reader =
+                    namespace.openReader(id, StartPosition.head()).join()) {
                 for (long left = expected / ids.size(); left > 0; ) {
                     List<ReadRecord> records = reader.next().join().records();
                     records.forEach(record -> emit(record, sink));

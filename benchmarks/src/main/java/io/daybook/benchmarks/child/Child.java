@@ -51,7 +51,9 @@ public final class Child {
     /** Returns the last line of the log file, for use in error messages. */
     public String lastLogLine() throws IOException {
         List<String> lines = log();
-        return lines.isEmpty() ? "its log is empty" : lines.get(lines.size() - 1).replaceFirst("^daybook: ", "");
+        return lines.isEmpty()
+                ? "its log is empty"
+                : lines.get(lines.size() - 1).replaceFirst("^daybook: ", "");
     }
 
     /** Waits up to {@code millis} for the process to exit, and returns whether it has exited. */

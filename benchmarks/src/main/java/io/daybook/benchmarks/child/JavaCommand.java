@@ -22,7 +22,8 @@ public record JavaCommand(List<String> options, String classPath, String main, L
     /**
      * System properties that a child inherits. They say where native libraries are found and where they are unpacked.
      */
-    private static final List<String> INHERITED_PROPERTIES = List.of("java.library.path", "ZstdNativePath", "java.io.tmpdir");
+    private static final List<String> INHERITED_PROPERTIES =
+            List.of("java.library.path", "ZstdNativePath", "java.io.tmpdir");
 
     /**
      * A shell prefix that makes the child ignore SIGINT. Ctrl-C is sent to every process of the terminal, but the

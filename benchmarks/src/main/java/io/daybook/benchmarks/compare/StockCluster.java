@@ -60,11 +60,12 @@ public final class StockCluster implements Servers {
             properties.setProperty("bookiePort", Integer.toString(ports.get(i)));
             properties.setProperty("advertisedAddress", "127.0.0.1");
             properties.setProperty("allowLoopback", "true");
-            properties.setProperty("journalDirectories", bookieDirectory.resolve("journal").toString());
-            properties.setProperty("ledgerDirectories", bookieDirectory.resolve("data").toString());
-            // With the default threshold, a bookie refuses to write to a disk that is nearly full.
             properties.setProperty(
-                    "diskUsageThreshold", "0.98");
+                    "journalDirectories", bookieDirectory.resolve("journal").toString());
+            properties.setProperty(
+                    "ledgerDirectories", bookieDirectory.resolve("data").toString());
+            // With the default threshold, a bookie refuses to write to a disk that is nearly full.
+            properties.setProperty("diskUsageThreshold", "0.98");
             properties.setProperty("diskUsageWarnThreshold", "0.97");
             settings.forEach(properties::setProperty);
             Path file = directory.resolve("stock-" + i + ".conf");
@@ -102,7 +103,8 @@ public final class StockCluster implements Servers {
     private static void awaitListening(Child bookie, int port) throws IOException {
         for (long tries = START_TIMEOUT_SECONDS * 1000 / POLL_INTERVAL_MILLIS; tries > 0; tries--) {
             try (Socket socket = new Socket()) {
-                socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) POLL_INTERVAL_MILLIS);
+                socket.connect(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) POLL_INTERVAL_MILLIS);
                 return;
             } catch (IOException notListening) {
                 if (bookie.waitForExit(POLL_INTERVAL_MILLIS)) {

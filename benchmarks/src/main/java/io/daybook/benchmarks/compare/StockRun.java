@@ -115,7 +115,8 @@ public final class StockRun implements AutoCloseable {
         Path source = directory.resolve(DRIVER + ".java");
         try (InputStream resource = StockRun.class.getResourceAsStream("/stock/" + source.getFileName())) {
             if (resource == null) {
-                throw new IOException("resource /stock/%s is missing from the class path".formatted(source.getFileName()));
+                throw new IOException(
+                        "resource /stock/%s is missing from the class path".formatted(source.getFileName()));
             }
             Files.write(source, resource.readAllBytes());
         }
@@ -123,10 +124,20 @@ public final class StockRun implements AutoCloseable {
         String path = release.classPath(List.of(histogramJar(), classes));
         ByteArrayOutputStream compilerOutput = new ByteArrayOutputStream();
         int code = compiler.run(
-                null, compilerOutput, compilerOutput, "-proc:none", "-nowarn", "-cp", path, "-d", classes.toString(), source.toString());
+                null,
+                compilerOutput,
+                compilerOutput,
+                "-proc:none",
+                "-nowarn",
+                "-cp",
+                path,
+                "-d",
+                classes.toString(),
+                source.toString());
         if (code != 0) {
             throw new IOException("the driver for the stock client does not compile against this release: "
-                    + compilerOutput.toString(StandardCharsets.UTF_8)
+                    + compilerOutput
+                            .toString(StandardCharsets.UTF_8)
                             .lines()
                             .findFirst()
                             .orElse("the compiler printed no message"));

@@ -69,8 +69,8 @@ final class CreatedLogs {
                     break;
                 }
                 long before = removed;
-                Throwable failure =
-                        monitor.await(inFlight.element().outcome(), () -> before).failure();
+                Throwable failure = monitor.await(inFlight.element().outcome(), () -> before)
+                        .failure();
                 Removal removal = inFlight.remove();
                 if (failure == null) {
                     removed++;
@@ -93,7 +93,8 @@ final class CreatedLogs {
     private void awaitPendingCreates(ProgressMonitor monitor, Duration timeout) {
         pendingCreates.removeIf(CompletableFuture::isDone);
         if (!pendingCreates.isEmpty()) {
-            CompletableFuture<Boolean> settled = CompletableFuture.allOf(pendingCreates.toArray(new CompletableFuture<?>[0]))
+            CompletableFuture<Boolean> settled = CompletableFuture.allOf(
+                            pendingCreates.toArray(new CompletableFuture<?>[0]))
                     .handle((done, failure) -> true)
                     .completeOnTimeout(false, timeout.toNanos(), TimeUnit.NANOSECONDS);
             monitor.await(settled);

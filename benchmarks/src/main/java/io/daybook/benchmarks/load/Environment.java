@@ -44,7 +44,8 @@ public final class Environment {
                 return "tmpfs (memory, not a disk)";
             }
             Path device = Path.of(store.name()).getFileName();
-            return "%s on %s%s".formatted(store.type(), store.name(), device == null ? "" : describeRotation(device.toString()));
+            return "%s on %s%s"
+                    .formatted(store.type(), store.name(), device == null ? "" : describeRotation(device.toString()));
         } catch (IOException unreadable) {
             return UNKNOWN;
         }
@@ -68,7 +69,8 @@ public final class Environment {
 
     private static String procValue(Path file, String key) {
         try {
-            for (String procValue : Files.readString(file, StandardCharsets.UTF_8).split("\n", -1)) {
+            for (String procValue :
+                    Files.readString(file, StandardCharsets.UTF_8).split("\n", -1)) {
                 if (procValue.startsWith(key)) {
                     return procValue.substring(procValue.indexOf(':') + 1).strip();
                 }

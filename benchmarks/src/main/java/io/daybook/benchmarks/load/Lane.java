@@ -41,8 +41,7 @@ final class Lane {
                     .formatted(log.log().id(), position, log.acknowledged() - 1)));
         }
         // This must be a volatile write: a stalled open loop is woken only once, and has to see the new count.
-        completed.set(completed.getPlain()
-                + 1);
+        completed.set(completed.getPlain() + 1);
         return now;
     }
 

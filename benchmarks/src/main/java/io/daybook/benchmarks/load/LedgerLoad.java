@@ -128,7 +128,8 @@ public final class LedgerLoad implements LoadTarget {
             ByteBuf payload = ByteBufAllocator.DEFAULT.directBuffer(payloads.size(), payloads.size());
             payloads.write(number, sequence, payload);
             writer.append(payload)
-                    .whenComplete((entry, failure) -> acks.onComplete(number, entry == null ? -1 : entry, token, failure));
+                    .whenComplete(
+                            (entry, failure) -> acks.onComplete(number, entry == null ? -1 : entry, token, failure));
         }
 
         @Override

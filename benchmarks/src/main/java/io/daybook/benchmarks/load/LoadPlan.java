@@ -22,7 +22,10 @@ public record LoadPlan(int size, int window, double rate, int logs, long volume,
                 size);
         require(window >= 1 && window <= 10_000_000, "the window must be between 1 and 10,000,000, but is %d", window);
         require(rate >= 0 && rate <= 1e8, "the rate must be between 0 and 100,000,000 per second, but is %s", rate);
-        require(logs >= 1 && logs <= 100_000, "the number of ledgers or streams must be between 1 and 100,000, but is %d", logs);
+        require(
+                logs >= 1 && logs <= 100_000,
+                "the number of ledgers or streams must be between 1 and 100,000, but is %d",
+                logs);
         require(
                 rate > 0 || window >= logs,
                 "a window of %d is too small for %d ledgers or streams; allow at least one append for each",

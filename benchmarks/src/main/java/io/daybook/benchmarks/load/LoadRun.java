@@ -95,7 +95,9 @@ public final class LoadRun {
     /** Completes a result row with the number of acknowledged records and the outcome of the verification. */
     LoadResult result(
             Map<String, Object> row, Map<String, Histogram> curves, List<TrackedLog> logs, Verification verification) {
-        row.put("acknowledged", logs.stream().mapToLong(TrackedLog::acknowledged).sum());
+        row.put(
+                "acknowledged",
+                logs.stream().mapToLong(TrackedLog::acknowledged).sum());
         row.put("verified", verification.verified());
         row.put("problems", verification.problems());
         return new LoadResult(row, curves, verification.verified(), verification.summary());
@@ -137,7 +139,8 @@ public final class LoadRun {
         try (Appenders appenders = new Appenders(logs, full, payloads, clock)) {
             appenders.start();
             while (appenders.acknowledged() < records) {
-                monitor.waitFor(clock, ProgressMonitor.TICK_NANOS / 10, appenders.gate().failed(), appenders::acknowledged);
+                monitor.waitFor(
+                        clock, ProgressMonitor.TICK_NANOS / 10, appenders.gate().failed(), appenders::acknowledged);
             }
             appenders.finish(monitor);
         }

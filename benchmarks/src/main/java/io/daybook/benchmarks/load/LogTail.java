@@ -52,7 +52,10 @@ abstract class LogTail<R> implements LoadTarget.Subscription {
     }
 
     final void fail(@Nullable Throwable failure) {
-        failed.complete(failure == null ? new IllegalStateException("the read completed with neither a result nor a failure") : failure);
+        failed.complete(
+                failure == null
+                        ? new IllegalStateException("the read completed with neither a result nor a failure")
+                        : failure);
     }
 
     @Override

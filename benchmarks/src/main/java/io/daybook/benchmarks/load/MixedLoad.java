@@ -30,7 +30,8 @@ public final class MixedLoad implements Workload {
             run.monitor().begin("reading to the end", run.target().recordsNoun(), -1);
             run.monitor().await(readers.finished(), readers::delivered);
             row.put("volumeMB", Math.round(plan.volume() / 1e6));
-            WriteLoad.putThroughput(row, "read", readers.measured(), readers.measured() * (double) plan.size(), seconds);
+            WriteLoad.putThroughput(
+                    row, "read", readers.measured(), readers.measured() * (double) plan.size(), seconds);
             verification = readers.verification();
         }
         run.close(logs);

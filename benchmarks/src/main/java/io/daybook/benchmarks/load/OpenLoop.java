@@ -117,7 +117,8 @@ final class OpenLoop implements LoadLog.AppendCallback {
                     return;
                 }
             }
-            int limit = sent < logs.size() ? Math.min(outstandingMax, TrackedLog.INITIAL_IN_FLIGHT_MAX) : outstandingMax;
+            int limit =
+                    sent < logs.size() ? Math.min(outstandingMax, TrackedLog.INITIAL_IN_FLIGHT_MAX) : outstandingMax;
             if (outstanding() >= limit) {
                 stalled.set(true);
                 if (outstanding() >= limit || !stalled.compareAndSet(true, false)) {

@@ -17,8 +17,6 @@ public final class Payloads {
     /** The size of the header, which is also the minimum record size. */
     public static final int HEADER_BYTES = 8;
 
-    
-
     // Enough for a year at 30,000 records per second. The remaining bits of the header hold the log number.
     private static final int SEQUENCE_BITS = 40;
     // Larger than the window in which a codec finds repetitions, but small enough to fit in the CPU cache.

@@ -18,7 +18,8 @@ public final class ReadLoad implements Workload {
     public LoadResult run(LoadRun run) {
         LoadPlan plan = run.plan();
         Map<String, Object> row = run.row("read");
-        List<TrackedLog> warmupLogs = run.fill("preparing", 1, Math.max(plan.size(), plan.volume() / WARMUP_VOLUME_DIVISOR));
+        List<TrackedLog> warmupLogs =
+                run.fill("preparing", 1, Math.max(plan.size(), plan.volume() / WARMUP_VOLUME_DIVISOR));
         List<TrackedLog> logs = run.fill("writing", plan.logs(), plan.volume());
         boolean cold = run.servers().canRestart();
         if (cold) {

@@ -91,11 +91,11 @@ public final class RecoveryLoad implements Workload {
             if (failure != null) {
                 // Failures are expected once the writer is abandoned. The future is already complete by then, so they
                 // are ignored.
-                initialAppendsDone.completeExceptionally(
-                        failure);
+                initialAppendsDone.completeExceptionally(failure);
             } else if (!log.acknowledge(position)) {
-                initialAppendsDone.completeExceptionally(new VerificationException("%s acknowledged position %d out of order"
-                        .formatted(log.log().id(), position)));
+                initialAppendsDone.completeExceptionally(
+                        new VerificationException("%s acknowledged position %d out of order"
+                                .formatted(log.log().id(), position)));
             } else if (log.acknowledged() == ACKNOWLEDGED_APPENDS) {
                 initialAppendsDone.complete(null);
             }

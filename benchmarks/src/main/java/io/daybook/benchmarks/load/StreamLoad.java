@@ -187,7 +187,8 @@ public final class StreamLoad implements LoadTarget {
 
     @Override
     public CompletableFuture<@Nullable Void> recover(String id) {
-        return recoveryNamespace.openWriter(id, WriterOptions.takingOver())
+        return recoveryNamespace
+                .openWriter(id, WriterOptions.takingOver())
                 .thenCompose(StreamWriter::close)
                 .thenApply(closed -> null);
     }
@@ -198,7 +199,8 @@ public final class StreamLoad implements LoadTarget {
      */
     @Override
     public CompletableFuture<@Nullable Void> delete(String id) {
-        return closeWriter(id).thenCompose(closed -> namespace.delete(id))
+        return closeWriter(id)
+                .thenCompose(closed -> namespace.delete(id))
                 .thenCompose(this::deleteLedgers)
                 .thenApply(done -> null);
     }
@@ -232,7 +234,8 @@ public final class StreamLoad implements LoadTarget {
 
         @Override
         public void append(Payloads payloads, int number, long sequence, long token, AppendCallback callback) {
-            AppendOptions options = idempotent ? WAIT_WHEN_FULL.withProducer(new ProducerSequence(1, 0, sequence)) : WAIT_WHEN_FULL;
+            AppendOptions options =
+                    idempotent ? WAIT_WHEN_FULL.withProducer(new ProducerSequence(1, 0, sequence)) : WAIT_WHEN_FULL;
             writer.append(List.of(LogRecord.of(payloads.array(number, sequence))), options)
                     .whenComplete((result, failure) ->
                             callback.onComplete(number, result == null ? -1 : result.firstOffset(), token, failure));

@@ -113,7 +113,10 @@ public final class TailLoad implements Workload {
         for (int i = 0; i < logs.size(); i++) {
             Histogram histogram = Latencies.histogram();
             latencies.add(histogram);
-            followers.get(i).startTiming(new Timing(openLoop, appenders.gate(), logs.get(i).submitted(), lastOnly, histogram));
+            followers
+                    .get(i)
+                    .startTiming(
+                            new Timing(openLoop, appenders.gate(), logs.get(i).submitted(), lastOnly, histogram));
             followers.get(i).failed().thenAccept(appenders.gate()::fail);
         }
         return latencies;

@@ -59,12 +59,14 @@ public final class Verifier implements RecordSink {
                     .formatted(log, position, next));
             next++;
         } else if (sequence < next) {
-            reportProblem("%s, position %d: record %d is duplicated or out of order".formatted(log, position, sequence));
+            reportProblem(
+                    "%s, position %d: record %d is duplicated or out of order".formatted(log, position, sequence));
         } else {
             String gap = sequence == next + 1
                     ? "record %d is".formatted(next)
                     : "records %d to %d are".formatted(next, sequence - 1);
-            reportProblem("%s, position %d: %s missing, record %d is in its place".formatted(log, position, gap, sequence));
+            reportProblem(
+                    "%s, position %d: %s missing, record %d is in its place".formatted(log, position, gap, sequence));
             next = sequence + 1;
         }
     }
@@ -82,7 +84,8 @@ public final class Verifier implements RecordSink {
      */
     public void end(long acknowledged, long submitted) {
         if (next < acknowledged) {
-            reportProblem("%s ends after record %d, but %d records were acknowledged".formatted(log, next - 1, acknowledged));
+            reportProblem(
+                    "%s ends after record %d, but %d records were acknowledged".formatted(log, next - 1, acknowledged));
         } else if (next > submitted) {
             reportProblem("%s has %d records, but only %d were appended".formatted(log, next, submitted));
         }

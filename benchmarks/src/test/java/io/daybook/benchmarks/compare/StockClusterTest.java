@@ -18,7 +18,10 @@ final class StockClusterTest {
 
     private StockCluster cluster() {
         return new StockCluster(
-                StockRelease.fromClassPath(folder.resolve("bookkeeper-server-4.17.3.jar").toString()), folder, List.of("-Xmx32m"));
+                StockRelease.fromClassPath(
+                        folder.resolve("bookkeeper-server-4.17.3.jar").toString()),
+                folder,
+                List.of("-Xmx32m"));
     }
 
     @Test

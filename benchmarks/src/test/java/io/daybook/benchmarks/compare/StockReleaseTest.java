@@ -29,7 +29,8 @@ final class StockReleaseTest {
 
     @Test
     void extraClassPathEntriesFollowTheListedJars() {
-        StockRelease release = StockRelease.fromClassPath("/a/bookkeeper-server-4.16.0.jar" + File.pathSeparator + "/b/x.jar");
+        StockRelease release =
+                StockRelease.fromClassPath("/a/bookkeeper-server-4.16.0.jar" + File.pathSeparator + "/b/x.jar");
 
         assertThat(release.version()).isEqualTo("4.16.0");
         assertThat(release.classPath(List.of(Path.of("/c/y.jar"))))

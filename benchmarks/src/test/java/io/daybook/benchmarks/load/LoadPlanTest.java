@@ -25,13 +25,15 @@ class LoadPlanTest {
     void rejectsInvalidParameters() {
         Duration second = Duration.ofSeconds(1);
 
-        assertThatThrownBy(() -> plan(7, 1, 0, 1, 1 << 20, second)).hasMessageContaining("record size must be", "but is 7");
+        assertThatThrownBy(() -> plan(7, 1, 0, 1, 1 << 20, second))
+                .hasMessageContaining("record size must be", "but is 7");
         assertThatThrownBy(() -> plan(5 << 20, 1, 0, 1, 1 << 30, second)).hasMessageContaining("size");
         assertThatThrownBy(() -> plan(8, 0, 0, 1, 1 << 20, second)).hasMessageContaining("window must be", "but is 0");
         assertThatThrownBy(() -> plan(8, 3, 0, 4, 1 << 20, second))
                 .hasMessageContaining("window of 3", "4 ledgers or streams");
         assertThatThrownBy(() -> plan(8, 1, -1, 1, 1 << 20, second)).hasMessageContaining("rate");
-        assertThatThrownBy(() -> plan(8, 1, 0, 0, 1 << 20, second)).hasMessageContaining("number of ledgers or streams", "but is 0");
+        assertThatThrownBy(() -> plan(8, 1, 0, 0, 1 << 20, second))
+                .hasMessageContaining("number of ledgers or streams", "but is 0");
         assertThatThrownBy(() -> plan(8, 1, 0, 1, 7, second)).hasMessageContaining("volume of 7");
         assertThatThrownBy(() -> plan(8, 1, 0, 1, 1 << 20, Duration.ZERO)).hasMessageContaining("duration");
     }

@@ -235,7 +235,8 @@ final class BenchCompare implements Callable<Integer> {
             Map<String, Ratio> ratios = new LinkedHashMap<>();
             for (Comparison.Row row : comparison.rows()) {
                 ratios.put(
-                        row.figure().key(), new Ratio(row.ours(), row.theirs(), row.ratio(), row.minRatio(), row.maxRatio()));
+                        row.figure().key(),
+                        new Ratio(row.ours(), row.theirs(), row.ratio(), row.minRatio(), row.maxRatio()));
             }
             JsonOutput.print(new Summary(
                     name,

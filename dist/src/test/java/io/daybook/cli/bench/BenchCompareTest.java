@@ -18,7 +18,10 @@ final class BenchCompareTest {
     void anInvalidWorkloadIsAUsageError() {
         compare("--reps", "0").refused(ExitCode.USAGE, "--reps 0");
         compare("--size", "2MiB").refused(ExitCode.USAGE, "2MiB", "1MiB");
-        compare("--size", "1B").refused(ExitCode.USAGE, "size of 1");
+        compare("--size", "1B")
+                .refused(
+                        ExitCode.USAGE,
+                        "the record size must be between 8 bytes (the record header) and 4 MiB, but is 1");
         compare("--window", "20000").refused(ExitCode.USAGE, "--window 20,000", "10,000");
         compare("--ledgers", "100", "--window", "10").refused(ExitCode.USAGE, "window of 10");
         compare("--rate", "0").refused(ExitCode.USAGE, "--rate 0", "nor 'half'");

@@ -190,7 +190,8 @@ final class BookiePath implements ManyLedgers.Path {
                     Unpooled.wrappedBuffer(payload));
             nextLedger = (nextLedger + 1) % written.length;
         }
-        return WireV3.encode(new Request.GroupAdd(new Tag(Tag.V3, ++frames, 0), KEY, ENTRIES_PER_FRAME, group), buffers);
+        return WireV3.encode(
+                new Request.GroupAdd(new Tag(Tag.V3, ++frames, 0), KEY, ENTRIES_PER_FRAME, group), buffers);
     }
 
     /** A connection that discards all responses. */

@@ -68,7 +68,14 @@ public class IndexLookupBenchmark {
                         ids[i] = first + i;
                     }
                     long offset = (ledger * RUNS + run) * BLOCK_BYTES;
-                    runs.add(new EntryRun(ledger, EntryIds.of(ids, ENTRIES_PER_RUN), file + 1, offset, BLOCK_BYTES, 32, BLOCK_BYTES - 32));
+                    runs.add(new EntryRun(
+                            ledger,
+                            EntryIds.of(ids, ENTRIES_PER_RUN),
+                            file + 1,
+                            offset,
+                            BLOCK_BYTES,
+                            32,
+                            BLOCK_BYTES - 32));
                 }
             }
             index.publish(new FileContents(file + 1, true, List.of(), runs));
@@ -97,7 +104,7 @@ public class IndexLookupBenchmark {
 
     @Benchmark
     public Object findRange() {
-        return Objects.requireNonNull(
-                index.find(random.nextInt(LEDGERS), random.nextInt(FILES * RUNS * ENTRIES_PER_RUN), Long.MAX_VALUE, 1 << 20));
+        return Objects.requireNonNull(index.find(
+                random.nextInt(LEDGERS), random.nextInt(FILES * RUNS * ENTRIES_PER_RUN), Long.MAX_VALUE, 1 << 20));
     }
 }

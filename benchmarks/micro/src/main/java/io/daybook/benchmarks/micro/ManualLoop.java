@@ -15,7 +15,8 @@ final class ManualLoop implements Loop {
     private final boolean timersEnabled;
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final ArrayDeque<Runnable> afterPass = new ArrayDeque<>();
-    private final PriorityQueue<ScheduledTask> timers = new PriorityQueue<>(Comparator.comparingLong(ScheduledTask::nanos));
+    private final PriorityQueue<ScheduledTask> timers =
+            new PriorityQueue<>(Comparator.comparingLong(ScheduledTask::nanos));
 
     private record ScheduledTask(long nanos, Runnable task) {}
 
@@ -23,7 +24,8 @@ final class ManualLoop implements Loop {
         this(false);
     }
 
-    private ManualLoop(boolean timersEnabled) { this.timersEnabled = timersEnabled;
+    private ManualLoop(boolean timersEnabled) {
+        this.timersEnabled = timersEnabled;
     }
 
     /**

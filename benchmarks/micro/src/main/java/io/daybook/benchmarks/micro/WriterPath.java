@@ -64,7 +64,9 @@ final class WriterPath implements ManyLedgers.Path {
                 evictCpuCaches.run();
                 long startNanos = System.nanoTime();
                 int acknowledged = 0;
-                for (int more = driver.acknowledgeOldestGroup(bookie); more > 0; more = acknowledged < ACKS_PER_PASS ? driver.acknowledgeOldestGroup(bookie) : 0) {
+                for (int more = driver.acknowledgeOldestGroup(bookie);
+                        more > 0;
+                        more = acknowledged < ACKS_PER_PASS ? driver.acknowledgeOldestGroup(bookie) : 0) {
                     acknowledged += more;
                 }
                 loop.runPending();

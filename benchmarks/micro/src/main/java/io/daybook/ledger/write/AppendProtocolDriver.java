@@ -35,8 +35,8 @@ public final class AppendProtocolDriver {
         }
         LedgerMetadata created =
                 LedgerMetadata.open(replication, DigestType.CRC32C, Password.EMPTY, bookies, 0, 1, Map.of());
-        protocol =
-                new AppendProtocol<>(LEDGER, created, 0, 32, BOOKIE_BUDGET, new CountingEffects(), DecisionTrace.none(LEDGER));
+        protocol = new AppendProtocol<>(
+                LEDGER, created, 0, 32, BOOKIE_BUDGET, new CountingEffects(), DecisionTrace.none(LEDGER));
     }
 
     /** Appends the next entry, and takes ownership of {@code body}. */
