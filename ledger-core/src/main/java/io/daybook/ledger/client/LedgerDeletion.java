@@ -14,6 +14,7 @@ import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.recover.RecoveryRun;
 import io.daybook.ledger.session.ClientLoop;
 import io.daybook.ledger.session.MetadataFailures;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,12 +54,8 @@ final class LedgerDeletion {
     }
 
     void start() {
-        Futures.whenDone(metadata.readLinearizable(ledger, loop), loop, (found, failure) -> {
-            if (failure != null) {
-                fail(MetadataFailures.of(ledger, failure));
-            } else if (found == null) {
-                result.complete(null);
-            } else if (!LedgerAccess.permits(found.value(), options)) {
+        ifLedgerExists(found -> {
+            if (!LedgerAccess.permits(found.value(), options)) {
                 fail(LedgerAccess.unauthorized(ledger));
             } else if (found.value().closed()) {
                 remove(found);
@@ -68,34 +65,36 @@ final class LedgerDeletion {
         });
     }
 
-    private void recover(Versioned<LedgerMetadata> found) {
-        Futures.whenDone(
-                RecoveryRun.start(ledger, found, LedgerAccess.password(found.value(), options), clientLoop),
-                loop,
-                (done, refused) -> {
-                    if (done != null) {
-                        remove(done.metadata());
-                    } else if (refused instanceof LedgerException.NoSuchLedger) {
-                        result.complete(null);
-                    } else if (force && refused instanceof LedgerException.RecoveryUndecided) {
-                        removeWithoutRecovery();
-                    } else {
-                        fail(refused);
-                    }
-                });
+    /** Passes the ledger's current metadata to {@code next}. If there is none, the deletion has succeeded. */
+    private void ifLedgerExists(Consumer<Versioned<LedgerMetadata>> next) {
+        metadata.readLinearizable(ledger, loop)
+                .onComplete(
+                        found -> {
+                            if (found == null) {
+                                result.complete(null);
+                            } else {
+                                next.accept(found);
+                            }
+                        },
+                        failure -> fail(MetadataFailures.of(ledger, failure)));
     }
 
-    private void removeWithoutRecovery() {
-        Futures.whenDone(metadata.readLinearizable(ledger, loop), loop, (found, failure) -> {
-            if (failure != null) {
-                fail(MetadataFailures.of(ledger, failure));
-            } else if (found == null) {
-                result.complete(null);
-            } else {
+    private void recover(Versioned<LedgerMetadata> found) {
+        RecoveryRun.start(ledger, found, LedgerAccess.password(found.value(), options), clientLoop)
+                .onComplete(done -> remove(done.metadata()), this::onRecoveryFailed);
+    }
+
+    private void onRecoveryFailed(Throwable failure) {
+        if (failure instanceof LedgerException.NoSuchLedger) {
+            result.complete(null);
+        } else if (force && failure instanceof LedgerException.RecoveryUndecided) {
+            ifLedgerExists(found -> {
                 LOG.warn("ledger={} cannot be recovered and is deleted without being closed", ledger);
                 remove(found);
-            }
-        });
+            });
+        } else {
+            fail(failure);
+        }
     }
 
     private void remove(Versioned<LedgerMetadata> current) {

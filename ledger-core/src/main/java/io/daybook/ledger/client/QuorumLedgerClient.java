@@ -40,6 +40,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -163,30 +164,16 @@ final class QuorumLedgerClient implements LedgerClient {
 
     @Override
     public CompletableFuture<LedgerReader> openAndRecover(LedgerId ledger, OpenOptions options) {
-        return runOn(
-                loop(ledger, options),
-                (clientLoop, result) -> withMetadata(
-                        ledger,
-                        options,
-                        clientLoop,
-                        result,
-                        (found, password) -> Futures.whenDone(
-                                RecoveryRun.start(ledger, found, password, clientLoop),
-                                clientLoop.loop(),
-                                (done, failure) -> {
-                                    if (done != null) {
-                                        deliver(
-                                                QuorumReader.open(
-                                                        ledger,
-                                                        done.metadata(),
-                                                        password,
-                                                        done.decisions(),
-                                                        clientLoop),
-                                                result);
-                                    } else {
-                                        result.completeExceptionally(failure);
-                                    }
-                                })));
+        return runOn(loop(ledger, options), (clientLoop, result) -> {
+            withMetadata(ledger, options, clientLoop, result, (found, password) -> {
+                Promise<RecoveryRun.Recovered> recovery = RecoveryRun.start(ledger, found, password, clientLoop);
+                recovery.onComplete(
+                        done -> deliver(
+                                QuorumReader.open(ledger, done.metadata(), password, done.decisions(), clientLoop),
+                                result),
+                        result::completeExceptionally);
+            });
+        });
     }
 
     @Override
@@ -205,17 +192,9 @@ final class QuorumLedgerClient implements LedgerClient {
 
     @Override
     public CompletableFuture<LedgerMetadata> metadata(LedgerId ledger) {
-        return runOn(
-                loops.of(ledger.value()),
-                (clientLoop, result) -> Futures.whenDone(
-                        metadata.readLinearizable(ledger, clientLoop.loop()), clientLoop.loop(), (found, failure) -> {
-                            if (found != null) {
-                                result.complete(found.value());
-                            } else {
-                                result.completeExceptionally(
-                                        failure == null ? missing(ledger) : MetadataFailures.of(ledger, failure));
-                            }
-                        }));
+        return runOn(loops.of(ledger.value()), (clientLoop, result) -> {
+            readExisting(ledger, clientLoop, result, found -> result.complete(found.value()));
+        });
     }
 
     @Override
@@ -251,14 +230,9 @@ final class QuorumLedgerClient implements LedgerClient {
      * Completes {@code result} with the outcome of {@code found}, and prefixes a failure's message with
      * {@code context}.
      */
-    private static <T> void forward(CompletableFuture<T> found, String context, Promise<T> result) {
-        Futures.whenDone(found, result.loop(), (value, failure) -> {
-            if (value != null) {
-                result.complete(value);
-            } else {
-                result.completeExceptionally(asLedgerException(context, failure));
-            }
-        });
+    private static <T> void forward(Promise<T> found, String context, Promise<T> result) {
+        found.onComplete(
+                result::complete, failure -> result.completeExceptionally(asLedgerException(context, failure)));
     }
 
     @Override
@@ -310,23 +284,35 @@ final class QuorumLedgerClient implements LedgerClient {
         }
     }
 
+    /** Reads the metadata and checks the password, then calls {@code next}. Fails {@code result} if either step fails. */
     private <T> void withMetadata(
             LedgerId ledger,
             OpenOptions options,
             ClientLoop clientLoop,
             Promise<T> result,
             BiConsumer<Versioned<LedgerMetadata>, Password> next) {
-        Futures.whenDone(metadata.readLinearizable(ledger, clientLoop.loop()), clientLoop.loop(), (found, failure) -> {
-            if (failure != null) {
-                result.completeExceptionally(MetadataFailures.of(ledger, failure));
-            } else if (found == null) {
-                result.completeExceptionally(missing(ledger));
-            } else if (!LedgerAccess.permits(found.value(), options)) {
-                result.completeExceptionally(LedgerAccess.unauthorized(ledger));
-            } else {
+        readExisting(ledger, clientLoop, result, found -> {
+            if (LedgerAccess.permits(found.value(), options)) {
                 next.accept(found, LedgerAccess.password(found.value(), options));
+            } else {
+                result.completeExceptionally(LedgerAccess.unauthorized(ledger));
             }
         });
+    }
+
+    /** Passes the ledger's current metadata to {@code next}, or fails {@code result} if it is missing or unreadable. */
+    private void readExisting(
+            LedgerId ledger, ClientLoop clientLoop, Promise<?> result, Consumer<Versioned<LedgerMetadata>> next) {
+        metadata.readLinearizable(ledger, clientLoop.loop())
+                .onComplete(
+                        found -> {
+                            if (found == null) {
+                                result.completeExceptionally(missing(ledger));
+                            } else {
+                                next.accept(found);
+                            }
+                        },
+                        failure -> result.completeExceptionally(MetadataFailures.of(ledger, failure)));
     }
 
     private Loop loop(LedgerId ledger, OpenOptions options) {
@@ -335,6 +321,7 @@ final class QuorumLedgerClient implements LedgerClient {
         return options.loop() != null ? options.loop() : loops.of(ledger.value());
     }
 
+    /** Runs {@code call} on {@code loop} with a new promise for its result, and returns that promise. */
     private <T> CompletableFuture<T> runOn(Loop loop, BiConsumer<ClientLoop, Promise<T>> call) {
         if (closed) {
             return CompletableFuture.failedFuture(new LedgerException.HandleClosed(

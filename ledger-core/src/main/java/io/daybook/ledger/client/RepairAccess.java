@@ -48,31 +48,31 @@ public final class RepairAccess implements AutoCloseable {
             Entropy entropy) {
         Promise<RepairAccess> opened = loop.promise();
         Metrics metrics = new Metrics();
-        Futures.whenDone(SameClusterStore.open(store, cluster, loop, metrics), loop, (same, failure) -> {
-            if (same == null) {
+        Futures.whenDone(SameClusterStore.open(store, cluster, loop, metrics), loop, (clusterStore, failure) -> {
+            if (clusterStore == null) {
                 opened.completeExceptionally(failure);
                 return;
             }
-            BookieRegistry registry = new BookieRegistry(same, same.cluster());
-            Futures.whenDone(registry.follow(loop), loop, (members, unread) -> {
+            BookieRegistry registry = new BookieRegistry(clusterStore, clusterStore.cluster());
+            Futures.whenDone(registry.follow(loop), loop, (members, registryFailure) -> {
                 if (members == null) {
                     registry.close();
-                    same.close();
-                    opened.completeExceptionally(unread);
+                    clusterStore.close();
+                    opened.completeExceptionally(registryFailure);
                     return;
                 }
                 ClientLoop home = LedgerClientFactory.newClientLoop(
                         loop,
                         LedgerClientFactory.connections(config, transport, metrics)
                                 .apply(registry, loop),
-                        new LedgerMetadataStore(same, same.cluster(), entropy),
+                        new LedgerMetadataStore(clusterStore, clusterStore.cluster(), entropy),
                         registry,
                         config,
                         new EntryLimit(config, registry::members),
                         new WidestPlacement(entropy),
                         metrics,
                         RecoveryLimits.DEFAULT);
-                opened.complete(new RepairAccess(same, registry, home));
+                opened.complete(new RepairAccess(clusterStore, registry, home));
             });
         });
         return opened;

@@ -409,7 +409,7 @@ final class BookieConnection {
             if (pending instanceof PendingAdd add && !add.abandoned) {
                 trackAddBytes(-add.addBytes());
                 addProgress.onResponse(add);
-                add.answer(bookie, status);
+                add.complete(bookie, status);
             } else {
                 dispatch(pending, new Response.Add(Tag.V2, status, ledgerId, entryId));
             }

@@ -35,10 +35,10 @@ final class PendingAdd extends Pending {
 
     @Override
     void complete(BookieId bookie, Response response) {
-        answer(bookie, response.status());
+        complete(bookie, response.status());
     }
 
-    void answer(BookieId bookie, Status status) {
+    void complete(BookieId bookie, Status status) {
         listener.onAdds(bookie, index, index + 1, status, null);
     }
 
