@@ -270,7 +270,7 @@ final class BookKeeperApi implements HttpService, AutoCloseable {
     private CompletableFuture<Response.BookieInfo> space(BookieId id) {
         return cluster.call(connected -> connected
                 .access()
-                .home()
+                .clientLoop()
                 .bookies()
                 .call(
                         id,

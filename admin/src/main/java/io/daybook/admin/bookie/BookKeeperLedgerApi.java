@@ -45,7 +45,7 @@ final class BookKeeperLedgerApi {
         boolean withMetadata = flag(query, "print_metadata") || flag(query, "decode_meta");
         long page = number(query, "page", 0);
         return BookKeeperApi.json(cluster.call(connected -> {
-            LedgerMetadataStore store = connected.access().home().metadata();
+            LedgerMetadataStore store = connected.access().clientLoop().metadata();
             return store.list(connected.loop()).thenCompose(ids -> {
                 long[] pageIds = page == 0 ? ids : page(ids, page);
                 return withMetadata
@@ -93,7 +93,7 @@ final class BookKeeperLedgerApi {
     private CompletableFuture<LedgerMetadata> readMetadata(long id) {
         return cluster.call(connected -> connected
                 .access()
-                .home()
+                .clientLoop()
                 .metadata()
                 .read(new LedgerId(id), connected.loop())
                 .thenApply(found -> {

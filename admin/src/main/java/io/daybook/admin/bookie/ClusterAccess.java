@@ -28,7 +28,7 @@ final class ClusterAccess implements AutoCloseable {
     /** An open connection. The objects in {@code access} are confined to {@link #loop}. */
     record Connected(Cluster cluster, RepairAccess access) {
         Loop loop() {
-            return access.home().loop();
+            return access.clientLoop().loop();
         }
     }
 

@@ -54,16 +54,16 @@ final class Auditor {
         this.registry = access.registry();
         this.settings = new RepairSettings(access.store(), access.store().cluster());
         this.config = config;
-        this.loop = access.home().loop();
+        this.loop = access.clientLoop().loop();
         this.rounds = new PeriodicTask(loop, "the audit of ledgers", () -> untilNextRound, this::runRound);
         this.patrol = new CopyPatrol(access, marks);
-        this.ledgers = new LedgerIndex(access.home(), marks, patrol, config.spread());
+        this.ledgers = new LedgerIndex(access.clientLoop(), marks, patrol, config.spread());
         this.bookies = new BookieAudit(access, marks, ledgers, () -> !rounds.isClosed());
         this.hints = new HintAudit(access, marks);
         this.expiry = new TombstoneExpiry(access);
         this.watches = List.of(
                 registry.watch(this::onMembership, loop),
-                access.home().metadata().hints().watch(rounds::trigger, loop),
+                access.clientLoop().metadata().hints().watch(rounds::trigger, loop),
                 settings.watch(rounds::trigger, loop));
         onMembership();
     }

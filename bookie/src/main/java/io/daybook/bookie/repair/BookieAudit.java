@@ -88,7 +88,7 @@ final class BookieAudit {
         this.marks = marks;
         this.ledgers = ledgers;
         this.elected = elected;
-        this.loop = access.home().loop();
+        this.loop = access.clientLoop().loop();
     }
 
     void onMembership(Membership members) {

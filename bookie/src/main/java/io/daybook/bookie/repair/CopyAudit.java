@@ -39,7 +39,7 @@ public final class CopyAudit {
     private final Loop loop;
 
     public CopyAudit(RepairAccess access) {
-        this.client = access.home();
+        this.client = access.clientLoop();
         this.marks = new RepairMarks(access.store(), access.store().cluster());
         this.loop = client.loop();
     }

@@ -48,7 +48,7 @@ final class CopyPatrol {
     CopyPatrol(RepairAccess access, RepairMarks marks) {
         this.audit = new CopyAudit(access);
         this.marks = marks;
-        this.loop = access.home().loop();
+        this.loop = access.clientLoop().loop();
         this.roundStartNanos = loop.clock().nanos();
         this.checks = new PeriodicTask(loop, "the check of copies", RECHECK_INTERVAL, this::checkNext);
         // A request can fail without any change of the registry, for example on a broken connection.

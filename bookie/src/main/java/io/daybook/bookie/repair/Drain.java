@@ -49,10 +49,11 @@ public final class Drain {
     private Drain(RepairAccess access, BookieId bookie, RepairReason reason) {
         this(
                 new RepairMarks(access.store(), access.store().cluster()),
-                new LedgersByBookie(access.home().metadata(), access.home().loop()),
+                new LedgersByBookie(
+                        access.clientLoop().metadata(), access.clientLoop().loop()),
                 bookie,
                 reason,
-                access.home().loop());
+                access.clientLoop().loop());
     }
 
     private Drain(RepairMarks marks, LedgersByBookie ledgers, BookieId bookie, RepairReason reason, Loop loop) {

@@ -43,10 +43,10 @@ final class HintAudit {
 
     HintAudit(RepairAccess access, RepairMarks marks) {
         this.registry = access.registry();
-        this.ledgers = access.home().metadata();
+        this.ledgers = access.clientLoop().metadata();
         this.hints = ledgers.hints();
         this.marks = marks;
-        this.loop = access.home().loop();
+        this.loop = access.clientLoop().loop();
     }
 
     /** Checks the hints of all ledgers. Stops early when {@code shouldContinue} returns false. */

@@ -88,7 +88,7 @@ final class Replicator {
     private record NextAttempt(long dueNanos, long backoffNanos, RepairOutcome.@Nullable Open open) {}
 
     Replicator(RepairAccess access, BookieId bookie, RepairConfig config, Entropy entropy, RepairMetrics metrics) {
-        ClientLoop client = access.home();
+        ClientLoop client = access.clientLoop();
         this.loop = client.loop();
         this.metrics = metrics;
         this.order = new MarkOrder(client, entropy);

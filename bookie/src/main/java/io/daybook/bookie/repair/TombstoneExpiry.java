@@ -45,8 +45,8 @@ final class TombstoneExpiry {
     private int nextSlice;
 
     TombstoneExpiry(RepairAccess access) {
-        this.loop = access.home().loop();
-        this.tombstones = access.home().metadata().tombstones();
+        this.loop = access.clientLoop().loop();
+        this.tombstones = access.clientLoop().metadata().tombstones();
         this.task = new PeriodicTask(loop, "the expiry of tombstones", SLICE_INTERVAL, this::visitNextSlice);
         task.start(SLICE_INTERVAL);
     }

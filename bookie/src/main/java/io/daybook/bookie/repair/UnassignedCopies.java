@@ -36,7 +36,7 @@ public final class UnassignedCopies {
     private final Loop loop;
 
     public UnassignedCopies(RepairAccess access) {
-        this.client = access.home();
+        this.client = access.clientLoop();
         this.loop = client.loop();
     }
 

@@ -125,7 +125,7 @@ public final class RepairBench implements AutoCloseable {
 
     /** Changes the metadata of {@code ledger} so that its first slot lists a bookie that has none of its entries. */
     void assignToEmptyBookie(LedgerId ledger) {
-        LedgerMetadataStore records = access.home().metadata();
+        LedgerMetadataStore records = access.clientLoop().metadata();
         Versioned<LedgerMetadata> now = Awaiting.real(records.readLinearizable(ledger, loop));
         List<BookieId> bookies = new ArrayList<>(now.value().lastFragment().bookies());
         BookieId other = access.registry().members().writable().keySet().stream()
@@ -220,7 +220,7 @@ public final class RepairBench implements AutoCloseable {
 
     private Promise<Response.Read> ask(BookieId bookie, LedgerId ledger, long entryId) {
         Promise<Response.Read> answer = loop.promise();
-        loop.execute(() -> answer.follow(access.home()
+        loop.execute(() -> answer.follow(access.clientLoop()
                 .bookies()
                 .call(
                         bookie,

@@ -54,7 +54,7 @@ final class DecommissionCommand extends SingleBookieCommand {
      */
     static void decommission(
             RepairAccess access, BookieId bookie, boolean verify, DryRunOptions dryRun, OutputOptions output) {
-        Loop loop = access.home().loop();
+        Loop loop = access.clientLoop().loop();
         Versioned<Cookie> cookie = cookie(access, bookie);
         Drain drain = new Drain(access, bookie);
         Drain.Remaining left = drain.step(true).join();
@@ -104,7 +104,7 @@ final class DecommissionCommand extends SingleBookieCommand {
         }
         Versioned<Cookie> cookie = new CookieStore(
                         access.store(), access.store().cluster())
-                .read(bookie, access.home().loop())
+                .read(bookie, access.clientLoop().loop())
                 .join();
         if (cookie == null) {
             throw new CommandFailure(

@@ -66,7 +66,7 @@ final class DrainCommand extends SingleBookieCommand {
                             .update(
                                     bookie,
                                     before -> before.withReadOnly(true),
-                                    access.home().loop())
+                                    access.clientLoop().loop())
                             .join();
                 }
                 follow(drain, all, access);
@@ -80,7 +80,7 @@ final class DrainCommand extends SingleBookieCommand {
     /** Fails the command if repair is switched off, because no ledger would be copied. */
     static void checkRepairIsOn(RepairAccess access) {
         if (!new RepairSettings(access.store(), access.store().cluster())
-                .isEnabled(access.home().loop())
+                .isEnabled(access.clientLoop().loop())
                 .join()) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
@@ -128,7 +128,7 @@ final class DrainCommand extends SingleBookieCommand {
             long movedBefore = drain.moved().join();
             long shown = 0;
             while (!marking.isDone()) {
-                Async.delay(access.home().loop(), POLL_INTERVAL).join();
+                Async.delay(access.clientLoop().loop(), POLL_INTERVAL).join();
                 shown = advance(progress, shown, Math.min(total, drain.moved().join() - movedBefore));
             }
             Drain.Remaining left = marking.join();
@@ -201,7 +201,7 @@ final class DrainCommand extends SingleBookieCommand {
 
     private static Drain.Remaining poll(Drain drain, RepairAccess access) {
         checkRepairIsOn(access);
-        Async.delay(access.home().loop(), POLL_INTERVAL).join();
+        Async.delay(access.clientLoop().loop(), POLL_INTERVAL).join();
         return drain.step(false).join();
     }
 }

@@ -57,7 +57,7 @@ final class RecoverCommand extends SingleBookieCommand {
                         // End any maintenance window, which would delay the repair.
                         before -> before.withReadOnly(permanent || before.readOnly())
                                 .withMaintenance(0),
-                        access.home().loop())
+                        access.clientLoop().loop())
                 .join();
         DrainCommand.follow(drain, all, access);
         return true;

@@ -37,7 +37,7 @@ final class ScrubCommand extends SingleBookieCommand {
         try (RepairAccess access = connection.repairs()) {
             checkCanScrub(access, bookie);
             ScrubState.in(access.store(), access.store().cluster())
-                    .update(bookie, ScrubState::requested, access.home().loop())
+                    .update(bookie, ScrubState::requested, access.clientLoop().loop())
                     .join();
             ScrubState result = follow(access, bookie);
             if (result.phase() == Phase.FAILED) {
@@ -59,7 +59,7 @@ final class ScrubCommand extends SingleBookieCommand {
     private static void checkCanScrub(RepairAccess access, BookieId bookie) {
         RegisteredBookie registered = access.registry().members().find(bookie);
         if (registered == null) {
-            throw access.registry().all(access.home().loop()).join().contains(bookie)
+            throw access.registry().all(access.clientLoop().loop()).join().contains(bookie)
                     ? new CommandFailure(
                             ExitCode.UNAVAILABLE,
                             "bookie %s is down; start it, or check its files with 'daybook bookie inspect entrylog'"
@@ -94,7 +94,7 @@ final class ScrubCommand extends SingleBookieCommand {
     private static ScrubState await(RepairAccess access, BookieId bookie, Predicate<ScrubState> stopCondition) {
         BookieStateStore<ScrubState> states =
                 ScrubState.in(access.store(), access.store().cluster());
-        Loop loop = access.home().loop();
+        Loop loop = access.clientLoop().loop();
         while (true) {
             ScrubState state = states.read(bookie, loop).join();
             if (stopCondition.test(state) || state.phase() != Phase.PENDING) {

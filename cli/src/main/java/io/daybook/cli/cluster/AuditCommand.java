@@ -146,7 +146,7 @@ public final class AuditCommand extends ConnectedCommand {
                         access.store(),
                         access.store().cluster(),
                         marksMax,
-                        access.home().loop())
+                        access.clientLoop().loop())
                 .join();
     }
 
@@ -156,7 +156,7 @@ public final class AuditCommand extends ConnectedCommand {
                         access.store(),
                         access.store().cluster(),
                         access.registry(),
-                        access.home().loop())
+                        access.clientLoop().loop())
                 .join();
         Set<BookieId> down = risks.of(CopyRisks.Kind.DOWN);
         return down.isEmpty()
@@ -167,7 +167,8 @@ public final class AuditCommand extends ConnectedCommand {
     /** Returns whether every copy of every ledger exists. */
     private boolean auditCopies(RepairAccess access) {
         CopyAudit audit = new CopyAudit(access);
-        long[] ledgers = access.home().metadata().list(access.home().loop()).join();
+        long[] ledgers =
+                access.clientLoop().metadata().list(access.clientLoop().loop()).join();
         LedgerTable<CopyRow> table = new LedgerTable<>(access, CopyRow.class);
         long entries = 0;
         int underReplicated = 0;

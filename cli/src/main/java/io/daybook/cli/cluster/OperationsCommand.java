@@ -28,7 +28,7 @@ final class OperationsCommand extends ConnectedCommand {
             for (BookieOperation operation : BookieOperation.read(
                             access.store(),
                             access.store().cluster(),
-                            access.home().loop())
+                            access.clientLoop().loop())
                     .join()) {
                 Object left = "";
                 if (operation.kind() == BookieOperation.Kind.READ_ONLY) {

@@ -55,8 +55,10 @@ public final class OtherCopiesCheck {
      * The metadata no longer says which ledgers were on {@code bookie}, but its disks may hold their last intact copy.
      */
     public static void verifyCluster(RepairAccess access, BookieId bookie, OutputOptions output) {
-        List<LedgerId> ledgers = Arrays.stream(
-                        access.home().metadata().list(access.home().loop()).join())
+        List<LedgerId> ledgers = Arrays.stream(access.clientLoop()
+                        .metadata()
+                        .list(access.clientLoop().loop())
+                        .join())
                 .mapToObj(LedgerId::new)
                 .toList();
         int failed = search(access, ledgers, new CopyAudit(access)::unreadable, output);

@@ -100,7 +100,7 @@ public final class LedgerOwners {
     }
 
     public LedgerOwners(RepairAccess access) {
-        this(access.store(), access.home().loop());
+        this(access.store(), access.clientLoop().loop());
     }
 
     /**

@@ -27,7 +27,7 @@ public final class LedgerTable<R extends Record> {
 
     /** Adds the row that {@code row} builds from the ledger's stream and owner, which are empty if there are none. */
     public void add(LedgerId ledger, BiFunction<String, String, R> row) {
-        LedgerOwners.Usage usage = owners.find(ledger, access.home().metadata());
+        LedgerOwners.Usage usage = owners.find(ledger, access.clientLoop().metadata());
         String deletionAdvice = usage.deletionAdvice(ledger);
         if (deletionAdvice != null) {
             advice.add(deletionAdvice);

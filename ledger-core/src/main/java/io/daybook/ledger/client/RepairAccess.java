@@ -25,14 +25,14 @@ import io.daybook.ledger.session.RecoveryLimits;
 public final class RepairAccess implements AutoCloseable {
     private final SameClusterStore store;
     private final BookieRegistry registry;
-    private final ClientLoop home;
+    private final ClientLoop clientLoop;
     private final MetaStore.Watch membership;
 
-    private RepairAccess(SameClusterStore store, BookieRegistry registry, ClientLoop home) {
+    private RepairAccess(SameClusterStore store, BookieRegistry registry, ClientLoop clientLoop) {
         this.store = store;
         this.registry = registry;
-        this.home = home;
-        this.membership = registry.watch(home::onMembership, home.loop());
+        this.clientLoop = clientLoop;
+        this.membership = registry.watch(clientLoop::onMembership, clientLoop.loop());
     }
 
     /**
@@ -61,7 +61,7 @@ public final class RepairAccess implements AutoCloseable {
                     opened.completeExceptionally(registryFailure);
                     return;
                 }
-                ClientLoop home = LedgerClientFactory.newClientLoop(
+                ClientLoop clientLoop = LedgerClientFactory.newClientLoop(
                         loop,
                         LedgerClientFactory.connections(config, transport, metrics)
                                 .apply(registry, loop),
@@ -72,7 +72,7 @@ public final class RepairAccess implements AutoCloseable {
                         new WidestPlacement(entropy),
                         metrics,
                         RecoveryLimits.DEFAULT);
-                opened.complete(new RepairAccess(clusterStore, registry, home));
+                opened.complete(new RepairAccess(clusterStore, registry, clientLoop));
             });
         });
         return opened;
@@ -89,14 +89,14 @@ public final class RepairAccess implements AutoCloseable {
     }
 
     /** Returns the bookie connections, the ledger metadata store and the placement policy. */
-    public ClientLoop home() {
-        return home;
+    public ClientLoop clientLoop() {
+        return clientLoop;
     }
 
     @Override
     public void close() {
         membership.close();
-        home.close();
+        clientLoop.close();
         registry.close();
         store.close();
     }

@@ -123,10 +123,13 @@ final class UnassignedCopiesTest {
     }
 
     private void change(LedgerId ledger, UnaryOperator<LedgerMetadata> change) {
-        LedgerMetadataStore records = access.home().metadata();
+        LedgerMetadataStore records = access.clientLoop().metadata();
         Versioned<LedgerMetadata> now = cluster.world.await(
-                records.readLinearizable(ledger, access.home().loop()));
+                records.readLinearizable(ledger, access.clientLoop().loop()));
         cluster.world.await(records.compareAndSet(
-                ledger, change.apply(now.value()), now.version(), access.home().loop()));
+                ledger,
+                change.apply(now.value()),
+                now.version(),
+                access.clientLoop().loop()));
     }
 }
