@@ -9,6 +9,7 @@ import io.daybook.tutorials.consumer.ResumingConsumer;
 import io.daybook.tutorials.copy.ExactlyOnceCopy;
 import io.daybook.tutorials.first.FirstStream;
 import io.daybook.tutorials.guide.AsyncGreeting;
+import io.daybook.tutorials.guide.Hello;
 import io.daybook.tutorials.guide.PaymentConsumer;
 import io.daybook.tutorials.guide.PaymentProducer;
 import io.daybook.tutorials.guide.Recipes;
@@ -93,6 +94,11 @@ class TutorialsTest {
                         "run 2: task 3",
                         "run 2: task 4",
                         "committed offset: 5");
+    }
+
+    @Test
+    void theProgramOfTheReadmePrintsItsRecord() throws Exception {
+        assertThat(run(Hello::main)).containsExactly("Hello, world");
     }
 
     @Test
