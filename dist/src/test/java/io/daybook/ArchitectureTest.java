@@ -39,7 +39,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Who may import whom, and what nobody may call. A rule that must bend is bent here, with the reason beside it.
+ * Enforces the allowed dependencies between packages, and forbids certain APIs. Each exception to a rule is declared
+ * here, together with its reason.
  */
 @AnalyzeClasses(packages = "io.daybook", importOptions = ArchitectureTest.MainClasses.class)
 final class ArchitectureTest {
@@ -56,8 +57,8 @@ final class ArchitectureTest {
     }
 
     /**
-     * Runs under the simulator, so must be repeatable. Each name is one package, or with two dots what is below it too.
-     * Generated protobuf classes are left out: nobody here can change what they call.
+     * The packages that run in the simulator and must therefore be deterministic. A name that ends in two dots includes
+     * its subpackages. Generated protobuf classes are exempt, because we do not control what they call.
      */
     private static final String[] SIMULATED = {
         "io.daybook.base.exec",
@@ -99,9 +100,12 @@ final class ArchitectureTest {
         "io.daybook.ledger.client.."
     };
 
-    /** All packages, bottom first: each may import those of the lines before it, neither its neighbours in the line nor what follows. */
+    /**
+     * The layers of packages, lowest first. A package may import packages from earlier lines, but not from its own line
+     * or from later lines.
+     */
     @ArchTest
-    static final ArchRule eachPackageKnowsOnlyThoseBeforeIt = inThisOrder(
+    static final ArchRule eachPackageImportsOnlyLowerLayers = inThisOrder(
             "base..",
             // ledger-core
             "ledger",
@@ -132,12 +136,12 @@ final class ArchitectureTest {
             "namespace.metadata..",
             "namespace.ownership.. namespace.retention.. namespace.access..",
             "namespace.client..",
-            // how servers are seen
+            // metrics and administration
             "micrometer..",
             "admin",
             "admin.cluster..",
             "admin.bookie..",
-            // what is made of them
+            // applications built on the layers above
             "proxy..",
             "benchmarks.. tutorials.. testkit..",
             "cli..");
@@ -147,22 +151,23 @@ final class ArchitectureTest {
             slices().matching("io.daybook.(**)").should().beFreeOfCycles();
 
     @ArchTest
-    static final ArchRule streamsKnowNoBookie = in(
+    static final ArchRule streamsDoNotDependOnTheBookie = in(
                     "io.daybook.stream..", "io.daybook.namespace..", "io.daybook.proxy..")
             .mayNotImport("io.daybook.bookie..");
 
     @ArchTest
-    static final ArchRule streamsMeetLedgersThroughInterfaces = in("io.daybook.stream..")
+    static final ArchRule streamsUseLedgersOnlyThroughInterfaces = in("io.daybook.stream..")
             .mayNotImport(resideInAnyPackage("io.daybook.ledger.transport..", "io.daybook.ledger.protocol..")
                     .or(resideInAnyPackage(LEDGER_CLIENT)));
 
     @ArchTest
-    static final ArchRule onlyWhoRepairsIsALedgerClient =
+    static final ArchRule onlyTheBookiesRepairPackageUsesTheLedgerClient =
             in("io.daybook.bookie..").except("io.daybook.bookie.repair..").mayNotImport(LEDGER_CLIENT);
 
     @ArchTest
-    static final ArchRule theProxyKnowsOnlyTheValuesOfLedgers = in("io.daybook.proxy..")
-            .except("io.daybook.proxy.server") // where ProxyProcess connects to the cluster
+    // ProxyProcess connects to the cluster in this package.
+    static final ArchRule theProxyUsesOnlyTheLedgerApiPackage = in("io.daybook.proxy..")
+            .except("io.daybook.proxy.server")
             .mayNotImport(describe(
                     "a package below ledger", type -> type.getPackageName().startsWith("io.daybook.ledger.")));
 
@@ -177,7 +182,10 @@ final class ArchitectureTest {
     static final ArchRule onlyTheIndexUsesRocksDb =
             in("io.daybook..").except("io.daybook.bookie.index..").mayNotImport("org.rocksdb..");
 
-    /** The embedded servers are ZooKeeper's too, and the commit benchmark uses its bare client as the baseline. */
+    /**
+     * The embedded cluster runs a ZooKeeper server, and the commit benchmark uses the plain ZooKeeper client as its
+     * baseline.
+     */
     @ArchTest
     static final ArchRule onlyZooKeeperMetadataAndEmbeddedServersUseZooKeeper = in("io.daybook..")
             .except(
@@ -186,7 +194,10 @@ final class ArchitectureTest {
                     "io.daybook.benchmarks.commit")
             .mayNotImport("org.apache.zookeeper..", "org.apache.curator..");
 
-    /** Certificates become Netty's contexts in one place, for transport and proxy alike; both HTTP servers bound how long their clients take. */
+    /**
+     * The TLS package builds Netty's SSL contexts for both the transport and the proxy. The admin and proxy HTTP
+     * servers use Netty channels to time out slow clients.
+     */
     @ArchTest
     static final ArchRule onlyTheTransportUsesNettyChannels = in("io.daybook..")
             .except(
@@ -202,7 +213,8 @@ final class ArchitectureTest {
             in("io.daybook..").except("io.daybook.proxy..").mayNotImport("io.grpc..");
 
     @ArchTest
-    static final ArchRule theProxyServiceKnowsNoTransport = in("io.daybook.proxy.service..", "io.daybook.proxy.owned..")
+    static final ArchRule theProxyServiceIsIndependentOfTransports = in(
+                    "io.daybook.proxy.service..", "io.daybook.proxy.owned..")
             .mayNotImport(
                     "com.linecorp.armeria..",
                     "io.grpc..",
@@ -228,7 +240,7 @@ final class ArchitectureTest {
             .mayNotImport("com.linecorp.armeria..");
 
     @ArchTest
-    static final ArchRule onlyTheirBindingUsesMicrometer = in("io.daybook..")
+    static final ArchRule onlyTheMetricsBindingAndAdminUseMicrometer = in("io.daybook..")
             .except("io.daybook.micrometer..", "io.daybook.admin..")
             .mayNotImport("io.micrometer..", "io.prometheus..");
 
@@ -237,11 +249,11 @@ final class ArchitectureTest {
             .mayNotImport(describe("a socket", ArchitectureTest::isSocket));
 
     @ArchTest
-    static final ArchRule onlyTheProgramUsesPicocliAndTheProgressBar =
+    static final ArchRule onlyTheCliUsesPicocliAndTheProgressBar =
             in("io.daybook..").except("io.daybook.cli..").mayNotImport("picocli..", "me.tongfei.progressbar..");
 
     @ArchTest
-    static final ArchRule onlyTheProgramAndHttpServersSpeakJson = in("io.daybook..")
+    static final ArchRule onlyTheCliAndHttpServersUseJackson = in("io.daybook..")
             .except("io.daybook.cli..", "io.daybook.proxy.http..", "io.daybook.admin..")
             .mayNotImport("com.fasterxml.jackson..");
 
@@ -251,13 +263,16 @@ final class ArchitectureTest {
             .mayNotImport("com.fasterxml.jackson.databind..");
 
     @ArchTest
-    static final ArchRule nobodyUsesGuava = in("io.daybook..").mayNotImport("com.google.common..");
+    static final ArchRule noClassUsesGuava = in("io.daybook..").mayNotImport("com.google.common..");
 
     // ---- threads and time
 
-    /** Except in children of a measurement: what watches there for their parent stands alone, beside programs that are not ours. */
+    /**
+     * The benchmarks' child processes are exempt: their watchdog for the parent process runs alongside third-party
+     * programs, without the rest of Daybook.
+     */
     @ArchTest
-    static final ArchRule onlyBaseExecMakesThreads = in("io.daybook..")
+    static final ArchRule onlyBaseExecCreatesThreads = in("io.daybook..")
             .except("io.daybook.base.exec..", "io.daybook.benchmarks.child")
             .mayNotImport(named("java.lang.Thread", "java.util.concurrent.Executors"));
 
@@ -265,9 +280,13 @@ final class ArchitectureTest {
     static final ArchRule onlyBaseTimeReadsTheClock = in("io.daybook..")
             .except("io.daybook.base.time..")
             .mayNotCall(
-                    "the system's clock", target -> on(target, "java.lang.System", "nanoTime", "currentTimeMillis"));
+                    "the system's clock",
+                    target -> isMethodOf(target, "java.lang.System", "nanoTime", "currentTimeMillis"));
 
-    /** The exceptions are public twice, and programs may rely on both. Generated classes have the names of their protocol. */
+    /**
+     * Each exempt class name belongs to two public classes, and applications may depend on either. Generated classes
+     * take their names from the protocol definition.
+     */
     @ArchTest
     static void eachClassNameIsUsedOnce(JavaClasses all) {
         Set<String> exceptions = Set.of("package-info", "ClientSettings", "Identity", "Records");
@@ -281,19 +300,24 @@ final class ArchitectureTest {
     }
 
     @ArchTest
-    static final ArchRule nobodySleeps = in("io.daybook..").mayNotCall("sleep", ArchitectureTest::isSleep);
+    static final ArchRule noClassSleeps = in("io.daybook..").mayNotCall("sleep", ArchitectureTest::isSleep);
 
-    /** The way of the JDK refuses links to directories in some of its releases. */
+    /** In some JDK releases, {@code Files.createDirectories} fails on a symbolic link to a directory. */
     @ArchTest
-    static final ArchRule onlyOneClassMakesDirectories = in("io.daybook..")
+    static final ArchRule productionCodeAvoidsFilesCreateDirectories = in("io.daybook..")
             .except("io.daybook.benchmarks.child")
-            .mayNotCall("Files.createDirectories", target -> on(target, "java.nio.file.Files", "createDirectories"));
+            .mayNotCall(
+                    "Files.createDirectories",
+                    target -> isMethodOf(target, "java.nio.file.Files", "createDirectories"));
 
     // ---- code that the simulator runs
 
-    /** Except the package that makes the threads of production; the simulator has a twin for what it makes. */
+    /**
+     * The package {@code base.exec} is exempt because it creates the production threads. The simulator substitutes its
+     * own implementations.
+     */
     @ArchTest
-    static final ArchRule simulatedCodeKnowsNoThreads = in(SIMULATED)
+    static final ArchRule simulatedCodeUsesNoThreads = in(SIMULATED)
             .except("io.daybook.base.exec")
             .mayNotImport(named("java.lang.Thread", "java.util.concurrent.Executors", "java.util.Timer"));
 
@@ -302,46 +326,48 @@ final class ArchitectureTest {
             .mayNotCall(
                     "a monitor",
                     target -> target instanceof AccessTarget.MethodCallTarget
-                            && on(
+                            && isMethodOf(
                                     target,
                                     "java.lang.Object",
                                     "wait",
                                     "notify",
-                                    "notifyAll")); // a field may be named wait
+                                    // Only method calls count, because a field may be named "wait".
+                                    "notifyAll"));
 
     @ArchTest
     static final ArchRule simulatedCodeReadsNoClock = in(SIMULATED)
             .mayNotCall(
                     "the system's clock",
-                    target -> on(target, "java.lang.System", "nanoTime", "currentTimeMillis")
+                    target -> isMethodOf(target, "java.lang.System", "nanoTime", "currentTimeMillis")
                             || (target.getName().equals("now")
                                     && target.getOwner().getPackageName().equals("java.time")));
 
     @ArchTest
-    static final ArchRule simulatedCodeDrawsNoRandomNumbersOfItsOwn = in(SIMULATED)
+    static final ArchRule simulatedCodeUsesNoJdkRandomGenerator = in(SIMULATED)
             .mayNotImport(
                     named("java.util.Random", "java.security.SecureRandom", "java.util.concurrent.ThreadLocalRandom"));
 
     @ArchTest
-    static final ArchRule simulatedCodeDrawsNoHiddenRandomNumbers = in(SIMULATED)
+    static final ArchRule simulatedCodeUsesNoImplicitRandomness = in(SIMULATED)
             .mayNotCall(
                     "a hidden source of randomness",
-                    target -> on(target, "java.lang.Math", "random")
-                            || on(target, "java.util.UUID", "randomUUID")
-                            || on(target, "java.util.Collections", "shuffle"));
+                    target -> isMethodOf(target, "java.lang.Math", "random")
+                            || isMethodOf(target, "java.util.UUID", "randomUUID")
+                            || isMethodOf(target, "java.util.Collections", "shuffle"));
 
     @ArchTest
-    static final ArchRule simulatedCodeLeavesItsLoopNowhere = in(SIMULATED)
+    static final ArchRule simulatedCodeStaysOnItsLoop = in(SIMULATED)
             .mayNotCall(
                     "an *Async stage or a parallel stream",
                     target -> (target.getName().endsWith("Async")
                                     && target.getOwner().isAssignableTo(CompletionStage.class))
-                            || on(target, "java.util.Collection", "parallelStream")
-                            || on(target, "java.util.stream.BaseStream", "parallel"));
+                            || isMethodOf(target, "java.util.Collection", "parallelStream")
+                            || isMethodOf(target, "java.util.stream.BaseStream", "parallel"));
 
     @ArchTest
+    // This package rejects blocking calls on a loop, and waits for its threads on close.
     static final ArchRule simulatedCodeWaitsForNoFuture = in(SIMULATED)
-            .except("io.daybook.base.exec") // where waiting on a loop is refused, and closing waits for threads
+            .except("io.daybook.base.exec")
             .mayNotCall(
                     "get or join of a future",
                     target -> Set.of("get", "join").contains(target.getName())
@@ -365,11 +391,11 @@ final class ArchitectureTest {
             in(SIMULATED).mayNotImport(describe("a socket", ArchitectureTest::isSocket));
 
     @ArchTest
-    static final ArchRule simulatedCodeAsksForNoIdentityHash =
-            in(SIMULATED).mayNotCall("identityHashCode", target -> on(target, "java.lang.System", "identityHashCode"));
+    static final ArchRule simulatedCodeUsesNoIdentityHashCode = in(SIMULATED)
+            .mayNotCall("identityHashCode", target -> isMethodOf(target, "java.lang.System", "identityHashCode"));
 
     @ArchTest
-    static final ArchRule simulatedCodeLeavesNothingToTheCollector = in(SIMULATED)
+    static final ArchRule simulatedCodeDoesNotDependOnGarbageCollection = in(SIMULATED)
             .mayNotImport(named(
                     "java.util.WeakHashMap",
                     "java.lang.ref.Cleaner",
@@ -384,12 +410,15 @@ final class ArchitectureTest {
                 @Override
                 public void check(JavaClass item, ConditionEvents events) {
                     item.tryGetMethod("finalize")
-                            .ifPresent(method ->
-                                    events.add(SimpleConditionEvent.violated(item, method.getFullName() + " is one")));
+                            .ifPresent(method -> events.add(
+                                    SimpleConditionEvent.violated(item, method.getFullName() + " is a finalizer")));
                 }
             });
 
-    /** Their order follows hash codes; a LinkedHashMap, a TreeMap or a sorted primitive map has an order of its own. */
+    /**
+     * The iteration order of these collections depends on hash codes. Use a {@code LinkedHashMap}, a {@code TreeMap} or
+     * a sorted primitive map instead.
+     */
     @ArchTest
     static final ArchRule simulatedCodeIteratesInAKnownOrder =
             in(SIMULATED).mayNotImport(named("java.util.HashMap", "java.util.HashSet", "java.util.IdentityHashMap"));
@@ -420,14 +449,17 @@ final class ArchitectureTest {
                 .isEmpty();
     }
 
-    // ---- how the rules are said
+    // ---- helpers for writing rules
 
     private static Subject in(String... packages) {
         return new Subject(
                 resideInAnyPackage(packages).and(DescribedPredicate.not(resideInAnyPackage("io.daybook..proto.."))));
     }
 
-    /** Each line holds packages below {@code io.daybook}, with a space between neighbours. */
+    /**
+     * Creates the layering rule. Each line lists the packages of one layer, relative to {@code io.daybook} and
+     * separated by spaces.
+     */
     private static ArchRule inThisOrder(String... lines) {
         Map<String, Integer> lineOf = new LinkedHashMap<>();
         for (int i = 0; i < lines.length; i++) {
@@ -474,7 +506,7 @@ final class ArchitectureTest {
             return noClasses().that(classes).should().dependOnClassesThat(what);
         }
 
-        /** Calls and method references alike. */
+        /** Forbids both direct calls and method references. */
         ArchRule mayNotCall(String what, Predicate<AccessTarget> target) {
             return noClasses()
                     .that(classes)
@@ -488,15 +520,16 @@ final class ArchitectureTest {
         return describe("one of " + wanted, type -> wanted.contains(type.getFullName()));
     }
 
-    /** A method of these names; a field may be called what it likes. */
-    private static boolean on(AccessTarget target, String owner, String... names) {
+    /** Returns whether the target is a method of {@code owner} with one of the given names. Fields never match. */
+    private static boolean isMethodOf(AccessTarget target, String owner, String... names) {
         return !(target instanceof AccessTarget.FieldAccessTarget)
                 && Set.of(names).contains(target.getName())
                 && target.getOwner().isAssignableTo(owner);
     }
 
     private static boolean isSleep(AccessTarget target) {
-        return on(target, "java.lang.Thread", "sleep") || on(target, "java.util.concurrent.TimeUnit", "sleep");
+        return isMethodOf(target, "java.lang.Thread", "sleep")
+                || isMethodOf(target, "java.util.concurrent.TimeUnit", "sleep");
     }
 
     private static boolean isSocket(JavaClass type) {
@@ -510,7 +543,7 @@ final class ArchitectureTest {
                 || (name.startsWith("io.netty.channel.") || name.startsWith("io.netty.bootstrap."));
     }
 
-    // ---- where things are
+    // ---- locating files
 
     private static Path ownTestClasses() throws URISyntaxException {
         return Path.of(ArchitectureTest.class
@@ -520,12 +553,12 @@ final class ArchitectureTest {
                 .toURI());
     }
 
-    /** The folder with the pom that {@code inside} belongs to. */
+    /** Returns the directory of the Maven module that contains {@code inside}. */
     private static Path moduleOf(Path inside) {
-        Path folder = inside;
-        while (!Files.exists(folder.resolve("pom.xml"))) {
-            folder = folder.getParent();
+        Path directory = inside;
+        while (!Files.exists(directory.resolve("pom.xml"))) {
+            directory = directory.getParent();
         }
-        return folder;
+        return directory;
     }
 }

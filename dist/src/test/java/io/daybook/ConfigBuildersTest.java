@@ -55,9 +55,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  * until it has a sample value, and then fails until it has a setter.
  */
 final class ConfigBuildersTest {
-    private static final Path FOLDER = Path.of("bookie");
+    private static final Path DIRECTORY = Path.of("bookie");
     private static final MetadataUri METADATA = MetadataUri.parse("zk://127.0.0.1:2181/ledgers");
-    private static final List<Path> DATA = List.of(FOLDER.resolve("data"));
+    private static final List<Path> DATA = List.of(DIRECTORY.resolve("data"));
 
     /** For each configuration, one valid value and another that differs from it in every component. */
     static Stream<Arguments> configurations() {
@@ -80,10 +80,10 @@ final class ConfigBuildersTest {
                 pair(RepairConfig.DEFAULT, repair),
                 pair(AdminConfig.DEFAULT, admin),
                 pair(SecurityConfig.OPEN, security),
-                pair(JournalConfig.in(FOLDER), journal),
+                pair(JournalConfig.in(DIRECTORY), journal),
                 pair(StorageConfig.builder(DATA, mib(256)).build(), storage),
                 pair(
-                        BookieConfig.in(FOLDER, METADATA, 0),
+                        BookieConfig.in(DIRECTORY, METADATA, 0),
                         new BookieConfig(
                                 bind,
                                 "bookie.example",
@@ -151,7 +151,7 @@ final class ConfigBuildersTest {
                                 Limits.idle(seconds(1)),
                                 new AccessConfig(List.of(Path.of("key")), "audience", Duration.ofHours(1)),
                                 new ServerTls(files, ClientAuth.REQUIRE),
-                                new AdminSettings(bind, FOLDER, List.of()),
+                                new AdminSettings(bind, DIRECTORY, List.of()),
                                 new OriginConfig(List.of("logs.example"), List.of()),
                                 mib(64))));
     }
@@ -189,8 +189,9 @@ final class ConfigBuildersTest {
 
     @Test
     void buildersStartFromTheDefaults() {
-        assertThat(BookieConfig.builder(FOLDER, METADATA).build()).isEqualTo(BookieConfig.in(FOLDER, METADATA, 3181));
-        assertThat(JournalConfig.builder(FOLDER).build()).isEqualTo(JournalConfig.in(FOLDER));
+        assertThat(BookieConfig.builder(DIRECTORY, METADATA).build())
+                .isEqualTo(BookieConfig.in(DIRECTORY, METADATA, 3181));
+        assertThat(JournalConfig.builder(DIRECTORY).build()).isEqualTo(JournalConfig.in(DIRECTORY));
         assertThat(StorageConfig.builder(DATA, mib(100)).build())
                 .isEqualTo(new StorageConfig(DATA, mib(40), mib(15), mib(1), mib(15), mib(1024), seconds(60), 128));
         assertThat(GcConfig.builder().build()).isEqualTo(GcConfig.DEFAULT);
@@ -211,8 +212,8 @@ final class ConfigBuildersTest {
     @Test
     void buildRejectsWhatTheConstructorRejects() {
         List<Runnable> invalid = List.of(
-                BookieConfig.builder(FOLDER, METADATA).loops(0)::build,
-                JournalConfig.builder(FOLDER).groupSizeMax(mib(17))::build,
+                BookieConfig.builder(DIRECTORY, METADATA).loops(0)::build,
+                JournalConfig.builder(DIRECTORY).groupSizeMax(mib(17))::build,
                 StorageConfig.builder(DATA, mib(100)).readAhead(mib(16))::build,
                 GcConfig.builder().every(Duration.ZERO)::build,
                 RepairConfig.builder().copyRate(mib(0))::build,
@@ -246,10 +247,10 @@ final class ConfigBuildersTest {
                 .map(n -> Path.of("journal-" + n))
                 .toList();
 
-        BookieConfig config = BookieConfig.builder(FOLDER, METADATA)
+        BookieConfig config = BookieConfig.builder(DIRECTORY, METADATA)
                 .bind(new HostPort("bookie.example", 1))
                 .memory(mib(100))
-                .journal(JournalConfig.in(FOLDER).with(journals))
+                .journal(JournalConfig.in(DIRECTORY).with(journals))
                 .build();
 
         assertThat(config.advertised()).isEqualTo("bookie.example");

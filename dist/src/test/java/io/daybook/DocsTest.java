@@ -26,7 +26,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Holds the pages in docs/ to what the code is: names, numbers, settings, links. */
+/**
+ * Checks that the pages in docs/ agree with the code: class names, protocol rule numbers, settings, metrics and links.
+ */
 final class DocsTest {
     private static final Path ROOT = root();
 
@@ -36,14 +38,14 @@ final class DocsTest {
     private static final Pattern ROW = Pattern.compile("^\\| (\\S+) \\| (.+) \\|$", Pattern.MULTILINE);
     private static final Pattern LINK = Pattern.compile("\\]\\(([^)#\\s]+)(?:#[^)]*)?\\)");
 
-    private static final Pattern METER = Pattern.compile(
+    private static final Pattern METRIC = Pattern.compile(
             "(?:\\.(?:counter|gauge|timer)\\(|new FailureCounter\\(metrics, )\\s*\"(daybook(?:\\.[a-z]+)+)\"");
-    private static final Pattern METER_CELL = Pattern.compile("`([a-z.]+)`");
+    private static final Pattern METRIC_CELL = Pattern.compile("`([a-z.]+)`");
 
-    // ---- walks
+    // ---- class names
 
     @Test
-    void everyClassOfTheArchitecturePageExistsUnderItsName() throws IOException {
+    void everyClassThatTheArchitecturePageNamesExists() throws IOException {
         Map<String, TreeSet<String>> classes = mainClasses();
         List<String> missing = new ArrayList<>();
 
@@ -56,15 +58,15 @@ final class DocsTest {
         }
 
         assertThat(missing)
-                .as("named in docs/architecture.md, but in no main source")
+                .as("classes that docs/architecture.md names but that do not exist")
                 .isEmpty();
     }
 
-    // ---- numbers
+    // ---- protocol rule numbers
 
     @Test
-    void everyRuleThatIsCitedHasASentence() throws IOException {
-        assertThat(citedWithoutSentence(RULE, "protocol.md"))
+    void everyCitedRuleIsDocumented() throws IOException {
+        assertThat(citedButUndocumented(RULE, "protocol.md"))
                 .as("cited in the sources, without a row in docs/protocol.md")
                 .isEmpty();
     }
@@ -88,7 +90,7 @@ final class DocsTest {
             assertThat(row.description())
                     .as("description of %s", setting.path())
                     .matches("[A-Z].+\\.");
-            assertThat(row.defaultValue()).as("default of %s", setting.path()).isEqualTo(byDefault(setting));
+            assertThat(row.defaultValue()).as("default of %s", setting.path()).isEqualTo(expectedDefault(setting));
             if (row.range().startsWith("`")) {
                 assertAllowedValues(setting, row.range().replace("`", "").split(", "));
             } else {
@@ -117,8 +119,11 @@ final class DocsTest {
         return tree;
     }
 
-    /** The default in words; what depends on other settings or on the machine is told as a rule, which is checked here. */
-    private static String byDefault(ConfigSetting setting) {
+    /**
+     * Returns the expected text of the default. A default that depends on another setting or on the machine is
+     * documented as a formula; this method also verifies the formulas that depend on {@code memory}.
+     */
+    private static String expectedDefault(ConfigSetting setting) {
         String text = Objects.requireNonNullElse(setting.byDefault(), "none: choose one");
         return switch (setting.path()) {
             case "bookie.loops" -> "half the processors, 1 to 16";
@@ -151,32 +156,32 @@ final class DocsTest {
         return rows;
     }
 
-    // ---- meters
+    // ---- metrics
 
     @Test
-    void thePageOfMetricsHasAllMetersAndNoOthers() throws IOException {
-        TreeSet<String> made = new TreeSet<>();
+    void theMetricsPageListsExactlyTheRegisteredMetrics() throws IOException {
+        TreeSet<String> registered = new TreeSet<>();
         for (Path file : sources("src/main/java")) {
-            Matcher name = METER.matcher(Files.readString(file));
+            Matcher name = METRIC.matcher(Files.readString(file));
             while (name.find()) {
-                made.add(name.group(1));
+                registered.add(name.group(1));
             }
         }
-        TreeSet<String> explained = new TreeSet<>();
+        TreeSet<String> documented = new TreeSet<>();
         page("metrics.md").lines().filter(line -> line.startsWith("| `")).forEach(line -> {
-            Matcher name = METER_CELL.matcher(line.substring(0, line.indexOf(" | ")));
+            Matcher name = METRIC_CELL.matcher(line.substring(0, line.indexOf(" | ")));
             while (name.find()) {
-                explained.add(name.group(1));
+                documented.add(name.group(1));
             }
         });
 
-        assertThat(explained).as("the meters in docs/metrics.md").isEqualTo(made);
+        assertThat(documented).as("the metrics in docs/metrics.md").isEqualTo(registered);
     }
 
-    // ---- pages
+    // ---- links
 
     @Test
-    void linksBetweenPagesLeadSomewhere() throws IOException {
+    void linksBetweenPagesAreNotBroken() throws IOException {
         List<String> broken = new ArrayList<>();
         for (Path page : pages()) {
             Matcher link = LINK.matcher(Files.readString(page));
@@ -191,7 +196,7 @@ final class DocsTest {
         assertThat(broken).isEmpty();
     }
 
-    // ---- where things are
+    // ---- helpers
 
     private static List<String> quoted(String page) {
         List<String> names = new ArrayList<>();
@@ -203,12 +208,14 @@ final class DocsTest {
         return names;
     }
 
-    /** Numbers found in the sources but in no row of the page, each with a file that cites it. */
-    private static Map<String, String> citedWithoutSentence(Pattern number, String page) throws IOException {
-        TreeSet<String> explained = new TreeSet<>();
+    /**
+     * Returns the rule numbers that the sources cite but the page does not define, each with one file that cites it.
+     */
+    private static Map<String, String> citedButUndocumented(Pattern number, String page) throws IOException {
+        TreeSet<String> documented = new TreeSet<>();
         Matcher row = ROW.matcher(page(page));
         while (row.find()) {
-            explained.add(row.group(1));
+            documented.add(row.group(1));
         }
         Map<String, String> missing = new TreeMap<>();
         int cited = 0;
@@ -216,7 +223,7 @@ final class DocsTest {
             Matcher citation = number.matcher(Files.readString(file));
             while (citation.find()) {
                 cited++;
-                if (!explained.contains(citation.group(1))) {
+                if (!documented.contains(citation.group(1))) {
                     missing.put(citation.group(1), ROOT.relativize(file).toString());
                 }
             }
@@ -225,7 +232,7 @@ final class DocsTest {
         return missing;
     }
 
-    /** Simple name to the packages that have a class of that name. */
+    /** Maps each simple class name to the packages that contain a class of that name. */
     private static Map<String, TreeSet<String>> mainClasses() throws IOException {
         Map<String, TreeSet<String>> classes = new TreeMap<>();
         for (Path file : sources("src/main/java")) {
@@ -239,15 +246,15 @@ final class DocsTest {
         return classes;
     }
 
-    /** All Java sources below {@code folder} of every module. */
-    private static List<Path> sources(String folder) throws IOException {
+    /** Returns the Java source files under the given directory of every module. */
+    private static List<Path> sources(String directory) throws IOException {
         List<Path> files = new ArrayList<>();
         try (Stream<Path> modules = Files.walk(ROOT, 2)) {
             for (Path module : modules.filter(each -> Files.exists(each.resolve("pom.xml")))
                     .sorted()
                     .toList()) {
-                if (Files.isDirectory(module.resolve(folder))) {
-                    try (Stream<Path> found = Files.walk(module.resolve(folder))) {
+                if (Files.isDirectory(module.resolve(directory))) {
+                    try (Stream<Path> found = Files.walk(module.resolve(directory))) {
                         found.filter(file -> file.toString().endsWith(".java")).forEach(files::add);
                     }
                 }
@@ -269,18 +276,22 @@ final class DocsTest {
         return Files.readString(ROOT.resolve("docs").resolve(name));
     }
 
-    /** The folder of the whole source tree: the topmost one around the classes of this test that has a pom. */
+    /**
+     * Returns the root of the source tree: the nearest ancestor of this test's classes that contains both docs/ and a
+     * POM.
+     */
     private static Path root() {
         try {
-            Path folder = Path.of(DocsTest.class
+            Path directory = Path.of(DocsTest.class
                     .getProtectionDomain()
                     .getCodeSource()
                     .getLocation()
                     .toURI());
-            while (!Files.exists(folder.resolve("docs")) || !Files.exists(folder.resolve("pom.xml"))) {
-                folder = Objects.requireNonNull(folder.getParent(), "the tests do not run inside the source tree");
+            while (!Files.exists(directory.resolve("docs")) || !Files.exists(directory.resolve("pom.xml"))) {
+                directory =
+                        Objects.requireNonNull(directory.getParent(), "the tests do not run inside the source tree");
             }
-            return folder;
+            return directory;
         } catch (URISyntaxException unusable) {
             throw new IllegalStateException(unusable);
         }

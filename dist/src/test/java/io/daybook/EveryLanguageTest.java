@@ -17,14 +17,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What Daybook writes for machines, names of files among it, does not depend on the language, character set or time zone of the process: the next one may have
- * another.
+ * Checks that machine-readable output, including file names, does not depend on the JVM's default locale, charset or
+ * time zone. The process that reads the output may have different defaults.
  */
 @AnalyzeClasses(packages = "io.daybook", importOptions = ArchitectureTest.MainClasses.class)
 final class EveryLanguageTest {
 
-    /** What there is a form of that names the locale, character set or time zone. */
-    private static final Set<String> AS_THE_PROCESS_HAS_IT = Set.of(
+    /**
+     * JDK methods that use the default locale, charset or time zone. Each has an alternative that takes it explicitly.
+     */
+    private static final Set<String> METHODS_USING_JVM_DEFAULTS = Set.of(
             "java.lang.String.toLowerCase()",
             "java.lang.String.toUpperCase()",
             "java.lang.String.getBytes()",
@@ -58,20 +60,21 @@ final class EveryLanguageTest {
             "java.util.TimeZone.getDefault()");
 
     /**
-     * A number in a format without a blank, which is a name or another text for machines, and no locale for it: such a number has the digits of the user. With
-     * {@code %s} it has those from 0 to 9.
+     * Matches a format call without a locale whose format string contains a numeric conversion and no spaces. Such a
+     * string is assumed to be a name or other machine-readable text. Numeric conversions use the digits of the default
+     * locale, whereas {@code %s} always produces ASCII digits.
      */
     private static final Pattern NUMBER_IN_A_NAME = Pattern.compile(
             "(?:String\\.format|printf)\\(\\s*(\"[^\"\\s]*%[-#+0,(]*[0-9]*(?:\\.[0-9]+)?[deEfgG][^\"\\s]*\")"
                     + "|(\"[^\"\\s]*%[-#+0,(]*[0-9]*(?:\\.[0-9]+)?[deEfgG][^\"\\s]*\")\\s*\\.formatted\\(");
 
     @ArchTest
-    static void nothingIsEncodedAsTheProcessHasIt(JavaClasses classes) {
+    static void noCodeUsesTheDefaultLocaleCharsetOrTimeZone(JavaClasses classes) {
         Set<String> found = new TreeSet<>();
         for (JavaClass each : classes) {
             each.getAccessesFromSelf().stream()
-                    .filter(access ->
-                            AS_THE_PROCESS_HAS_IT.contains(access.getTarget().getFullName()))
+                    .filter(access -> METHODS_USING_JVM_DEFAULTS.contains(
+                            access.getTarget().getFullName()))
                     .forEach(access -> found.add(access.getDescription()));
         }
 
@@ -79,7 +82,7 @@ final class EveryLanguageTest {
     }
 
     @ArchTest
-    static void noNameHasTheDigitsOfTheUser(JavaClasses ignored) throws IOException, URISyntaxException {
+    static void noNameIsFormattedWithLocalizedDigits(JavaClasses ignored) throws IOException, URISyntaxException {
         Set<String> found = new TreeSet<>();
         int files = 0;
         for (Path file : sources()) {
@@ -111,8 +114,8 @@ final class EveryLanguageTest {
         }
     }
 
-    private static Stream<Path> javaFiles(Path folder) {
-        try (Stream<Path> all = Files.walk(folder)) {
+    private static Stream<Path> javaFiles(Path directory) {
+        try (Stream<Path> all = Files.walk(directory)) {
             return all.filter(file -> file.toString().endsWith(".java")).toList().stream();
         } catch (IOException unreadable) {
             throw new java.io.UncheckedIOException(unreadable);

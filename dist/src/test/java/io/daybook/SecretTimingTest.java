@@ -16,11 +16,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A wrong secret is refused in the same time, whether its first or its last character is the wrong one: time must not help to guess it. */
+/**
+ * Checks for timing side channels: rejecting a wrong secret must take the same time whether its first or its last
+ * character is wrong.
+ */
 @Tag("benchmark")
 class SecretTimingTest {
     private static final int SAMPLES = 1_000_000;
-    private static final double CERTAIN = 10; // standard errors apart; chance alone stays below 5
+    // A difference of this many standard errors is significant. Random noise stays below 5.
+    private static final double T_THRESHOLD = 10;
     private static final String RIGHT = "0123456789abcdefghijklmnopqrstuvwxyzABCD";
     private static final byte[] FIRST_WRONG = bytes("#" + RIGHT.substring(1));
     private static final byte[] LAST_WRONG = bytes(RIGHT.substring(0, RIGHT.length() - 1) + "#");
@@ -43,17 +47,17 @@ class SecretTimingTest {
 
     @ParameterizedTest
     @EnumSource
-    void takesAsLongForAnyWrongSecret(Check check) {
+    void takesTheSameTimeForAnyWrongSecret(Check check) {
         assertThat(check.accepts.test(bytes(RIGHT))).isTrue();
 
-        assertThat(Math.abs(apart(check.accepts))).isLessThan(CERTAIN);
+        assertThat(Math.abs(tStatistic(check.accepts))).isLessThan(T_THRESHOLD);
     }
 
     @Test
-    void wouldSeeAComparisonThatStopsAtTheFirstDifference() {
+    void detectsAComparisonThatStopsAtTheFirstDifference() {
         byte[] right = bytes(RIGHT);
 
-        assertThat(apart(wrong -> {
+        assertThat(tStatistic(wrong -> {
                     for (int i = 0; i < right.length; i++) {
                         if (wrong[i] != right[i]) {
                             return false;
@@ -61,18 +65,22 @@ class SecretTimingTest {
                     }
                     return true;
                 }))
-                .isGreaterThan(CERTAIN);
+                .isGreaterThan(T_THRESHOLD);
     }
 
-    /** By how many standard errors the mean times of both kinds of wrong secrets differ (Welch's t), without the slowest tenth, which is the machine's. */
-    private static double apart(Predicate<byte[]> accepts) {
+    /**
+     * Returns Welch's t statistic: the difference between the mean times for the two wrong secrets, in standard errors.
+     * The slowest 10% of the samples are discarded as machine noise.
+     */
+    private static double tStatistic(Predicate<byte[]> accepts) {
         Random random = new Random(42);
         double[][] times = new double[2][SAMPLES];
         int[] count = new int[2];
         int accepted = 0;
         while (count[0] < SAMPLES && count[1] < SAMPLES) {
             int kind = random.nextInt(2);
-            byte[] wrong = (kind == 0 ? FIRST_WRONG : LAST_WRONG).clone(); // where it lies in memory must not matter
+            // Uses a fresh copy, so that the memory address of the secret cannot affect the time.
+            byte[] wrong = (kind == 0 ? FIRST_WRONG : LAST_WRONG).clone();
             long began = System.nanoTime();
             accepted += accepts.test(wrong) ? 1 : 0;
             times[kind][count[kind]++] = System.nanoTime() - began;
@@ -81,7 +89,8 @@ class SecretTimingTest {
         double[] all = DoubleStream.concat(measured(times[0], count[0]), measured(times[1], count[1]))
                 .sorted()
                 .toArray();
-        double slow = all[all.length * 9 / 10]; // of both kinds, so that the slower one keeps most of its times
+        // The cutoff is computed over both kinds of secret, so that the slower kind keeps most of its samples.
+        double slow = all[all.length * 9 / 10];
         double[] first =
                 measured(times[0], count[0]).filter(time -> time <= slow).toArray();
         double[] last =
@@ -89,7 +98,7 @@ class SecretTimingTest {
         return (mean(last) - mean(first)) / Math.sqrt(variance(last) / last.length + variance(first) / first.length);
     }
 
-    /** Without the first ones, which ran before Java had compiled them. */
+    /** Returns the samples without the first 10%, which cover the JIT warm-up. */
     private static DoubleStream measured(double[] times, int count) {
         return Arrays.stream(times, SAMPLES / 10, count);
     }

@@ -19,11 +19,15 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
- * A method that is added to a promised interface needs a default, which often only fails with {@code Unsupported}. The
- * compiler then does not notice an implementation that lacks the method, so this test does.
+ * Checks that Daybook's implementations override every default method that only fails with {@code Unsupported}. A new
+ * method of a public interface needs such a default for compatibility, so the compiler cannot report a missing
+ * override.
  */
 final class UnsupportedDefaultsTest {
-    /** The proxy's gRPC protocol has no call for these, as docs/proxy-client.md says. The last three are internal. */
+    /**
+     * The methods for which the proxy's gRPC protocol has no call (see docs/proxy-client.md). The last three are
+     * internal.
+     */
     private static final List<String> NOT_THROUGH_PROXIES = List.of(
             "ProxyNamespace.find",
             "ProxyNamespace.processes",

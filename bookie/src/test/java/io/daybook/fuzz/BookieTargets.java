@@ -9,7 +9,7 @@ import io.daybook.ledger.DigestType;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The decoders of this module. */
+/** The fuzz targets of the bookie module. */
 public final class BookieTargets implements Targets {
 
     @Override
@@ -28,7 +28,7 @@ public final class BookieTargets implements Targets {
     private static void keyRecord(byte[] input) {
         KeyRecord read = KeyRecord.decode(7, input);
         if (!KeyRecord.decode(7, read.encoded()).equals(read)) {
-            throw new AssertionError("a key record came back as another");
+            throw new AssertionError("a key record changed in an encode and decode round trip");
         }
     }
 }

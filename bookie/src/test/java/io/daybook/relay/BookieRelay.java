@@ -32,26 +32,30 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
 /**
- * Listens on a loopback port and carries every connection on to one bookie, frame by frame. A frame goes to the first rule that matches it
- * and takes it; one that no rule takes passes.
+ * A TCP relay that injects network faults between clients and one bookie. It listens on a loopback port and forwards
+ * each connection to the bookie, frame by frame. Each frame is offered to the matching rules in the order of their
+ * creation, until one consumes it. A frame that no rule consumes is forwarded unchanged.
  *
- * <p>Connections in TLS cannot be read.
+ * <p>The relay cannot decode TLS connections.
  *
- * <p><b>Threads.</b> Any; a method has taken effect when it returns.
+ * <p>Thread safety: the public methods may be called from any thread except the relay's event loop, and have taken
+ * effect when they return.
  */
 public final class BookieRelay implements AutoCloseable {
-    private static final long HELD_MAX = 64 << 20;
-    private static final int RECEIVE_BUFFER = 64 << 10; // small, so that a slow pace is felt soon
+    private static final long HELD_BYTES_MAX = 64 << 20;
+    // Small, so that a bandwidth limit soon causes back-pressure on the sender.
+    private static final int RECEIVE_BUFFER_BYTES = 64 << 10;
 
     private final HostPort bookie;
     private final MultiThreadIoEventLoopGroup group;
     private final PooledByteBufAllocator allocator = new PooledByteBufAllocator(true, 0, 1, 8192, 9);
     private final Channel listener;
 
-    private final List<Rule> rules = new ArrayList<>(); // this and below: the loop only
-    private final Set<Crossing> crossings = new LinkedHashSet<>();
-    private final Map<Direction, Pace> paces = new EnumMap<>(Direction.class);
-    private final Map<Direction, Cutting> cuttings = new EnumMap<>(Direction.class);
+    // This field and the following ones are confined to the event loop.
+    private final List<Rule> rules = new ArrayList<>();
+    private final Set<RelayedConnection> openConnections = new LinkedHashSet<>();
+    private final Map<Direction, LinkSpeed> speeds = new EnumMap<>(Direction.class);
+    private final Map<Direction, Chunking> chunkings = new EnumMap<>(Direction.class);
     private final Map<Direction, Long> busyUntilNanos = new EnumMap<>(Direction.class);
     private final Set<Direction> silent = EnumSet.noneOf(Direction.class);
     private long heldBytes;
@@ -61,14 +65,14 @@ public final class BookieRelay implements AutoCloseable {
         this.group = new MultiThreadIoEventLoopGroup(
                 1, Threads.factory("relay-" + bookie.port(), FailureHandler.logging()), NioIoHandler.newFactory());
         for (Direction direction : Direction.values()) {
-            paces.put(direction, Pace.FREE);
-            cuttings.put(direction, Cutting.NONE);
+            speeds.put(direction, LinkSpeed.UNLIMITED);
+            chunkings.put(direction, Chunking.NONE);
             busyUntilNanos.put(direction, nanos());
         }
         this.listener = new ServerBootstrap()
                 .group(group)
                 .channel(NioServerSocketChannel.class)
-                .option(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER)
+                .option(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER_BYTES)
                 .childOption(ChannelOption.AUTO_READ, false)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.ALLOCATOR, allocator)
@@ -83,12 +87,12 @@ public final class BookieRelay implements AutoCloseable {
                 .channel();
     }
 
-    /** A relay to {@code bookie} on a free port. */
+    /** Starts a relay to {@code bookie} on a free port. */
     public static BookieRelay start(HostPort bookie) {
         return new BookieRelay(bookie);
     }
 
-    /** Where clients reach it. */
+    /** Returns the address that clients connect to. */
     public HostPort address() {
         return new HostPort("127.0.0.1", ((InetSocketAddress) listener.localAddress()).getPort());
     }
@@ -99,59 +103,61 @@ public final class BookieRelay implements AutoCloseable {
 
     // ---- rules
 
-    /** Counts frames and lets the next rule decide. */
+    /** Adds a rule that only counts the matching frames, and leaves them to the next rule. */
     public Rule watch(Match match) {
-        return added(new Rule(this, match, (lane, frame) -> false));
+        return addRule(new Rule(this, match, (lane, frame) -> false));
     }
 
-    /** Keeps frames until they are released or dropped. */
-    public Held hold(Match match) {
-        Held held = Held.of(this, match);
+    /** Holds back the matching frames until the test releases or drops them. */
+    public HoldRule hold(Match match) {
+        HoldRule held = HoldRule.of(this, match);
         run(() -> rules.add(held));
         return held;
     }
 
-    /** Loses frames. */
+    /** Drops the matching frames. */
     public Rule drop(Match match) {
-        return added(new Rule(this, match, (lane, frame) -> frame.release()));
+        return addRule(new Rule(this, match, (lane, frame) -> frame.release()));
     }
 
-    /** Loses each frame with {@code probability}, drawn from {@code seed}. */
-    public Rule lose(Match match, double probability, long seed) {
+    /** Drops each matching frame with the given probability, using random numbers from {@code seed}. */
+    public Rule dropRandomly(Match match, double probability, long seed) {
         Random random = new Random(seed);
-        return added(new Rule(this, match, (lane, frame) -> random.nextDouble() < probability && frame.release()));
+        return addRule(new Rule(this, match, (lane, frame) -> random.nextDouble() < probability && frame.release()));
     }
 
-    /** Delivers frames later; those that come after them may overtake them. */
+    /** Delays the matching frames. Later frames may overtake them. */
     public Rule delay(Match match, Duration delay) {
-        return added(new Rule(this, match, (lane, frame) -> {
-            lane.passLater(frame, delay.toNanos());
+        return addRule(new Rule(this, match, (lane, frame) -> {
+            lane.forwardLater(frame, delay.toNanos());
             return true;
         }));
     }
 
-    /** Delivers frames twice. */
+    /** Delivers each matching frame twice. */
     public Rule duplicate(Match match) {
-        return added(new Rule(this, match, (lane, frame) -> {
-            lane.pass(frame.copy());
-            lane.pass(frame);
+        return addRule(new Rule(this, match, (lane, frame) -> {
+            lane.forward(frame.copy());
+            lane.forward(frame);
             return true;
         }));
     }
 
-    /** Resets the connection of each matching frame, which is lost. */
+    /** Drops each matching frame and resets its connection. */
     public Rule reset(Match match) {
-        return added(new Rule(this, match, (lane, frame) -> {
+        return addRule(new Rule(this, match, (lane, frame) -> {
             frame.release();
             lane.reset();
             return true;
         }));
     }
 
-    /** Resets the connection of each matching frame with {@code probability}, drawn from {@code seed}. */
-    public Rule resetSome(Match match, double probability, long seed) {
+    /**
+     * Resets the connection of each matching frame with the given probability, using random numbers from {@code seed}.
+     */
+    public Rule resetRandomly(Match match, double probability, long seed) {
         Random random = new Random(seed);
-        return added(new Rule(this, match, (lane, frame) -> {
+        return addRule(new Rule(this, match, (lane, frame) -> {
             if (random.nextDouble() >= probability) {
                 return false;
             }
@@ -161,19 +167,25 @@ public final class BookieRelay implements AutoCloseable {
         }));
     }
 
-    /** Delivers the first {@code bytes} of each matching frame, its length included, and closes its connection. */
-    public Rule cut(Match match, int bytes) {
-        return added(new Rule(this, match, (lane, frame) -> {
-            lane.passPart(frame, bytes);
+    /**
+     * Delivers only the first {@code bytes} bytes of each matching frame, counting the length prefix, and then closes
+     * the connection.
+     */
+    public Rule truncate(Match match, int bytes) {
+        return addRule(new Rule(this, match, (lane, frame) -> {
+            lane.forwardTruncated(frame, bytes);
             return true;
         }));
     }
 
-    /** Delivers something else: {@code change} takes the frame over and returns what to send, both without their lengths. */
+    /**
+     * Replaces the matching frames. {@code change} takes ownership of a frame and returns the replacement. Neither
+     * buffer includes the length prefix.
+     */
     public Rule change(Match match, UnaryOperator<ByteBuf> change) {
-        return added(new Rule(this, match, (lane, frame) -> {
+        return addRule(new Rule(this, match, (lane, frame) -> {
             ByteBuf changed = change.apply(frame.skipBytes(4));
-            lane.pass(allocator
+            lane.forward(allocator
                     .buffer(4 + changed.readableBytes())
                     .writeInt(changed.readableBytes())
                     .writeBytes(changed));
@@ -182,74 +194,86 @@ public final class BookieRelay implements AutoCloseable {
         }));
     }
 
-    private Rule added(Rule rule) {
+    private Rule addRule(Rule rule) {
         run(() -> rules.add(rule));
         return rule;
     }
 
-    // ---- the line
+    // ---- link conditions
 
-    /** Sets the pace from now on; what waits at the pace before goes at once. */
-    public void pace(Direction direction, Pace pace) {
+    /**
+     * Sets the bandwidth and latency of one direction. Frames that the previous setting delayed are sent immediately.
+     */
+    public void speed(Direction direction, LinkSpeed speed) {
         run(() -> {
-            paces.put(direction, pace);
+            speeds.put(direction, speed);
             busyUntilNanos.put(direction, nanos());
-            crossings.forEach(Crossing::hurry);
+            openConnections.forEach(RelayedConnection::sendQueuedNow);
         });
     }
 
-    public void cutting(Direction direction, Cutting cutting) {
-        run(() -> cuttings.put(direction, cutting));
+    public void chunking(Direction direction, Chunking chunking) {
+        run(() -> chunkings.put(direction, chunking));
     }
 
-    /** From now on nothing gets through in this direction, closes included; nobody is told. */
+    /**
+     * Silently discards all further traffic in one direction, and does not propagate closed connections in that
+     * direction.
+     */
     public void silence(Direction direction) {
         run(() -> silent.add(direction));
     }
 
-    /** From now on nothing gets through the connections there are, closes included; nobody is told. New ones are not concerned. */
+    /**
+     * Silently discards all further traffic on the existing connections, and does not propagate their closing. New
+     * connections are not affected.
+     */
     public void freeze() {
-        run(() -> crossings.forEach(Crossing::freeze));
+        run(() -> openConnections.forEach(RelayedConnection::freeze));
     }
 
     /** Resets all connections. */
     public void reset() {
-        run(() -> List.copyOf(crossings).forEach(Crossing::reset));
+        run(() -> List.copyOf(openConnections).forEach(RelayedConnection::reset));
     }
 
-    /** Ends all rules, paces, cuttings and silences; what rules held is lost, and connections that were silent or frozen are reset. */
+    /**
+     * Removes all rules and restores normal link conditions. Frames that rules were holding are dropped, and
+     * connections that were silenced or frozen are reset.
+     */
     public void heal() {
         run(() -> {
             dropRules();
             for (Direction direction : Direction.values()) {
-                paces.put(direction, Pace.FREE);
-                cuttings.put(direction, Cutting.NONE);
+                speeds.put(direction, LinkSpeed.UNLIMITED);
+                chunkings.put(direction, Chunking.NONE);
                 busyUntilNanos.put(direction, nanos());
             }
-            crossings.forEach(Crossing::hurry);
+            openConnections.forEach(RelayedConnection::sendQueuedNow);
             boolean all = !silent.isEmpty();
             silent.clear();
-            for (Crossing crossing : List.copyOf(crossings)) {
-                if (all || crossing.frozen()) {
-                    crossing.reset();
+            for (RelayedConnection connection : List.copyOf(openConnections)) {
+                if (all || connection.frozen()) {
+                    connection.reset();
                 }
             }
         });
     }
 
-    /** How many connections go through. */
+    /** Returns the number of relayed connections. */
     public int connections() {
-        return call(crossings::size);
+        return call(openConnections::size);
     }
 
-    /** Bytes of frames inside the relay, whether held, delayed or on their way. */
-    public long bytesInside() {
+    /** Returns the size of the buffers in the relay, which contain held, delayed and queued frames. */
+    public long bufferedBytes() {
         return allocator.pinnedDirectMemory();
     }
 
-    /** Closes all connections; fails if a frame was not released. */
+    /** Closes all connections, and fails if a buffer has leaked. */
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // waited for by the termination future
+    // The method waits for the termination future instead.
+    @SuppressWarnings("FutureReturnValueIgnored")
     public void close() {
         if (group.isShuttingDown()) {
             return;
@@ -258,23 +282,23 @@ public final class BookieRelay implements AutoCloseable {
         run(() -> {
             dropRules();
             silent.clear();
-            List.copyOf(crossings).forEach(Crossing::close);
+            List.copyOf(openConnections).forEach(RelayedConnection::close);
         });
         group.shutdownGracefully(0, 5, TimeUnit.SECONDS);
         group.terminationFuture().syncUninterruptibly();
-        Check.state(bytesInside() == 0, "the relay of %s kept %s bytes", bookie, bytesInside());
+        Check.state(bufferedBytes() == 0, "the relay to %s leaked %s bytes", bookie, bufferedBytes());
     }
 
     private void dropRules() {
         for (Rule rule : List.copyOf(rules)) {
-            if (rule instanceof Held held) {
-                held.lose();
+            if (rule instanceof HoldRule held) {
+                held.discardFrames();
             }
         }
         rules.clear();
     }
 
-    // ---- the loop
+    // ---- event loop
 
     void run(Runnable task) {
         group.submit(task).syncUninterruptibly();
@@ -285,89 +309,91 @@ public final class BookieRelay implements AutoCloseable {
     }
 
     private void onClient(Channel client) {
-        Crossing crossing = new Crossing(this, client);
-        crossings.add(crossing);
+        RelayedConnection connection = new RelayedConnection(this, client);
+        openConnections.add(connection);
+        // A placeholder: the RelayLane is added once the channel is connected.
         new Bootstrap()
                 .group(client.eventLoop())
                 .channel(NioSocketChannel.class)
                 .option(ChannelOption.AUTO_READ, false)
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.ALLOCATOR, allocator)
-                .handler(new ChannelInboundHandlerAdapter()) // the lane is added when it is open
+                .handler(new ChannelInboundHandlerAdapter())
                 .connect(new InetSocketAddress(bookie.host(), bookie.port()))
                 .addListener((ChannelFuture connected) -> {
                     if (connected.isSuccess()) {
-                        crossing.open(connected.channel());
+                        connection.open(connected.channel());
                     } else {
-                        crossing.reset();
-                        crossings.remove(crossing);
+                        connection.reset();
+                        openConnections.remove(connection);
                     }
                 });
     }
 
-    boolean decide(RelayLane lane, Passing passing, ByteBuf frame) {
+    boolean applyRules(RelayLane lane, FrameInfo info, ByteBuf frame) {
         for (int i = 0; i < rules.size(); i++) {
-            if (rules.get(i).decide(lane, passing, frame)) {
+            if (rules.get(i).apply(lane, info, frame)) {
                 return true;
             }
         }
         return false;
     }
 
-    void forget(Rule rule) {
+    void remove(Rule rule) {
         rules.remove(rule);
     }
 
-    void forget(Crossing crossing) {
-        crossings.remove(crossing);
+    void remove(RelayedConnection connection) {
+        openConnections.remove(connection);
     }
 
     PooledByteBufAllocator allocator() {
         return allocator;
     }
 
-    Pace pace(Direction direction) {
-        return paces.get(direction);
+    LinkSpeed speed(Direction direction) {
+        return speeds.get(direction);
     }
 
-    Cutting cutting(Direction direction) {
-        return cuttings.get(direction);
+    Chunking chunking(Direction direction) {
+        return chunkings.get(direction);
     }
 
     boolean silent(Direction direction) {
         return silent.contains(direction);
     }
 
-    /** When {@code bytes} that come now have arrived at this direction's pace, in nanoseconds of {@link #nanos()}. */
-    long due(Direction direction, int bytes) {
-        Pace pace = paces.get(direction);
-        long free = Math.max(nanos(), busyUntilNanos.get(direction)) + pace.nanos(bytes);
+    /** Reserves bandwidth for {@code bytes} bytes, and returns their delivery time on the {@link #nanos()} clock. */
+    long deliveryTimeNanos(Direction direction, int bytes) {
+        LinkSpeed speed = speeds.get(direction);
+        long free = Math.max(nanos(), busyUntilNanos.get(direction)) + speed.transmitNanos(bytes);
         busyUntilNanos.put(direction, free);
-        return free + pace.latency().toNanos();
+        return free + speed.latency().toNanos();
     }
 
-    void holds(int bytes) {
+    void adjustHeldBytes(int bytes) {
         heldBytes += bytes;
         if (bytes < 0) {
-            crossings.forEach(Crossing::wake);
+            openConnections.forEach(RelayedConnection::resumeReading);
         }
     }
 
-    boolean heldTooMuch() {
-        return heldBytes > HELD_MAX;
+    boolean isHeldLimitExceeded() {
+        return heldBytes > HELD_BYTES_MAX;
     }
 
     long nanos() {
         return System.nanoTime();
     }
 
-    @SuppressWarnings("FutureReturnValueIgnored") // a failure closes the channel that is concerned
+    // A failure closes the affected channel.
+    @SuppressWarnings("FutureReturnValueIgnored")
     void schedule(long delayNanos, Runnable task) {
         group.next().schedule(task, delayNanos, TimeUnit.NANOSECONDS);
     }
 
     @SuppressWarnings("FutureReturnValueIgnored")
-    void soon(Runnable task) {
+    void execute(Runnable task) {
         group.next().execute(task);
     }
 }

@@ -2,7 +2,7 @@ package io.daybook.relay;
 
 import static io.daybook.relay.Direction.TO_BOOKIE;
 import static io.daybook.relay.Direction.TO_CLIENT;
-import static io.daybook.relay.TwoEnds.CLOSED;
+import static io.daybook.relay.RelayFixture.CLOSED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.ledger.LedgerId;
@@ -24,24 +24,24 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Each rule, in each direction, on each wire. */
+/** Tests each rule of {@link BookieRelay} in both directions and with both wire protocol versions. */
 @Timeout(120)
 @Tag("long")
 final class BookieRelayTest {
 
-    static Stream<Arguments> lines() {
+    static Stream<Arguments> directionsAndVersions() {
         return Stream.of(TO_BOOKIE, TO_CLIENT)
                 .flatMap(direction -> Stream.of(Arguments.of(direction, false), Arguments.of(direction, true)));
     }
 
     private static Match entryOne(Direction direction) {
-        return Match.going(direction)
+        return Match.inDirection(direction)
                 .of(Operation.ADD)
-                .ledger(new LedgerId(TwoEnds.LEDGER))
+                .ledger(new LedgerId(RelayFixture.LEDGER))
                 .entry(1);
     }
 
-    private static void addThree(TwoEnds ends) {
+    private static void addThree(RelayFixture ends) {
         for (int entry = 0; entry < 3; entry++) {
             ends.send(ends.add(entry, 60, false));
         }
@@ -50,8 +50,8 @@ final class BookieRelayTest {
     @ParameterizedTest
     @MethodSource("lines")
     void heldFramesWaitWhileOthersPass(Direction direction, boolean v3) throws Exception {
-        try (TwoEnds ends = TwoEnds.through(v3)) {
-            Held held = ends.relay.hold(entryOne(direction));
+        try (RelayFixture ends = RelayFixture.withRelay(v3)) {
+            HoldRule held = ends.relay.hold(entryOne(direction));
             addThree(ends);
 
             assertThat(ends.arrivals(direction, 2)).containsExactly("ADD 0", "ADD 2");
@@ -65,9 +65,9 @@ final class BookieRelayTest {
 
     @ParameterizedTest
     @MethodSource("lines")
-    void theOldestHeldFramesAreReleasedOneByOneAndTheRestIsLost(Direction direction, boolean v3) throws Exception {
-        try (TwoEnds ends = TwoEnds.through(v3)) {
-            Held held = ends.relay.hold(Match.going(direction).of(Operation.ADD));
+    void theOldestHeldFrameCanBeReleasedAndTheRestDropped(Direction direction, boolean v3) throws Exception {
+        try (RelayFixture ends = RelayFixture.withRelay(v3)) {
+            HoldRule held = ends.relay.hold(Match.inDirection(direction).of(Operation.ADD));
             addThree(ends);
             held.await(3);
 
@@ -82,12 +82,12 @@ final class BookieRelayTest {
     @ParameterizedTest
     @MethodSource("lines")
     void droppedFramesNeverArrive(Direction direction, boolean v3) throws Exception {
-        try (TwoEnds ends = TwoEnds.through(v3)) {
+        try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             Rule rule = ends.relay.drop(entryOne(direction));
             addThree(ends);
 
             assertThat(ends.arrivals(direction, 2)).containsExactly("ADD 0", "ADD 2");
-            assertThat(rule.met()).isOne();
+            assertThat(rule.matchCount()).isOne();
             rule.remove();
             ends.send(ends.add(1, 60, false));
             assertThat(ends.arrivals(direction, 1)).containsExactly("ADD 1");
@@ -103,21 +103,21 @@ final class BookieRelayTest {
     }
 
     private static List<String> survivors(Direction direction, boolean v3) throws Exception {
-        try (TwoEnds ends = TwoEnds.through(v3)) {
-            Rule rule = ends.relay.lose(Match.going(direction).of(Operation.ADD), 0.5, 42);
-            Rule passed = ends.relay.watch(Match.going(direction).of(Operation.ADD));
+        try (RelayFixture ends = RelayFixture.withRelay(v3)) {
+            Rule rule = ends.relay.dropRandomly(Match.inDirection(direction).of(Operation.ADD), 0.5, 42);
+            Rule passed = ends.relay.watch(Match.inDirection(direction).of(Operation.ADD));
             for (int entry = 0; entry < 100; entry++) {
                 ends.send(ends.add(entry, 60, false));
             }
             rule.await(100);
-            return ends.arrivals(direction, (int) passed.met());
+            return ends.arrivals(direction, (int) passed.matchCount());
         }
     }
 
     @ParameterizedTest
     @MethodSource("lines")
     void delayedFramesAreOvertaken(Direction direction, boolean v3) throws Exception {
-        try (TwoEnds ends = TwoEnds.through(v3)) {
+        try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             ends.relay.delay(entryOne(direction), Duration.ofMillis(100));
             addThree(ends);
 
@@ -128,7 +128,7 @@ final class BookieRelayTest {
     @ParameterizedTest
     @MethodSource("lines")
     void duplicatedFramesArriveTwice(Direction direction, boolean v3) throws Exception {
-        try (TwoEnds ends = TwoEnds.through(v3)) {
+        try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             ends.relay.duplicate(entryOne(direction));
             addThree(ends);
 
@@ -138,22 +138,22 @@ final class BookieRelayTest {
 
     @ParameterizedTest
     @MethodSource("lines")
-    void aCutFrameArrivesInPartAndItsConnectionEnds(Direction direction, boolean v3) throws Exception {
-        try (TwoEnds ends = TwoEnds.through(v3)) {
-            ends.relay.cut(entryOne(direction), 9);
+    void truncatingAFrameClosesItsConnection(Direction direction, boolean v3) throws Exception {
+        try (RelayFixture ends = RelayFixture.withRelay(v3)) {
+            ends.relay.truncate(entryOne(direction), 9);
             addThree(ends);
 
             assertThat(ends.arrivals(direction, 2)).containsExactly("ADD 0", CLOSED);
             assertThat(ends.arrivalsUntilClosed(direction == TO_BOOKIE ? TO_CLIENT : TO_BOOKIE))
-                    .as("what had come before may be lost, as ever when a connection ends")
+                    .as("earlier frames may be lost when a connection closes")
                     .isSubsetOf("ADD 0", "ADD 1", "ADD 2");
         }
     }
 
     @ParameterizedTest
     @MethodSource("lines")
-    void aResetEndsBothSides(Direction direction, boolean v3) throws Exception {
-        try (TwoEnds ends = TwoEnds.through(v3)) {
+    void aResetClosesBothSides(Direction direction, boolean v3) throws Exception {
+        try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             ends.relay.reset(entryOne(direction));
             ends.send(ends.add(0, 60, false));
             assertThat(ends.arrivals(TO_CLIENT, 1)).containsExactly("ADD 0");
@@ -168,10 +168,10 @@ final class BookieRelayTest {
     @ParameterizedTest
     @MethodSource("lines")
     void changedFramesArriveAsChanged(Direction direction, boolean v3) throws Exception {
-        try (TwoEnds ends = TwoEnds.through(v3)) {
+        try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             ends.relay.change(entryOne(direction), frame -> {
                 frame.release();
-                return direction == TO_BOOKIE ? encoded(v3, ends.add(99, 60, false)) : answer(v3, ends, 99);
+                return direction == TO_BOOKIE ? encoded(v3, ends.add(99, 60, false)) : response(v3, ends, 99);
             });
             addThree(ends);
 
@@ -184,16 +184,16 @@ final class BookieRelayTest {
         return v3 ? WireV3.encode(request, allocator) : WireV2.encode(request, allocator);
     }
 
-    private static ByteBuf answer(boolean v3, TwoEnds ends, long entry) {
+    private static ByteBuf response(boolean v3, RelayFixture ends, long entry) {
         PooledByteBufAllocator allocator = PooledByteBufAllocator.DEFAULT;
-        Response response = new Response.Add(ends.tag(1001), Status.OK, TwoEnds.LEDGER, entry);
+        Response response = new Response.Add(ends.tag(1001), Status.OK, RelayFixture.LEDGER, entry);
         return v3 ? WireV3.encode(response, allocator) : WireV2.encode(response, allocator);
     }
 
     @ParameterizedTest
     @MethodSource("lines")
-    void silenceSwallowsFramesAndTellsNobody(Direction direction, boolean v3) throws Exception {
-        try (TwoEnds ends = TwoEnds.through(v3)) {
+    void aSilencedDirectionDiscardsFramesSilently(Direction direction, boolean v3) throws Exception {
+        try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             addThree(ends);
             ends.arrivals(TO_BOOKIE, 3);
             ends.arrivals(TO_CLIENT, 3);
@@ -211,32 +211,33 @@ final class BookieRelayTest {
 
     @ParameterizedTest
     @MethodSource("lines")
-    void aSlowPaceStopsTheSenderInsteadOfBuffering(Direction direction, boolean v3) throws Exception {
-        try (TwoEnds ends = TwoEnds.through(v3)) {
-            ends.relay.pace(direction, new Pace(1 << 20, Duration.ofMillis(50)));
+    void aSlowLinkAppliesBackPressureInsteadOfBuffering(Direction direction, boolean v3) throws Exception {
+        try (RelayFixture ends = RelayFixture.withRelay(v3)) {
+            ends.relay.speed(direction, new LinkSpeed(1 << 20, Duration.ofMillis(50)));
             for (int i = 0; i < 400; i++) {
                 ends.send(direction == TO_BOOKIE ? ends.add(i, 1 << 16, false) : ends.read(1000 + i));
             }
-            ends.arrivals(direction, 8); // half a megabyte of 25
+            // Waits for the first 0.5 MiB of 25 MiB.
+            ends.arrivals(direction, 8);
 
-            assertThat(ends.stopped(direction)).isTrue();
-            assertThat(ends.relay.bytesInside()).isLessThan(2 << 20);
-            ends.relay.pace(direction, Pace.FREE);
+            assertThat(ends.isBackPressured(direction)).isTrue();
+            assertThat(ends.relay.bufferedBytes()).isLessThan(2 << 20);
+            ends.relay.speed(direction, LinkSpeed.UNLIMITED);
             assertThat(ends.arrivals(direction, 392)).last().asString().matches("(ADD|READ) 1?399");
         }
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void framesOfEveryTypeAreReadForWhatTheyAre(boolean v3) throws Exception {
-        try (TwoEnds ends = TwoEnds.through(v3)) {
-            LedgerId ledger = new LedgerId(TwoEnds.LEDGER);
+    void framesOfEveryTypeAreClassifiedCorrectly(boolean v3) throws Exception {
+        try (RelayFixture ends = RelayFixture.withRelay(v3)) {
+            LedgerId ledger = new LedgerId(RelayFixture.LEDGER);
             Rule fencing = ends.relay.watch(
                     Match.frames().of(Operation.READ).ledger(ledger).entry(3).fencing());
             Rule recovery = ends.relay.watch(
                     Match.frames().of(Operation.ADD).entries(0, 9).recovery());
             Rule normal = ends.relay.watch(Match.frames().of(Operation.ADD).normal());
-            Rule unknown = ends.relay.watch(Match.frames().and(passing -> passing.operation() == null));
+            Rule unknown = ends.relay.watch(Match.frames().and(info -> info.operation() == null));
             Rule other = ends.relay.watch(Match.frames().ledger(new LedgerId(8)));
             List<Request> all = ends.everyType();
             int count = all.size();
@@ -244,45 +245,45 @@ final class BookieRelayTest {
             ends.arrivals(TO_BOOKIE, count);
             ends.arrivals(TO_CLIENT, count);
 
-            assertThat(fencing.met()).isEqualTo(2);
-            assertThat(recovery.met()).isEqualTo(2);
-            assertThat(normal.met()).isEqualTo(2);
-            assertThat(unknown.met()).isZero();
-            assertThat(other.met()).isZero();
+            assertThat(fencing.matchCount()).isEqualTo(2);
+            assertThat(recovery.matchCount()).isEqualTo(2);
+            assertThat(normal.matchCount()).isEqualTo(2);
+            assertThat(unknown.matchCount()).isZero();
+            assertThat(other.matchCount()).isZero();
         }
     }
 
-    /** N5: codecs see the same frames however their bytes come. */
+    /** The codecs receive the same frames however TCP splits or coalesces the bytes. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void framesOfEveryTypeSurviveEveryCut(boolean v3) throws Exception {
+    void framesOfEveryTypeSurviveEveryChunking(boolean v3) throws Exception {
         List<String> requests;
-        List<String> answers;
-        try (TwoEnds direct = new TwoEnds(v3, true, false)) {
+        List<String> responses;
+        try (RelayFixture direct = new RelayFixture(v3, true, false)) {
             List<Request> all = direct.everyType();
             int count = all.size();
             all.forEach(direct::send);
             requests = direct.arrivals(TO_BOOKIE, count);
-            answers = direct.arrivals(TO_CLIENT, count);
+            responses = direct.arrivals(TO_CLIENT, count);
         }
-        int longest = Stream.concat(requests.stream(), answers.stream())
+        int longest = Stream.concat(requests.stream(), responses.stream())
                 .mapToInt(hex -> 4 + hex.length() / 2)
                 .max()
                 .orElseThrow();
-        try (TwoEnds ends = new TwoEnds(v3, true, true)) {
-            Stream<Cutting> cuts = Stream.concat(
-                    Stream.of(Cutting.NONE, Cutting.BYTES, Cutting.GLUED),
-                    Stream.iterate(1, at -> at < longest, at -> at + 1).map(Cutting::at));
-            for (Cutting cut : cuts.toList()) {
-                ends.relay.cutting(TO_BOOKIE, cut);
-                ends.relay.cutting(TO_CLIENT, cut);
+        try (RelayFixture ends = new RelayFixture(v3, true, true)) {
+            Stream<Chunking> chunkings = Stream.concat(
+                    Stream.of(Chunking.NONE, Chunking.BYTES, Chunking.COALESCED),
+                    Stream.iterate(1, at -> at < longest, at -> at + 1).map(Chunking::at));
+            for (Chunking chunking : chunkings.toList()) {
+                ends.relay.chunking(TO_BOOKIE, chunking);
+                ends.relay.chunking(TO_CLIENT, chunking);
                 ends.everyType().forEach(ends::send);
                 assertThat(ends.arrivals(TO_BOOKIE, requests.size()))
-                        .as("%s", cut)
+                        .as("%s", chunking)
                         .isEqualTo(requests);
-                assertThat(ends.arrivals(TO_CLIENT, answers.size()))
-                        .as("%s", cut)
-                        .isEqualTo(answers);
+                assertThat(ends.arrivals(TO_CLIENT, responses.size()))
+                        .as("%s", chunking)
+                        .isEqualTo(responses);
             }
         }
     }

@@ -18,22 +18,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** A client that reaches bookies by detours, with what it stands on. */
+/** A ledger client that can connect to bookies through relays, together with the resources that it runs on. */
 record ClientSession(LedgerClient client, NettyTransport transport, ZooKeeperMetaStore store, NettyLoops loops)
         implements AutoCloseable {
 
-    /** @param detours relays by the addresses of their bookies; other bookies are reached directly */
-    static ClientSession open(MetadataUri cluster, ClientConfig config, Map<HostPort, HostPort> detours) {
+    /**
+     * Opens a client.
+     *
+     * @param routes maps a bookie's address to the address of its relay; other bookies are connected directly
+     */
+    static ClientSession open(MetadataUri cluster, ClientConfig config, Map<HostPort, HostPort> routes) {
         NettyLoops loops = NettyLoops.start("client", 1, SystemClock.INSTANCE);
         NettyTransport transport = NettyTransport.open(loops, config.frameSizeMax());
         ZooKeeperMetaStore store = Awaiting.real(ZooKeeperMetaStore.open(
                 cluster, Duration.ofSeconds(10), loops.loops().all().get(0)));
         LedgerClient client = Awaiting.real(LedgerClients.open(
-                config, cluster, store, new RelayedTransport(transport, detours), loops.loops(), new SecureEntropy()));
+                config, cluster, store, new RelayedTransport(transport, routes), loops.loops(), new SecureEntropy()));
         return new ClientSession(client, transport, store, loops);
     }
 
-    /** The defaults with another wire and other time-outs. */
+    /** Returns the default configuration with the given wire protocol, and the given timeout for adds and reads. */
     static ClientConfig config(ClientConfig.Wire wire, Duration timeout) {
         ClientConfig d = ClientConfig.DEFAULT;
         return new ClientConfig(
@@ -50,7 +54,7 @@ record ClientSession(LedgerClient client, NettyTransport transport, ZooKeeperMet
                 wire);
     }
 
-    /** The defaults with another budget for a bookie that falls behind. */
+    /** Returns the default configuration with the given limit on the bytes that are buffered for a slow bookie. */
     static ClientConfig config(DataSize bookieBudget) {
         ClientConfig d = ClientConfig.DEFAULT;
         return new ClientConfig(
@@ -67,16 +71,16 @@ record ClientSession(LedgerClient client, NettyTransport transport, ZooKeeperMet
                 d.wire());
     }
 
-    /** Detours as words, {@code FROM=TO}, for another process. */
-    static List<String> words(Map<HostPort, HostPort> detours) {
-        return detours.entrySet().stream()
-                .map(detour -> detour.getKey() + "=" + detour.getValue())
+    /** Formats routes as {@code FROM=TO} command-line arguments for another process. */
+    static List<String> formatRoutes(Map<HostPort, HostPort> routes) {
+        return routes.entrySet().stream()
+                .map(route -> route.getKey() + "=" + route.getValue())
                 .toList();
     }
 
-    static Map<HostPort, HostPort> parsed(List<String> words) {
-        return words.stream()
-                .map(word -> word.split("=", 2))
+    static Map<HostPort, HostPort> parseRoutes(List<String> arguments) {
+        return arguments.stream()
+                .map(argument -> argument.split("=", 2))
                 .collect(Collectors.toMap(
                         ends -> HostPort.parse(ends[0]),
                         ends -> HostPort.parse(ends[1]),

@@ -23,9 +23,13 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A client is closed as soon as its entries are acknowledged, while the slowest of three bookies still lacks them. */
+/**
+ * Tests closing a client as soon as its entries are acknowledged, while the slowest of three bookies has not yet
+ * received them.
+ */
 @Timeout(60)
-@SuppressWarnings("NullAway.Init") // JUnit sets them
+// Initialized in @BeforeAll.
+@SuppressWarnings("NullAway.Init")
 final class ClosingClientTest {
     private static final int ENTRIES = 20;
     private static final int PAYLOAD = 100;
@@ -35,7 +39,7 @@ final class ClosingClientTest {
 
     @BeforeAll
     static void start() {
-        // Auto-recovery would make the missing copies, and take their hints away
+        // Auto-recovery is off, because it would re-replicate the missing entries and remove their repair hints.
         cluster = EmbeddedBookies.start(RepairBench.idle(3));
         slow = BookieRelay.start(cluster.address(0));
     }
@@ -62,7 +66,7 @@ final class ClosingClientTest {
     }
 
     @Test
-    void notesCopiesThatDoNotArrive() {
+    void recordsARepairHintForCopiesThatDoNotArrive() {
         slow.heal();
         slow.hold(Match.requests().of(Operation.ADD));
 

@@ -6,7 +6,10 @@ import java.io.OutputStream;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** A ZooKeeper server and bookies in a process of their own: prints {@code ready URI ID=ADDRESS…} and ends with its standard input. */
+/**
+ * Runs a ZooKeeper server and bookies in a separate process. Prints {@code ready URI ID=ADDRESS…} once they have
+ * started, and exits when standard input is closed.
+ */
 final class ClusterMain {
     private ClusterMain() {}
 

@@ -24,7 +24,7 @@ import java.time.Duration;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
-/** Asks one bookie, and nobody else, which entries it has. */
+/** Reads directly from a single bookie to find out which entries that bookie stores. */
 final class CopyReader implements ConnHandler, AutoCloseable {
     private static final int BATCH = 1000;
 
@@ -33,14 +33,18 @@ final class CopyReader implements ConnHandler, AutoCloseable {
     private final ResponseDecoder decoder = new ResponseDecoder(false);
     private final Conn conn;
     private long requests;
-    private @Nullable Promise<Response.BatchRead> answer; // loop only
+    // Confined to the loop.
+    private @Nullable Promise<Response.BatchRead> pendingResponse;
 
     CopyReader(Transport transport, Loop loop, HostPort bookie) {
         this.loop = loop;
         this.conn = Awaiting.real(transport.connect(bookie, loop, this, Duration.ofSeconds(10)));
     }
 
-    /** Which of the entries from 0 to {@code last} the bookie has; each is checked by its digest, and for what {@link RelayPayloads} says. */
+    /**
+     * Returns the ids of the entries from 0 to {@code last} that the bookie stores. Verifies the digest of each entry,
+     * and compares its payload with {@link RelayPayloads}.
+     */
     BitSet copies(LedgerId ledger, long last) {
         BitSet copies = new BitSet();
         long next = 0;
@@ -52,7 +56,8 @@ final class CopyReader implements ConnHandler, AutoCloseable {
             for (ByteBuf body : batch.entries()) {
                 try (LedgerEntry entry = digest.unpack(ledger.value(), next, body)) {
                     if (!RelayPayloads.matches(entry.payload(), next)) {
-                        throw new AssertionError("entry %s of ledger %s holds something else".formatted(next, ledger));
+                        throw new AssertionError(
+                                "entry %s of ledger %s has an unexpected payload".formatted(next, ledger));
                     }
                 }
                 copies.set((int) next++);
@@ -65,7 +70,7 @@ final class CopyReader implements ConnHandler, AutoCloseable {
     private Response.BatchRead read(LedgerId ledger, long first) {
         Promise<Response.BatchRead> promise = loop.promise();
         loop.execute(() -> {
-            answer = promise;
+            pendingResponse = promise;
             Frames.send(
                     conn,
                     new Request.BatchRead(Tag.V2, ledger.value(), first, ++requests, BATCH, 4 << 20, false, null),
@@ -76,13 +81,13 @@ final class CopyReader implements ConnHandler, AutoCloseable {
 
     @Override
     public void onFrame(Conn from, ByteBuf frame) {
-        Promise<Response.BatchRead> waiting = answer;
+        Promise<Response.BatchRead> waiting = pendingResponse;
         Response response = decoder.decode(frame);
         if (waiting == null || !(response instanceof Response.BatchRead batch)) {
             response.release();
-            throw new IllegalStateException("an answer that nobody asked for: " + response.operation());
+            throw new IllegalStateException("unexpected response: " + response.operation());
         }
-        answer = null;
+        pendingResponse = null;
         waiting.complete(batch);
     }
 
@@ -91,8 +96,8 @@ final class CopyReader implements ConnHandler, AutoCloseable {
 
     @Override
     public void onClosed(Conn from, @Nullable Throwable cause) {
-        if (answer != null) {
-            answer.completeExceptionally(new IllegalStateException("the bookie closed the connection", cause));
+        if (pendingResponse != null) {
+            pendingResponse.completeExceptionally(new IllegalStateException("the bookie closed the connection", cause));
         }
     }
 

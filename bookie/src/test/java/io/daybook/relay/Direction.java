@@ -1,9 +1,9 @@
 package io.daybook.relay;
 
-/** Which way a frame goes. */
+/** The direction in which a frame travels. */
 public enum Direction {
     /** Requests. */
     TO_BOOKIE,
-    /** Answers. */
+    /** Responses. */
     TO_CLIENT
 }

@@ -12,47 +12,57 @@ import io.netty.buffer.ByteBuf;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Reads what the frames of one connection are, with the codecs of the product. Belongs to the relay's loop. */
+/**
+ * Decodes the frames of one connection with the production codecs, and describes each as a {@link FrameInfo}. Confined
+ * to the relay's event loop.
+ */
 final class FrameReader {
     private static final int V2_FIRST_BYTE_MAX = 7;
     private static final int LENGTH_SIZE = 4;
 
     private final RequestDecoder requests = new RequestDecoder();
-    private final ResponseDecoder v2Answers = new ResponseDecoder(false);
-    private final ResponseDecoder v3Answers = new ResponseDecoder(true);
-    private final Map<Key, Passing> asked = new Remembered();
+    private final ResponseDecoder v2Responses = new ResponseDecoder(false);
+    private final ResponseDecoder v3Responses = new ResponseDecoder(true);
+    private final Map<Key, FrameInfo> pendingRequests = new PendingRequests();
 
-    /** By what an answer is matched: transaction id, request id, or ledger and entry. */
+    /**
+     * Matches a response to its request. Depending on the protocol and operation, {@code a} is the transaction id, the
+     * request id or the ledger id, and {@code b} is the entry id or 0.
+     */
     private record Key(boolean v3, Operation operation, long a, long b) {}
 
-    /** Requests without an answer; when they are too many, the answers to the oldest are known by what they say themselves. */
-    private static final class Remembered extends LinkedHashMap<Key, Passing> {
+    /**
+     * The requests that have no response yet. When the map is full, the oldest request is evicted, and its response is
+     * then described by the response's own fields alone.
+     */
+    private static final class PendingRequests extends LinkedHashMap<Key, FrameInfo> {
         private static final long serialVersionUID = 1;
         private static final int SIZE_MAX = 1 << 16;
 
         @Override
-        protected boolean removeEldestEntry(Map.Entry<Key, Passing> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<Key, FrameInfo> eldest) {
             return size() > SIZE_MAX;
         }
     }
 
-    /** What {@code frame} is, which comes with its length. Borrows it. */
-    Passing read(Direction direction, ByteBuf frame) {
+    /** Describes a frame, which must include its length prefix. Borrows the buffer. */
+    FrameInfo read(Direction direction, ByteBuf frame) {
         int first = frame.getUnsignedByte(frame.readerIndex() + LENGTH_SIZE);
         boolean v3 = first > V2_FIRST_BYTE_MAX;
         ByteBuf content = frame.retainedDuplicate().skipBytes(LENGTH_SIZE);
         try {
             return direction == Direction.TO_BOOKIE
-                    ? request(v3, requests.decode(content), frame.readableBytes())
-                    : answer(v3, (v3 ? v3Answers : v2Answers).decode(content), frame.readableBytes());
+                    ? describeRequest(v3, requests.decode(content), frame.readableBytes())
+                    : describeResponse(v3, (v3 ? v3Responses : v2Responses).decode(content), frame.readableBytes());
         } catch (MalformedFrameException unreadable) {
-            return new Passing(direction, v3, null, 0, Passing.NO_ENTRY, 1, false, false, null, frame.readableBytes());
+            return new FrameInfo(
+                    direction, v3, null, 0, FrameInfo.NO_ENTRY, 1, false, false, null, frame.readableBytes());
         }
     }
 
-    private Passing request(boolean v3, Request request, int bytes) {
+    private FrameInfo describeRequest(boolean v3, Request request, int bytes) {
         long ledger = request.ledgerId();
-        long entry = Passing.NO_ENTRY;
+        long entry = FrameInfo.NO_ENTRY;
         int adds = 1;
         boolean fencing = false;
         boolean recovery = false;
@@ -63,7 +73,8 @@ final class FrameReader {
             recovery = add.recovery();
             b = v3 ? 0 : entry;
         } else if (request instanceof Request.GroupAdd group) {
-            ledger = EntryGroup.firstLedger(group.entries()); // the tests' groups have one
+            // In these tests, all entries of a group belong to one ledger.
+            ledger = EntryGroup.firstLedger(group.entries());
             entry = firstEntry(group);
             adds = group.count();
         } else if (request instanceof Request.Read read) {
@@ -77,56 +88,58 @@ final class FrameReader {
         } else if (request instanceof Request.StridedRead strided) {
             entry = strided.firstEntry();
         }
-        Passing passing = new Passing(
+        FrameInfo info = new FrameInfo(
                 Direction.TO_BOOKIE, v3, request.operation(), ledger, entry, adds, fencing, recovery, null, bytes);
-        asked.put(new Key(v3, request.operation(), a, b), passing);
+        pendingRequests.put(new Key(v3, request.operation(), a, b), info);
         request.release();
-        return passing;
+        return info;
     }
 
     private static long firstEntry(Request.GroupAdd group) {
         EntryGroup walk = new EntryGroup(group.entries());
-        long entry = walk.next() ? EntryHeader.entryId(group.entries()) : Passing.NO_ENTRY;
+        long entry = walk.next() ? EntryHeader.entryId(group.entries()) : FrameInfo.NO_ENTRY;
         walk.rewind();
         return entry;
     }
 
-    private Passing answer(boolean v3, Response answer, int bytes) {
-        long entry = Passing.NO_ENTRY;
-        long a = v3 ? answer.tag().txnId() : answer.ledgerId();
+    private FrameInfo describeResponse(boolean v3, Response response, int bytes) {
+        long entry = FrameInfo.NO_ENTRY;
+        long a = v3 ? response.tag().txnId() : response.ledgerId();
         long b = 0;
         int adds = 1;
-        if (answer instanceof Response.Add add) {
+        if (response instanceof Response.Add add) {
             entry = add.entryId();
             b = v3 ? 0 : entry;
-        } else if (answer instanceof Response.Read read) {
+        } else if (response instanceof Response.Read read) {
             entry = read.entryId();
             b = v3 ? 0 : entry;
-        } else if (answer instanceof Response.BatchRead batch) {
+        } else if (response instanceof Response.BatchRead batch) {
             entry = batch.firstEntry();
             a = batch.requestId();
-        } else if (answer instanceof Response.StridedRead strided) {
+        } else if (response instanceof Response.StridedRead strided) {
             entry = strided.firstEntry();
-        } else if (answer instanceof Response.GroupAdd group) {
+        } else if (response instanceof Response.GroupAdd group) {
             adds = group.outcomes().reported();
         }
-        Key key = new Key(v3, answer.operation(), a, b);
-        Passing question = asked.get(key);
-        if (question != null && adds >= question.adds()) {
-            asked.remove(key); // else more answers come, or nobody asks: what is remembered is bounded
+        Key key = new Key(v3, response.operation(), a, b);
+        FrameInfo requestInfo = pendingRequests.get(key);
+        if (requestInfo != null && adds >= requestInfo.adds()) {
+            // A group add stays in the map if this response covers only some of its entries. It may then never be
+            // removed here, which is harmless because the map is bounded.
+            pendingRequests.remove(key);
         }
-        Passing passing = new Passing(
+        FrameInfo info = new FrameInfo(
                 Direction.TO_CLIENT,
                 v3,
-                answer.operation(),
-                question == null ? answer.ledgerId() : question.ledger(),
-                question == null ? entry : question.entry(),
+                response.operation(),
+                requestInfo == null ? response.ledgerId() : requestInfo.ledger(),
+                requestInfo == null ? entry : requestInfo.entry(),
                 adds,
-                question != null && question.fencing(),
-                question != null && question.recovery(),
-                answer.status(),
+                requestInfo != null && requestInfo.fencing(),
+                requestInfo != null && requestInfo.recovery(),
+                response.status(),
                 bytes);
-        answer.release();
-        return passing;
+        response.release();
+        return info;
     }
 }

@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A main class of the tests in a JVM of its own, without the leak detection of tests: what is measured there counts. */
+/**
+ * Runs a main class of the tests in a separate JVM. That JVM does not use the tests' buffer leak detection, which would
+ * distort measurements.
+ */
 public final class JvmProcess implements AutoCloseable {
     private final Process process;
     private final BufferedReader out;
@@ -21,20 +24,26 @@ public final class JvmProcess implements AutoCloseable {
         this.out = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
     }
 
-    /** Runs {@code main}, which ends when its standard input does; standard error goes to a file in {@code folder}. */
-    static JvmProcess start(Path folder, Class<?> main, List<String> arguments) throws IOException {
-        return start(List.of(), folder, main, arguments);
+    /**
+     * Starts {@code main}, which must exit when its standard input is closed. Standard error is written to a file in
+     * {@code directory}.
+     */
+    static JvmProcess start(Path directory, Class<?> main, List<String> arguments) throws IOException {
+        return start(List.of(), directory, main, arguments);
     }
 
-    /** As {@link #start}, for what stands for other machines: it gets the processor time that is left. */
-    public static JvmProcess startNice(Path folder, Class<?> main, List<String> arguments) throws IOException {
-        return start(List.of("nice", "-n", "19"), folder, main, arguments);
+    /**
+     * Starts {@code main} at the lowest CPU priority. Use this for a process that simulates other machines, so that it
+     * does not take CPU time from the code under test.
+     */
+    public static JvmProcess startNice(Path directory, Class<?> main, List<String> arguments) throws IOException {
+        return start(List.of("nice", "-n", "19"), directory, main, arguments);
     }
 
-    private static JvmProcess start(List<String> before, Path folder, Class<?> main, List<String> arguments)
+    private static JvmProcess start(List<String> commandPrefix, Path directory, Class<?> main, List<String> arguments)
             throws IOException {
-        Path errors = Files.createTempFile(folder, main.getSimpleName(), ".log");
-        List<String> command = new ArrayList<>(before);
+        Path errors = Files.createTempFile(directory, main.getSimpleName(), ".log");
+        List<String> command = new ArrayList<>(commandPrefix);
         command.addAll(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx768m",
@@ -42,7 +51,7 @@ public final class JvmProcess implements AutoCloseable {
                 "-XX:+UseSerialGC",
                 "-Dio.netty.tryReflectionSetAccessible=true",
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-                "-Djava.io.tmpdir=" + folder,
+                "-Djava.io.tmpdir=" + directory,
                 "--add-opens=java.base/java.nio=ALL-UNNAMED",
                 "-cp",
                 System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
@@ -52,23 +61,27 @@ public final class JvmProcess implements AutoCloseable {
                 new ProcessBuilder(command).redirectError(errors.toFile()).start(), errors);
     }
 
-    /** What it prints after {@code word} on its next line. */
-    String answer(String word) throws IOException {
+    /** Reads the next output line, which must start with {@code prefix}, and returns the rest of the line. */
+    String readResponse(String prefix) throws IOException {
         String line = out.readLine();
-        if (line == null || !line.startsWith(word)) {
-            throw new IOException("said '%s' instead of '%s': %s".formatted(line, word, Files.readString(errors)));
+        if (line == null || !line.startsWith(prefix)) {
+            throw new IOException(
+                    "the process printed '%s' instead of '%s': %s".formatted(line, prefix, Files.readString(errors)));
         }
-        return line.substring(word.length()).strip();
+        return line.substring(prefix.length()).strip();
     }
 
-    /** Gives it a line that begins with a word, and returns what it prints after that word on its next line. */
-    public String ask(String line) throws IOException {
+    /**
+     * Sends a command line to the process. The response must start with the first word of the command; the rest of the
+     * response is returned.
+     */
+    public String request(String line) throws IOException {
         process.getOutputStream().write((line + "\n").getBytes(StandardCharsets.UTF_8));
         process.getOutputStream().flush();
-        return answer(line.split(" ", 2)[0]);
+        return readResponse(line.split(" ", 2)[0]);
     }
 
-    /** kill -9, and waits until it is gone. */
+    /** Kills the process with SIGKILL and waits for it to exit. */
     void kill() throws InterruptedException {
         process.destroyForcibly().waitFor();
     }

@@ -17,56 +17,62 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Two clients in a process of their own, each with a writer that appends at a fixed rate, and nothing else: {@code URI ENTRIES-MAX DETOUR… DETOUR…}.
- * The detours are as many for the one as for the other. Prints {@code ledger ID}, that of the first, and then a line for each line it reads; {@link
- * LoadProcess} is the other end. Ends with its standard input.
+ * A load generator that runs in a separate process. It has two clients, each with one writer that appends at a fixed
+ * rate: the measured writer and a control writer.
+ *
+ * <p>The arguments are {@code URI ENTRIES-MAX ROUTE… ROUTE…}; the first half of the routes is for the first client. The
+ * process prints {@code ledger ID} for the measured writer, and then responds to each command on standard input with
+ * one line. It exits when standard input is closed. Tests control it through {@link LoadProcess}.
  */
 final class LoadMain {
-    static final int RATE = 500; // appends a second, per writer
+    // Appends per second, for each writer.
+    static final int RATE = 500;
     static final int PAYLOAD = 2048;
 
-    /** How far a bookie may fall behind: what four seconds bring. */
+    /** Lets a bookie fall behind by about four seconds of appends. */
     static final ClientConfig CONFIG = ClientSession.config(DataSize.mebibytes(4));
 
     private final LedgerWriter writer;
-    private final List<OpenLoopWriter> loads; // the writer's, and that beside it
-    private final List<int[]> marks = new ArrayList<>(); // entries of each load
+    // The measured load, followed by the control load.
+    private final List<OpenLoopWriter> loads;
+    // For each mark, the number of entries that each load had appended.
+    private final List<int[]> marks = new ArrayList<>();
 
-    private LoadMain(LedgerWriter writer, OpenLoopWriter load, OpenLoopWriter beside) {
+    private LoadMain(LedgerWriter writer, OpenLoopWriter load, OpenLoopWriter control) {
         this.writer = writer;
-        this.loads = List.of(load, beside);
+        this.loads = List.of(load, control);
     }
 
     public static void main(String[] args) throws Exception {
         MetadataUri uri = MetadataUri.parse(args[0]);
         int entriesMax = Integer.parseInt(args[1]);
-        List<String> detours = Arrays.asList(args).subList(2, args.length);
-        int each = detours.size() / 2;
-        try (ClientSession first = session(uri, detours.subList(0, each));
-                ClientSession second = session(uri, detours.subList(each, 2 * each))) {
+        List<String> routes = Arrays.asList(args).subList(2, args.length);
+        int routesPerClient = routes.size() / 2;
+        try (ClientSession first = session(uri, routes.subList(0, routesPerClient));
+                ClientSession second = session(uri, routes.subList(routesPerClient, 2 * routesPerClient))) {
             LedgerWriter writer = Awaiting.real(first.client().create(LedgerOptions.DEFAULT));
             LedgerWriter other = Awaiting.real(second.client().create(LedgerOptions.DEFAULT));
             System.out.println("ledger " + writer.ledger().value());
             try (OpenLoopWriter load = new OpenLoopWriter(writer, RATE, PAYLOAD, entriesMax);
-                    OpenLoopWriter beside = new OpenLoopWriter(other, RATE, PAYLOAD, entriesMax)) {
-                new LoadMain(writer, load, beside).obey();
+                    OpenLoopWriter control = new OpenLoopWriter(other, RATE, PAYLOAD, entriesMax)) {
+                new LoadMain(writer, load, control).serveCommands();
             }
         }
     }
 
-    private static ClientSession session(MetadataUri uri, List<String> detours) {
-        return ClientSession.open(uri, CONFIG, ClientSession.parsed(detours));
+    private static ClientSession session(MetadataUri uri, List<String> routes) {
+        return ClientSession.open(uri, CONFIG, ClientSession.parseRoutes(routes));
     }
 
-    private void obey() throws Exception {
+    private void serveCommands() throws Exception {
         var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             String[] words = line.split(" ");
-            System.out.println(words[0] + " " + answer(words));
+            System.out.println(words[0] + " " + execute(words));
         }
     }
 
-    private Object answer(String[] words) {
+    private Object execute(String[] words) {
         return switch (words[0]) {
             case "mark" ->
                 marks.add(loads.stream().mapToInt(OpenLoopWriter::appended).toArray());
@@ -80,16 +86,17 @@ final class LoadMain {
         };
     }
 
-    /** Latency that {@code share} of a load's entries between two marks did not exceed. */
-    private long nanos(int load, int mark, double share) {
+    /** Returns a latency quantile of the entries that a load appended between {@code mark} and the next mark. */
+    private long nanos(int load, int mark, double quantile) {
         return loads.get(load)
-                .quantile(marks.get(mark)[load], marks.get(mark + 1)[load], share)
+                .quantile(marks.get(mark)[load], marks.get(mark + 1)[load], quantile)
                 .toNanos();
     }
 
     /**
-     * What a full collection leaves while nothing but a laggard's adds is under way, as the collector itself counts it: the pieces of the heap that threads
-     * take for themselves right after it do not count.
+     * Returns the heap use after a full garbage collection. The loads are paused, so that only adds to a slow bookie
+     * are in flight. The figure comes from the collector, so it excludes the allocation buffers that threads reserve
+     * right after the collection.
      */
     private long heapBytes() {
         loads.forEach(OpenLoopWriter::pause);

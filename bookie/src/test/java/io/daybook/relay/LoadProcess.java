@@ -6,12 +6,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A {@link LoadMain} as the test steers it. */
+/** Starts and controls a {@link LoadMain} process. */
 final class LoadProcess implements AutoCloseable {
-    /** Which of its two writers. */
-    enum Which {
+    /** Selects one of the two writers. */
+    enum Role {
         MEASURED,
-        BESIDE
+        CONTROL
     }
 
     private final JvmProcess process;
@@ -19,59 +19,64 @@ final class LoadProcess implements AutoCloseable {
 
     private LoadProcess(JvmProcess process) throws IOException {
         this.process = process;
-        this.ledger = new LedgerId(Long.parseLong(process.answer("ledger")));
+        this.ledger = new LedgerId(Long.parseLong(process.readResponse("ledger")));
     }
 
     /**
-     * @param entriesMax most entries that either writer will ever append
-     * @param beside the relays of the writer beside the one that is measured; that one takes the cluster's
+     * Starts the process. The measured writer connects through the relays of {@code cluster}.
+     *
+     * @param control the relays for the control writer
+     * @param entriesMax the maximum number of entries that each writer appends
      */
-    static LoadProcess start(Path folder, RelayedCluster cluster, List<BookieRelay> beside, int entriesMax)
+    static LoadProcess start(Path directory, RelayedCluster cluster, List<BookieRelay> control, int entriesMax)
             throws IOException {
         List<String> arguments = new ArrayList<>(List.of(cluster.uri().toString(), "" + entriesMax));
-        arguments.addAll(ClientSession.words(cluster.detours()));
-        arguments.addAll(ClientSession.words(RelayedCluster.detours(beside)));
-        return new LoadProcess(JvmProcess.start(folder, LoadMain.class, arguments));
+        arguments.addAll(ClientSession.formatRoutes(cluster.routes()));
+        arguments.addAll(ClientSession.formatRoutes(RelayedCluster.routes(control)));
+        return new LoadProcess(JvmProcess.start(directory, LoadMain.class, arguments));
     }
 
-    /** The ledger of the writer that is measured. */
+    /** Returns the ledger of the measured writer. */
     LedgerId ledger() {
         return ledger;
     }
 
-    /** Ends a phase and begins the next one; they count from 0. */
+    /** Marks the start of a new measurement phase. Marks are numbered from 0. */
     void mark() throws IOException {
-        process.ask("mark");
+        process.request("mark");
     }
 
-    /** Bytes of live objects while nothing is under way but what a laggard has not answered; the loads pause for that. */
+    /**
+     * Briefly pauses the loads and returns the size of the live objects. Only adds to a slow bookie are in flight
+     * during the measurement.
+     */
     long heapBytes() throws IOException {
-        return Long.parseLong(process.ask("heap"));
+        return Long.parseLong(process.request("heap"));
     }
 
-    /** Bytes in network buffers. */
+    /** Returns the number of bytes in network buffers. */
     long bufferBytes() throws IOException {
-        return Long.parseLong(process.ask("buffers"));
+        return Long.parseLong(process.request("buffers"));
     }
 
-    /** The latency that {@code share} of the appends of the phase after mark {@code mark} did not exceed. */
-    double millis(Which which, int mark, double share) throws IOException {
-        return Long.parseLong(process.ask("nanos %s %s %s".formatted(which.ordinal(), mark, share))) / 1e6;
+    /** Returns a quantile of the append latency, in milliseconds, for the phase that starts at {@code mark}. */
+    double millis(Role role, int mark, double quantile) throws IOException {
+        return Long.parseLong(process.request("nanos %s %s %s".formatted(role.ordinal(), mark, quantile))) / 1e6;
     }
 
-    /** Ends both loads; the writers stay open. */
+    /** Stops both loads. The writers stay open. */
     void stop() throws IOException {
-        process.ask("stop");
+        process.request("stop");
     }
 
-    /** Why the first append of either failed, {@code [null, null]} if none did. */
+    /** Returns the first append failure of each writer, or {@code [null, null]} if no append has failed. */
     String failures() throws IOException {
-        return process.ask("failures");
+        return process.request("failures");
     }
 
-    /** Closes the ledger of the writer that is measured. */
+    /** Closes the ledger of the measured writer. */
     void seal() throws IOException {
-        process.ask("close");
+        process.request("close");
     }
 
     @Override

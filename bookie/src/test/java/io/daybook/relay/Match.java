@@ -6,73 +6,76 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** Which frames a rule is about: {@code requests().of(ADD).ledger(id).entries(3, 5)}. Immutable. */
+/**
+ * An immutable predicate that selects the frames to which a rule applies, for example
+ * {@code requests().of(ADD).ledger(id).entries(3, 5)}.
+ */
 public final class Match {
-    private final Predicate<Passing> test;
+    private final Predicate<FrameInfo> test;
 
-    private Match(Predicate<Passing> test) {
+    private Match(Predicate<FrameInfo> test) {
         this.test = test;
     }
 
-    /** Every frame in either direction. */
+    /** Matches every frame in either direction. */
     public static Match frames() {
-        return new Match(passing -> true);
+        return new Match(info -> true);
     }
 
     public static Match requests() {
-        return going(Direction.TO_BOOKIE);
+        return inDirection(Direction.TO_BOOKIE);
     }
 
-    public static Match answers() {
-        return going(Direction.TO_CLIENT);
+    public static Match responses() {
+        return inDirection(Direction.TO_CLIENT);
     }
 
-    public static Match going(Direction direction) {
-        return new Match(passing -> passing.direction() == direction);
+    public static Match inDirection(Direction direction) {
+        return new Match(info -> info.direction() == direction);
     }
 
-    /** Of these operations; an answer counts as what was asked, a group of adds as an add. */
+    /** Restricts the match to requests and responses of the given operations. {@code ADD} includes group adds. */
     public Match of(Operation first, Operation... more) {
         Set<Operation> wanted = EnumSet.of(first, more);
         if (wanted.contains(Operation.ADD)) {
             wanted.add(Operation.GROUP_ADD);
         }
-        return and(passing -> passing.operation() != null && wanted.contains(passing.operation()));
+        return and(info -> info.operation() != null && wanted.contains(info.operation()));
     }
 
     public Match ledger(LedgerId ledger) {
-        return and(passing -> passing.ledger() == ledger.value());
+        return and(info -> info.ledger() == ledger.value());
     }
 
     public Match entry(long entry) {
         return entries(entry, entry);
     }
 
-    /** Any of the entries {@code first} to {@code last}, both included. */
+    /** Restricts the match to frames with an entry from {@code first} to {@code last}, inclusive. */
     public Match entries(long first, long last) {
-        return and(passing -> passing.entry() + passing.adds() > first && passing.entry() <= last);
+        return and(info -> info.entry() + info.adds() > first && info.entry() <= last);
     }
 
-    /** Requests that fence, and their answers. */
+    /** Restricts the match to fencing requests and their responses. */
     public Match fencing() {
-        return and(Passing::fencing);
+        return and(FrameInfo::fencing);
     }
 
-    /** Recovery adds, and their answers. */
+    /** Restricts the match to recovery adds and their responses. */
     public Match recovery() {
-        return and(Passing::recovery);
+        return and(FrameInfo::recovery);
     }
 
-    /** All but recovery adds and what fences. */
+    /** Excludes recovery adds, fencing requests and their responses. */
     public Match normal() {
-        return and(passing -> !passing.recovery() && !passing.fencing());
+        return and(info -> !info.recovery() && !info.fencing());
     }
 
-    public Match and(Predicate<Passing> more) {
+    public Match and(Predicate<FrameInfo> more) {
         return new Match(test.and(more));
     }
 
-    boolean covers(Passing passing) {
-        return test.test(passing);
+    boolean matches(FrameInfo info) {
+        return test.test(info);
     }
 }

@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends at a fixed rate, whatever becomes of them, and writes down how long each took from the moment it was due. What is late because
- * the one before it was late counts as late.
+ * Appends entries at a fixed rate without waiting for acknowledgements, and records their latencies. Each latency is
+ * measured from the scheduled time of the append, which avoids coordinated omission.
  */
 final class OpenLoopWriter implements AutoCloseable {
     private static final long TICK_NANOS = 1_000_000;
@@ -23,18 +23,26 @@ final class OpenLoopWriter implements AutoCloseable {
     private final LedgerWriter writer;
     private final int payloadSize;
     private final double perNano;
-    private final long[] latencies; // by entry; 0: not acknowledged yet; written by the writer's loop
-    private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>(); // the first
+    // Latency in nanoseconds by entry id, or 0 until the entry is acknowledged. Written by the writer's loop.
+    private final long[] latencies;
+    // The first append failure.
+    private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private final Promise<Long> stopped;
 
-    private long startNanos; // this and below: the loop only
+    // This field and the following ones are confined to the loop.
+    private long startNanos;
     private int appended;
     private CompletableFuture<Long> last = CompletableFuture.completedFuture(-1L);
     private boolean stopping;
     private boolean paused;
-    private long pausedNanos; // when
+    // The time at which the current pause began.
+    private long pausedNanos;
 
-    /** @param entriesMax most entries that will ever be appended */
+    /**
+     * Starts appending.
+     *
+     * @param entriesMax the maximum number of entries to append
+     */
     OpenLoopWriter(LedgerWriter writer, int perSecond, int payloadSize, int entriesMax) {
         this.loop = ThreadLoop.start("load", SystemClock.INSTANCE);
         this.writer = writer;
@@ -74,14 +82,14 @@ final class OpenLoopWriter implements AutoCloseable {
         });
     }
 
-    /** How many entries have been appended so far. */
+    /** Returns the number of entries appended so far. */
     int appended() {
         Promise<Integer> now = loop.promise();
         loop.execute(() -> now.complete(appended));
         return Awaiting.real(now);
     }
 
-    /** Appends no more for now, and returns when all is acknowledged that was appended. */
+    /** Suspends appending, and waits until all earlier appends are acknowledged. */
     void pause() {
         Promise<CompletableFuture<Long>> newest = loop.promise();
         loop.execute(() -> {
@@ -92,7 +100,7 @@ final class OpenLoopWriter implements AutoCloseable {
         Awaiting.real(Awaiting.real(newest));
     }
 
-    /** Goes on; what would have been due meanwhile is due that much later. */
+    /** Resumes appending, and shifts the schedule by the length of the pause. */
     void resume() {
         loop.execute(() -> {
             paused = false;
@@ -100,26 +108,26 @@ final class OpenLoopWriter implements AutoCloseable {
         });
     }
 
-    /** Stops appending; returns how many there were. */
+    /** Stops appending, and returns the number of appended entries. */
     int stop() {
         loop.execute(() -> stopping = true);
         return Math.toIntExact(Awaiting.real(stopped));
     }
 
-    /** Why the first append failed; null if none did. */
+    /** Returns the first append failure, or null if no append has failed. */
     @Nullable
     Throwable failure() {
         return failure.get();
     }
 
-    /** The latency that {@code share} of the entries from {@code first} to before {@code end} did not exceed. */
-    Duration quantile(int first, int end, double share) {
+    /** Returns a latency quantile of the entries from {@code first} (inclusive) to {@code end} (exclusive). */
+    Duration quantile(int first, int end, double fraction) {
         long[] sorted = Arrays.copyOfRange(latencies, first, end);
         Arrays.sort(sorted);
         if (sorted[0] == 0) {
             throw new IllegalStateException("entries from %s to %s are not all acknowledged".formatted(first, end - 1));
         }
-        return Duration.ofNanos(sorted[(int) Math.ceil(share * sorted.length) - 1]);
+        return Duration.ofNanos(sorted[(int) Math.ceil(fraction * sorted.length) - 1]);
     }
 
     @Override

@@ -13,40 +13,46 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One direction of one connection. Belongs to the relay's loop.
+ * Forwards one direction of a relayed connection. Confined to the relay's event loop.
  *
- * <p>It does not read on while more than {@link #INSIDE_MAX} bytes wait for the other side, or while the relay's rules hold too much.
- * When its sender has closed, what is on the way still arrives; then it closes the receiver.
+ * <p>The lane stops reading while more than {@link #QUEUED_BYTES_MAX} bytes are waiting to be written, or while the
+ * relay's rules hold too many bytes. When the sender closes its channel, the lane delivers the remaining frames and
+ * then closes the receiver's channel.
  */
 final class RelayLane extends ChannelInboundHandlerAdapter {
-    private static final int INSIDE_MAX = 256 << 10;
+    private static final int QUEUED_BYTES_MAX = 256 << 10;
     private static final int LENGTH_SIZE = 4;
     private static final int FRAME_MAX = 64 << 20;
-    private static final long GLUE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
-    private static final long CUT_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+    private static final long COALESCE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long SPLIT_DELAY_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
     private final BookieRelay relay;
-    private final Crossing crossing;
+    private final RelayedConnection connection;
     private final Direction direction;
     private final Channel from;
     private @Nullable Channel to;
 
-    private @Nullable ByteBuf begun; // what was read and is not a whole frame yet
-    private boolean raw; // no frames any more: bytes pass as they come
-    private final ArrayDeque<Chunk> line = new ArrayDeque<>(); // by due time
+    // Bytes that have been read but do not yet form a complete frame.
+    private @Nullable ByteBuf partialFrame;
+    // Set after an invalid length prefix. From then on, bytes are forwarded without framing.
+    private boolean raw;
+    // The chunks waiting to be written, ordered by delivery time.
+    private final ArrayDeque<Chunk> sendQueue = new ArrayDeque<>();
     private final Set<Delayed> delayed = new LinkedHashSet<>();
     private long lastDueNanos;
-    private boolean drainAsked;
-    private boolean flushAsked;
-    private long inside; // bytes that passed the rules and were not taken by the socket
-    private long held; // bytes kept by rules and delays
+    private boolean drainScheduled;
+    private boolean flushScheduled;
+    // Bytes that have passed the rules but have not yet been written to the socket.
+    private long queuedBytes;
+    // Bytes that rules are holding back or delaying.
+    private long heldBytes;
     private boolean stalled;
-    private boolean ended; // the sender closed
-    private boolean broken; // the receiver is gone
+    private boolean senderClosed;
+    private boolean receiverClosed;
 
-    private record Chunk(long dueNanos, ByteBuf bytes, boolean alone) {}
+    private record Chunk(long dueNanos, ByteBuf bytes, boolean separateWrite) {}
 
-    /** A frame that waits for its time. */
+    /** A delayed frame. The wrapper gives it identity semantics, because {@code ByteBuf} compares by content. */
     private static final class Delayed {
         private final ByteBuf frame;
 
@@ -55,9 +61,9 @@ final class RelayLane extends ChannelInboundHandlerAdapter {
         }
     }
 
-    RelayLane(BookieRelay relay, Crossing crossing, Direction direction, Channel from) {
+    RelayLane(BookieRelay relay, RelayedConnection connection, Direction direction, Channel from) {
         this.relay = relay;
-        this.crossing = crossing;
+        this.connection = connection;
         this.direction = direction;
         this.from = from;
         this.lastDueNanos = relay.nanos();
@@ -68,23 +74,23 @@ final class RelayLane extends ChannelInboundHandlerAdapter {
         from.read();
     }
 
-    // ---- in
+    // ---- reading
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf read = (ByteBuf) message;
-        if (silent() || broken) {
+        if (silent() || receiverClosed) {
             read.release();
             return;
         }
-        if (begun == null) {
-            begun = read;
+        if (partialFrame == null) {
+            partialFrame = read;
         } else {
-            ByteBuf joined = relay.allocator().buffer(begun.readableBytes() + read.readableBytes());
-            joined.writeBytes(begun).writeBytes(read);
-            begun.release();
+            ByteBuf joined = relay.allocator().buffer(partialFrame.readableBytes() + read.readableBytes());
+            joined.writeBytes(partialFrame).writeBytes(read);
+            partialFrame.release();
             read.release();
-            begun = joined;
+            partialFrame = joined;
         }
         ByteBuf frame = next();
         while (frame != null) {
@@ -93,9 +99,9 @@ final class RelayLane extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** The next whole frame, with its length. */
+    /** Returns the next complete frame including its length prefix, or null if more bytes are needed. */
     private @Nullable ByteBuf next() {
-        ByteBuf in = begun;
+        ByteBuf in = partialFrame;
         if (in == null) {
             return null;
         }
@@ -111,7 +117,7 @@ final class RelayLane extends ChannelInboundHandlerAdapter {
         if (readable < size || readable == 0) {
             if (readable == 0) {
                 in.release();
-                begun = null;
+                partialFrame = null;
             }
             return null;
         }
@@ -120,128 +126,130 @@ final class RelayLane extends ChannelInboundHandlerAdapter {
 
     private void onFrame(ByteBuf frame) {
         if (raw) {
-            pass(frame);
+            forward(frame);
             return;
         }
-        Passing passing = crossing.reader().read(direction, frame);
-        if (!relay.decide(this, passing, frame)) {
-            pass(frame);
+        FrameInfo info = connection.reader().read(direction, frame);
+        if (!relay.applyRules(this, info, frame)) {
+            forward(frame);
         }
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-        readOn();
+        readUnlessFull();
     }
 
-    private void readOn() {
-        stalled = inside > INSIDE_MAX || relay.heldTooMuch();
+    private void readUnlessFull() {
+        stalled = queuedBytes > QUEUED_BYTES_MAX || relay.isHeldLimitExceeded();
         if (!stalled) {
             from.read();
         }
     }
 
-    /** Reads on if there is room again. */
-    void wake() {
+    /** Resumes reading if back-pressure had stopped it and the buffers have drained. */
+    void resumeReading() {
         if (stalled) {
-            readOn();
+            readUnlessFull();
         }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        ended = true;
-        crossing.gone(direction);
-        maybeEnd();
+        senderClosed = true;
+        connection.onClosed(direction);
+        closeIfDrained();
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        context.close(); // a reset by the peer: it is passed on as a close
+        // A reset by one peer reaches the other peer as a normal close.
+        context.close();
     }
 
     private boolean silent() {
-        return crossing.frozen() || relay.silent(direction);
+        return connection.frozen() || relay.silent(direction);
     }
 
-    // ---- out
+    // ---- writing
 
-    /** Sends {@code frame} on, at the pace and in the portions of this direction. Takes it over. */
-    void pass(ByteBuf frame) {
+    /** Forwards a frame with the speed and chunking of this direction. Takes ownership of the buffer. */
+    void forward(ByteBuf frame) {
         Channel receiver = to;
-        if (broken || receiver == null) {
+        if (receiverClosed || receiver == null) {
             frame.release();
             return;
         }
-        inside += frame.readableBytes();
-        Cutting cutting = relay.cutting(direction);
-        long due = Math.max(lastDueNanos, relay.due(direction, frame.readableBytes()));
-        if (cutting instanceof Cutting.None
-                && line.isEmpty()
-                && relay.pace(direction).free()) {
+        queuedBytes += frame.readableBytes();
+        Chunking chunking = relay.chunking(direction);
+        long due = Math.max(lastDueNanos, relay.deliveryTimeNanos(direction, frame.readableBytes()));
+        if (chunking instanceof Chunking.None
+                && sendQueue.isEmpty()
+                && relay.speed(direction).isUnlimited()) {
             write(receiver, frame);
             flushSoon(receiver);
-        } else if (cutting instanceof Cutting.Bytes) {
+        } else if (chunking instanceof Chunking.Bytes) {
             int size = frame.readableBytes();
             for (int i = 0; i < size; i++) {
                 queue(due, frame.readRetainedSlice(1), true);
             }
             frame.release();
-        } else if (cutting instanceof Cutting.At at && at.at() < frame.readableBytes()) {
+        } else if (chunking instanceof Chunking.At at && at.at() < frame.readableBytes()) {
             queue(due, frame.readRetainedSlice(at.at()), true);
-            queue(due + CUT_NANOS, frame, true);
-        } else if (cutting instanceof Cutting.Glued) {
-            queue((due / GLUE_NANOS + 1) * GLUE_NANOS, frame, false);
+            queue(due + SPLIT_DELAY_NANOS, frame, true);
+        } else if (chunking instanceof Chunking.Coalesced) {
+            queue((due / COALESCE_NANOS + 1) * COALESCE_NANOS, frame, false);
         } else {
             queue(due, frame, true);
         }
     }
 
-    private void queue(long dueNanos, ByteBuf bytes, boolean alone) {
-        line.add(new Chunk(dueNanos, bytes, alone));
+    private void queue(long dueNanos, ByteBuf bytes, boolean separateWrite) {
+        sendQueue.add(new Chunk(dueNanos, bytes, separateWrite));
         lastDueNanos = dueNanos;
         drainLater();
     }
 
     private void drainLater() {
-        Chunk first = line.peek();
-        if (first != null && !drainAsked) {
-            drainAsked = true;
+        Chunk first = sendQueue.peek();
+        if (first != null && !drainScheduled) {
+            drainScheduled = true;
             long delay = Math.max(0, first.dueNanos - relay.nanos());
             relay.schedule(delay, this::drain);
         }
     }
 
-    /** The pace has changed: what waits at the old one goes now. */
-    void hurry() {
-        List<Chunk> waiting = List.copyOf(line);
-        line.clear();
+    /** Sends all queued chunks immediately. Called when the link speed changes. */
+    void sendQueuedNow() {
+        List<Chunk> waiting = List.copyOf(sendQueue);
+        sendQueue.clear();
         lastDueNanos = relay.nanos();
-        waiting.forEach(chunk -> line.add(new Chunk(lastDueNanos, chunk.bytes, chunk.alone)));
+        waiting.forEach(chunk -> sendQueue.add(new Chunk(lastDueNanos, chunk.bytes, chunk.separateWrite)));
         drain();
     }
 
     private void drain() {
-        drainAsked = false;
+        drainScheduled = false;
         Channel receiver = to;
-        if (broken || receiver == null) {
+        if (receiverClosed || receiver == null) {
             return;
         }
         long now = relay.nanos();
-        ByteBuf glued = null;
-        for (Chunk chunk = line.peek(); chunk != null && chunk.dueNanos - now <= 0; chunk = line.peek()) {
-            line.remove();
-            if (chunk.alone) {
+        ByteBuf coalesced = null;
+        for (Chunk chunk = sendQueue.peek(); chunk != null && chunk.dueNanos - now <= 0; chunk = sendQueue.peek()) {
+            sendQueue.remove();
+            if (chunk.separateWrite) {
                 write(receiver, chunk.bytes);
-                receiver.flush(); // now: its own system call
+                // Flushes immediately, so that the chunk gets its own system call.
+                receiver.flush();
             } else {
-                glued = glued == null ? relay.allocator().buffer() : glued;
-                glued.writeBytes(chunk.bytes);
+                coalesced = coalesced == null ? relay.allocator().buffer() : coalesced;
+                coalesced.writeBytes(chunk.bytes);
                 chunk.bytes.release();
             }
         }
-        if (glued != null) {
-            write(receiver, glued);
+        if (coalesced != null) {
+            write(receiver, coalesced);
             receiver.flush();
         }
         drainLater();
@@ -250,91 +258,94 @@ final class RelayLane extends ChannelInboundHandlerAdapter {
     private void write(Channel receiver, ByteBuf bytes) {
         int size = bytes.readableBytes();
         receiver.write(bytes).addListener((ChannelFuture written) -> {
-            inside -= size;
-            wake();
-            maybeEnd();
+            queuedBytes -= size;
+            resumeReading();
+            closeIfDrained();
         });
     }
 
     private void flushSoon(Channel receiver) {
-        if (!flushAsked) {
-            flushAsked = true;
-            relay.soon(() -> {
-                flushAsked = false;
+        if (!flushScheduled) {
+            flushScheduled = true;
+            relay.execute(() -> {
+                flushScheduled = false;
                 receiver.flush();
             });
         }
     }
 
-    /** Sends the first {@code bytes} of {@code frame}, then closes the connection. Takes the frame over. */
-    void passPart(ByteBuf frame, int bytes) {
+    /**
+     * Forwards the first {@code bytes} bytes of a frame and then closes the connection. Takes ownership of the buffer.
+     */
+    void forwardTruncated(ByteBuf frame, int bytes) {
         Channel receiver = to;
-        if (broken || receiver == null) {
+        if (receiverClosed || receiver == null) {
             frame.release();
             return;
         }
         receiver.writeAndFlush(frame.readRetainedSlice(Math.min(bytes, frame.readableBytes())))
-                .addListener(written -> crossing.close());
+                .addListener(written -> connection.close());
         frame.release();
     }
 
-    /** Sends {@code frame} after {@code delayNanos}; others may overtake it. Takes it over. */
-    void passLater(ByteBuf frame, long delayNanos) {
+    /** Forwards a frame after a delay, during which other frames may overtake it. Takes ownership of the buffer. */
+    void forwardLater(ByteBuf frame, long delayNanos) {
         Delayed waiting = new Delayed(frame);
         delayed.add(waiting);
-        holds(frame.readableBytes());
+        adjustHeldBytes(frame.readableBytes());
         relay.schedule(delayNanos, () -> {
             if (delayed.remove(waiting)) {
                 int bytes = frame.readableBytes();
-                pass(frame);
-                holds(-bytes);
+                forward(frame);
+                adjustHeldBytes(-bytes);
             }
         });
     }
 
-    /** A rule keeps {@code bytes} more of this lane's frames, or less. */
-    void holds(int bytes) {
-        held += bytes;
-        relay.holds(bytes);
-        maybeEnd();
+    /** Adds {@code bytes}, which may be negative, to the number of bytes that rules hold back from this lane. */
+    void adjustHeldBytes(int bytes) {
+        heldBytes += bytes;
+        relay.adjustHeldBytes(bytes);
+        closeIfDrained();
     }
 
     void reset() {
-        crossing.reset();
+        connection.reset();
     }
 
-    // ---- the end
+    // ---- closing
 
-    /** Closes the receiver if the sender is gone and nothing is on the way. */
-    void maybeEnd() {
+    /** Closes the receiver's channel if the sender has closed and no frames remain to be delivered. */
+    void closeIfDrained() {
         Channel receiver = to;
-        if (ended && !broken && inside == 0 && held == 0 && receiver != null && !silent()) {
+        if (senderClosed && !receiverClosed && queuedBytes == 0 && heldBytes == 0 && receiver != null && !silent()) {
             receiver.close();
         }
     }
 
-    /** The receiver is gone. */
-    void receiverGone() {
-        broken = true;
+    /** Discards all undelivered frames after the receiver has closed its channel. */
+    void onReceiverClosed() {
+        receiverClosed = true;
         release();
-        if (!ended) {
-            from.read(); // so that the sender's end is noticed; what it sends is dropped
+        if (!senderClosed) {
+            // Keeps reading in order to detect when the sender closes. Any data that arrives is dropped.
+            from.read();
         }
     }
 
     void release() {
-        line.forEach(chunk -> chunk.bytes.release());
-        line.clear();
+        sendQueue.forEach(chunk -> chunk.bytes.release());
+        sendQueue.clear();
         for (Delayed waiting : delayed) {
             int bytes = waiting.frame.readableBytes();
             waiting.frame.release();
-            held -= bytes;
-            relay.holds(-bytes);
+            heldBytes -= bytes;
+            relay.adjustHeldBytes(-bytes);
         }
         delayed.clear();
-        if (begun != null) {
-            begun.release();
-            begun = null;
+        if (partialFrame != null) {
+            partialFrame.release();
+            partialFrame = null;
         }
     }
 }

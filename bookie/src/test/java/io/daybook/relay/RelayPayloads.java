@@ -3,11 +3,11 @@ package io.daybook.relay;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 
-/** RelayPayloads that tell which entry they belong to. */
+/** Generates and verifies entry payloads whose content is derived from the entry id. */
 final class RelayPayloads {
     private RelayPayloads() {}
 
-    /** What entry {@code entry} holds, in {@code size} bytes, a multiple of 8. */
+    /** Returns the payload for an entry. {@code size} must be a multiple of 8. */
     static ByteBuf of(long entry, int size) {
         ByteBuf payload = PooledByteBufAllocator.DEFAULT.buffer(size);
         for (int i = 0; i < size / 8; i++) {
@@ -16,7 +16,7 @@ final class RelayPayloads {
         return payload;
     }
 
-    /** Whether {@code payload}, which is borrowed, is that of {@code entry}. */
+    /** Returns whether {@code payload} is the expected payload for an entry. Borrows the buffer. */
     static boolean matches(ByteBuf payload, long entry) {
         int at = payload.readerIndex();
         for (int i = 0; i < payload.readableBytes() / 8; i++) {

@@ -11,16 +11,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Bookies in a process of their own, each behind a relay in this one. */
+/** A cluster of bookies in a separate process, with a relay for each bookie in the test's process. */
 final class RelayedCluster implements AutoCloseable {
     private final JvmProcess process;
     private final MetadataUri uri;
     private final List<BookieRelay> relays = new ArrayList<>();
-    private final List<BookieId> bookies = new ArrayList<>(); // behind the relays, in the same order
+    // The bookie ids, in the same order as the relays.
+    private final List<BookieId> bookies = new ArrayList<>();
 
     private RelayedCluster(JvmProcess process) throws IOException {
         this.process = process;
-        String[] words = process.answer("ready").split(" ");
+        String[] words = process.readResponse("ready").split(" ");
         this.uri = MetadataUri.parse(words[0]);
         for (int i = 1; i < words.length; i++) {
             String[] bookie = words[i].split("=");
@@ -29,8 +30,8 @@ final class RelayedCluster implements AutoCloseable {
         }
     }
 
-    static RelayedCluster start(Path folder, int bookies) throws IOException {
-        return new RelayedCluster(JvmProcess.start(folder, ClusterMain.class, List.of("" + bookies)));
+    static RelayedCluster start(Path directory, int bookies) throws IOException {
+        return new RelayedCluster(JvmProcess.start(directory, ClusterMain.class, List.of("" + bookies)));
     }
 
     MetadataUri uri() {
@@ -41,32 +42,32 @@ final class RelayedCluster implements AutoCloseable {
         return relays;
     }
 
-    /** The relay of the bookie with this id. */
+    /** Returns the relay of the given bookie. */
     BookieRelay relay(BookieId bookie) {
         return relays.get(bookies.indexOf(bookie));
     }
 
-    /** Other relays to the same bookies, the caller's to close. */
+    /** Starts an additional relay for each bookie. The caller must close these relays. */
     List<BookieRelay> moreRelays() {
         return relays.stream().map(relay -> BookieRelay.start(relay.bookie())).toList();
     }
 
-    Map<HostPort, HostPort> detours() {
-        return detours(relays);
+    Map<HostPort, HostPort> routes() {
+        return routes(relays);
     }
 
-    static Map<HostPort, HostPort> detours(List<BookieRelay> relays) {
-        Map<HostPort, HostPort> detours = new LinkedHashMap<>();
-        relays.forEach(relay -> detours.put(relay.bookie(), relay.address()));
-        return detours;
+    static Map<HostPort, HostPort> routes(List<BookieRelay> relays) {
+        Map<HostPort, HostPort> routes = new LinkedHashMap<>();
+        relays.forEach(relay -> routes.put(relay.bookie(), relay.address()));
+        return routes;
     }
 
-    /** A client whose connections go through the relays. */
+    /** Opens a client that connects through the relays. */
     ClientSession relayed(ClientConfig config) {
-        return ClientSession.open(uri, config, detours());
+        return ClientSession.open(uri, config, routes());
     }
 
-    /** A client whose connections go straight to the bookies. */
+    /** Opens a client that connects directly to the bookies. */
     ClientSession direct(ClientConfig config) {
         return ClientSession.open(uri, config, Map.of());
     }

@@ -10,12 +10,12 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * A transport that goes to a relay where it is asked for a bookie.
+ * A transport that redirects connections for bookies to their relays.
  *
- * @param transport carries the frames; closed by its owner
- * @param detours relays by the addresses of their bookies
+ * @param transport the underlying transport, which this class does not close
+ * @param routes maps a bookie's address to the address of its relay
  */
-public record RelayedTransport(Transport transport, Map<HostPort, HostPort> detours) implements Transport {
+public record RelayedTransport(Transport transport, Map<HostPort, HostPort> routes) implements Transport {
 
     @Override
     public Promise<Listener> listen(HostPort at, Acceptor acceptor, Loop loop) {
@@ -24,7 +24,7 @@ public record RelayedTransport(Transport transport, Map<HostPort, HostPort> deto
 
     @Override
     public Promise<Conn> connect(HostPort to, Loop loop, ConnHandler handler, Duration timeout) {
-        return transport.connect(detours.getOrDefault(to, to), loop, handler, timeout);
+        return transport.connect(routes.getOrDefault(to, to), loop, handler, timeout);
     }
 
     @Override

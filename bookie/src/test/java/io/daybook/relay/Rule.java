@@ -7,40 +7,47 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** What becomes of frames that match; in force until removed. Methods are for any thread but the relay's. */
+/**
+ * An action that a relay applies to matching frames until the rule is removed. The public methods may be called from
+ * any thread except the relay's event loop.
+ */
 public class Rule {
     final BookieRelay relay;
     private final Match match;
-    private final Fate fate;
+    private final Action action;
 
-    private long met; // this and below: the relay's loop only
+    // This field and the following one are confined to the relay's event loop.
+    private long matchCount;
     private final List<Waiter> waiters = new ArrayList<>();
 
-    /** Decides about one frame. */
-    interface Fate {
+    /** Handles one matching frame. */
+    interface Action {
 
-        /** False to let the next rule decide; true: {@code frame}, which comes with its length, was taken over. */
-        boolean meet(RelayLane lane, ByteBuf frame);
+        /**
+         * Returns true if the action took ownership of {@code frame}, or false to offer the frame to the next rule. The
+         * frame includes its length prefix.
+         */
+        boolean handle(RelayLane lane, ByteBuf frame);
     }
 
     private record Waiter(long number, CompletableFuture<@Nullable Void> reached) {}
 
-    Rule(BookieRelay relay, Match match, Fate fate) {
+    Rule(BookieRelay relay, Match match, Action action) {
         this.relay = relay;
         this.match = match;
-        this.fate = fate;
+        this.action = action;
     }
 
-    /** How many frames it has met; a group of adds counts as its adds. */
-    public long met() {
-        return relay.call(() -> met);
+    /** Returns the number of frames that have matched. A group add counts once for each of its entries. */
+    public long matchCount() {
+        return relay.call(() -> matchCount);
     }
 
-    /** Waits until it has met {@code number} frames, as {@link #met} counts them; fails after 30 s. */
+    /** Waits until {@link #matchCount} reaches {@code number}. Fails after 30 seconds. */
     public void await(long number) {
         Awaiting.real(relay.call(() -> {
             CompletableFuture<@Nullable Void> reached = new CompletableFuture<>();
-            if (met >= number) {
+            if (matchCount >= number) {
                 reached.complete(null);
             } else {
                 waiters.add(new Waiter(number, reached));
@@ -49,20 +56,20 @@ public class Rule {
         }));
     }
 
-    /** Ends it. */
+    /** Removes this rule from the relay. */
     public void remove() {
-        relay.run(() -> relay.forget(this));
+        relay.run(() -> relay.remove(this));
     }
 
-    // ---- the relay's loop
+    // ---- called on the relay's event loop
 
-    final boolean decide(RelayLane lane, Passing passing, ByteBuf frame) {
-        if (!match.covers(passing)) {
+    final boolean apply(RelayLane lane, FrameInfo info, ByteBuf frame) {
+        if (!match.matches(info)) {
             return false;
         }
-        boolean taken = fate.meet(lane, frame);
-        met += passing.adds();
-        waiters.removeIf(waiter -> met >= waiter.number && waiter.reached.complete(null));
+        boolean taken = action.handle(lane, frame);
+        matchCount += info.adds();
+        waiters.removeIf(waiter -> matchCount >= waiter.number && waiter.reached.complete(null));
         return taken;
     }
 }

@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How long a successor waits for a ledger whose writer was killed with all of its window unconfirmed. */
+/**
+ * Measures how long it takes to recover a ledger whose writer was killed with a full window of unacknowledged entries.
+ */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 final class TakeoverTest {
     private static final int ENTRIES = 10_000;
@@ -29,21 +31,22 @@ final class TakeoverTest {
     private static final int WARM_UPS = 5;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     @Tag("benchmark")
     void aFullWindowOfUnconfirmedEntriesIsTakenOverWithinASecond() throws Exception {
         var detection = ResourceLeakDetector.getLevel();
-        try (RelayedCluster cluster = RelayedCluster.start(folder, 3);
+        try (RelayedCluster cluster = RelayedCluster.start(directory, 3);
                 ClientSession successor = cluster.direct(ClientConfig.DEFAULT)) {
-            ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE); // as in production: this is a measurement
+            // This test measures performance, so it uses the production level of leak detection.
+            ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
             for (int i = 0; i < WARM_UPS; i++) {
-                System.out.println(
-                        "takeover, warming up: " + takenOver(cluster, successor).toMillis() + " ms");
+                System.out.println("takeover, warming up: "
+                        + timeTakeover(cluster, successor).toMillis() + " ms");
             }
 
-            Duration taken = takenOver(cluster, successor);
+            Duration taken = timeTakeover(cluster, successor);
 
             System.out.println("takeover: " + taken.toMillis() + " ms");
             assertThat(taken).isLessThan(LIMIT);
@@ -52,9 +55,9 @@ final class TakeoverTest {
         }
     }
 
-    /** Has a writer fill its window, kills it, and measures from the call to the reader of the sealed ledger. */
-    private Duration takenOver(RelayedCluster cluster, ClientSession successor) throws Exception {
-        LedgerId ledger = abandoned(cluster);
+    /** Kills a writer with a full window, and returns the time that {@code openAndRecover} then takes. */
+    private Duration timeTakeover(RelayedCluster cluster, ClientSession successor) throws Exception {
+        LedgerId ledger = createAbandonedLedger(cluster);
         long began = System.nanoTime();
         try (LedgerReader reader = Awaiting.real(successor.client().openAndRecover(ledger, OpenOptions.DEFAULT))) {
             Duration taken = Duration.ofNanos(System.nanoTime() - began);
@@ -66,19 +69,22 @@ final class TakeoverTest {
         }
     }
 
-    /** A ledger of which every bookie has every entry and no writer knows of one. */
-    private LedgerId abandoned(RelayedCluster cluster) throws Exception {
-        List<Held> answers = new ArrayList<>();
+    /**
+     * Creates a ledger whose entries are stored on all bookies, but whose writer was killed before it received any
+     * acknowledgement.
+     */
+    private LedgerId createAbandonedLedger(RelayedCluster cluster) throws Exception {
+        List<HoldRule> responses = new ArrayList<>();
         for (BookieRelay relay : cluster.relays()) {
-            answers.add(relay.hold(Match.answers().of(Operation.ADD)));
+            responses.add(relay.hold(Match.responses().of(Operation.ADD)));
         }
         List<String> arguments = new ArrayList<>(List.of(cluster.uri().toString(), "" + ENTRIES));
-        arguments.addAll(ClientSession.words(cluster.detours()));
-        JvmProcess writer = JvmProcess.start(folder, WriterMain.class, arguments);
-        LedgerId ledger = new LedgerId(Long.parseLong(writer.answer("ledger")));
-        answers.forEach(held -> held.await(ENTRIES));
+        arguments.addAll(ClientSession.formatRoutes(cluster.routes()));
+        JvmProcess writer = JvmProcess.start(directory, WriterMain.class, arguments);
+        LedgerId ledger = new LedgerId(Long.parseLong(writer.readResponse("ledger")));
+        responses.forEach(held -> held.await(ENTRIES));
         writer.kill();
-        answers.forEach(Held::drop);
+        responses.forEach(HoldRule::drop);
         return ledger;
     }
 

@@ -11,27 +11,29 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A writer in a process of its own: {@code URI ENTRIES DETOUR…}. Prints {@code ledger ID} before its first append and {@code appended} after
- * the last, and waits for no answer.
+ * Runs a ledger writer in a separate process, with the arguments {@code URI ENTRIES ROUTE…}. Prints {@code ledger ID}
+ * before the first append and {@code appended} after the last one. It does not wait for acknowledgements.
  */
 final class WriterMain {
-    /** Longer than any test: nothing is to be given up here. */
-    private static final Duration PATIENCE = Duration.ofMinutes(10);
+    /** Longer than any test, so that no request times out. */
+    private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(10);
 
     private WriterMain() {}
 
     public static void main(String[] args) throws Exception {
-        List<String> detours = Arrays.asList(args).subList(2, args.length);
-        ClientConfig config = ClientSession.config(ClientConfig.Wire.V2, PATIENCE);
+        List<String> routes = Arrays.asList(args).subList(2, args.length);
+        ClientConfig config = ClientSession.config(ClientConfig.Wire.V2, REQUEST_TIMEOUT);
         try (ClientSession session =
-                ClientSession.open(MetadataUri.parse(args[0]), config, ClientSession.parsed(detours))) {
+                ClientSession.open(MetadataUri.parse(args[0]), config, ClientSession.parseRoutes(routes))) {
             LedgerWriter writer = session.client().create(LedgerOptions.DEFAULT).join();
             System.out.println("ledger " + writer.ledger().value());
             int entries = Integer.parseInt(args[1]);
             for (int entry = 0; entry < entries; entry++) {
                 CompletableFuture<Long> append = writer.append(RelayPayloads.of(entry, 1024));
                 if (append.isCompletedExceptionally()) {
-                    append.join(); // a window that is full, say: ends this process, and so the test, with a reason
+                    // Throws the failure, such as a full window, so that the process exits and the test reports the
+                    // cause.
+                    append.join();
                 }
             }
             System.out.println("appended");

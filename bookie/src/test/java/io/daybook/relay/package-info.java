@@ -1,13 +1,13 @@
 /**
- * A TCP relay between clients and one bookie, for tests: it knows the frames of both wire formats and can hold, drop, delay, repeat, change
- * and cut them one by one.
+ * A TCP relay that injects network faults between clients and a bookie in tests. The relay decodes both wire protocol
+ * versions, and can hold, drop, delay, duplicate, modify and truncate individual frames.
  *
- * <p>Read {@link io.daybook.relay.BookieRelay}, then {@link io.daybook.relay.Match} (which frames) and {@link io.daybook.relay.Rule} (what
- * becomes of them). {@link io.daybook.relay.RelayedTransport} is how a client comes to use it: bookies keep the addresses they register,
- * and the client's transport goes to the relay's instead.
+ * <p>Start with {@link io.daybook.relay.BookieRelay}. A {@link io.daybook.relay.Match} selects frames, and a
+ * {@link io.daybook.relay.Rule} acts on them. Bookies register their real addresses, so a client needs a
+ * {@link io.daybook.relay.RelayedTransport} to redirect its connections to the relays.
  *
- * <p>All of a relay's state belongs to its one loop. What it holds is bounded: a peer that does not read, and a slow pace, stop it from
- * reading the other side.
+ * <p>All state of a relay is confined to its single event loop. Its memory use is bounded: if a receiver does not read,
+ * or the bandwidth is limited, the relay stops reading from the sender.
  */
 @NullMarked
 package io.daybook.relay;

@@ -4,8 +4,9 @@ import org.apache.bookkeeper.client.BookKeeperAdmin;
 import org.apache.bookkeeper.conf.ServerConfiguration;
 
 /**
- * What the stock commands {@code metaformat} and {@code nukeexistingcluster} do. Arguments: metadata URI, then {@code format}, or {@code nuke} with the ledgers
- * root and the cluster's instance id. Says on standard output whether it was done.
+ * Performs the equivalent of Apache BookKeeper's {@code metaformat} and {@code nukeexistingcluster} commands. The
+ * arguments are the metadata URI, followed either by {@code format}, or by {@code nuke}, the ledgers root and the
+ * cluster's instance id. Prints {@code true} or {@code false} to report whether the operation succeeded.
  */
 public final class StockAdmin {
     private StockAdmin() {}

@@ -5,8 +5,9 @@ import org.apache.bookkeeper.replication.AuditorElector;
 import org.apache.bookkeeper.replication.AutoRecoveryMain;
 
 /**
- * The stock daemon that repairs what bookies have lost, in a process of its own, until its input ends. Arguments: metadata URI, and {@code audit} to have it only mark
- * ledgers. Says {@code READY} when it runs.
+ * Runs Apache BookKeeper's auto-recovery daemon in a separate process until standard input is closed. The first
+ * argument is the metadata URI. With the second argument {@code audit}, only the auditor runs, so ledgers are marked as
+ * under-replicated but not re-replicated. Prints {@code READY} once it has started.
  */
 public final class StockAutoRecovery {
     private StockAutoRecovery() {}
@@ -25,7 +26,7 @@ public final class StockAutoRecovery {
         System.out.println("READY");
         System.out.flush();
         while (System.in.read() >= 0) {
-            // until the end
+            // Waits until standard input is closed.
         }
         Runtime.getRuntime().halt(0);
     }

@@ -12,8 +12,11 @@ import org.apache.bookkeeper.server.EmbeddedServer;
 import org.apache.bookkeeper.server.conf.BookieConfiguration;
 
 /**
- * Stock bookies in a process of their own. Arguments: metadata URI, folder, then a port per bookie. Says {@code READY} when all serve; stops bookie k
- * when it reads {@code stop k}, starts it again at {@code start k}, or at {@code readonly k} as one that takes no new entries, and ends when its input does.
+ * Runs Apache BookKeeper bookies in a separate process. The arguments are the metadata URI, a directory, and one port
+ * for each bookie. Prints {@code READY} once all bookies have started, and exits when standard input is closed.
+ *
+ * <p>The commands on standard input are {@code stop k} to stop bookie k, {@code start k} to restart it, and
+ * {@code readonly k} to restart it in read-only mode.
  */
 public final class StockBookies {
     private static volatile boolean ready;
@@ -44,14 +47,14 @@ public final class StockBookies {
     }
 
     private static LifecycleComponentStack start(String[] arguments, int i, boolean readOnly) throws Exception {
-        File folder = new File(arguments[1], "stock-" + arguments[i]);
+        File directory = new File(arguments[1], "stock-" + arguments[i]);
         ServerConfiguration configuration = new ServerConfiguration();
         configuration.setMetadataServiceUri(arguments[0]);
         configuration.setBookiePort(Integer.parseInt(arguments[i]));
         configuration.setAdvertisedAddress("127.0.0.1");
         configuration.setAllowLoopback(true);
-        configuration.setJournalDirName(new File(folder, "journal").getPath());
-        configuration.setLedgerDirNames(new String[] {new File(folder, "data").getPath()});
+        configuration.setJournalDirName(new File(directory, "journal").getPath());
+        configuration.setLedgerDirNames(new String[] {new File(directory, "data").getPath()});
         configuration.setDiskUsageThreshold(0.999f);
         configuration.setDiskUsageWarnThreshold(0.998f);
         configuration.setSkipListSizeLimit(4 << 20);

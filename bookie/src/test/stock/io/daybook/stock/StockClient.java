@@ -22,11 +22,13 @@ import org.apache.bookkeeper.conf.ClientConfiguration;
 import org.apache.bookkeeper.net.BookieId;
 
 /**
- * The stock client at work on whatever bookies the metadata names; runs in a process of its own with nothing but stock classes.
+ * Exercises the bookies of a cluster with the Apache BookKeeper client. Runs in a separate process that has no other
+ * Daybook code on its class path.
  *
- * <p>Arguments: metadata URI and number of entries. Each line it reads, such as {@code v2 CRC32}, is a round of work; what was done is said on
- * standard output, one line each, {@code DONE} last. Within a round it asks for a bookie to be stopped with {@code STOP id} and goes on when it
- * reads a line.
+ * <p>The arguments are the metadata URI and the number of entries. Each input line, such as {@code v2 CRC32}, starts
+ * one round with that protocol version and digest type. The process prints one line for each completed step, and
+ * {@code DONE} at the end of the round. During a round it prints {@code STOP id} to ask the test to stop a bookie, and
+ * continues when it reads the next line.
  */
 public final class StockClient {
     private static final byte[] PASSWORD = "stock".getBytes(StandardCharsets.UTF_8);
@@ -39,7 +41,7 @@ public final class StockClient {
         for (String line = IN.readLine(); line != null; line = IN.readLine()) {
             String[] words = line.split(" ");
             round(arguments[0], words[0].equals("v2"), DigestType.valueOf(words[1]), Integer.parseInt(arguments[1]));
-            say("DONE");
+            printLine("DONE");
         }
         System.exit(0);
     }
@@ -66,7 +68,7 @@ public final class StockClient {
                 throw new AssertionError("a deleted ledger could be opened");
             } catch (BKException.BKNoSuchLedgerExistsException
                     | BKException.BKNoSuchLedgerExistsOnMetadataServerException gone) {
-                say("DELETED");
+                printLine("DELETED");
             }
         }
     }
@@ -79,7 +81,7 @@ public final class StockClient {
         check(reader.getLastAddConfirmed() == entries - 1, "last entry is " + reader.getLastAddConfirmed());
         readBack(reader, entries);
         reader.close();
-        say("READ " + entries);
+        printLine("READ " + entries);
         return writer.getId();
     }
 
@@ -122,19 +124,24 @@ public final class StockClient {
         ReadHandle reader = tail;
         CompletableFuture<LastConfirmedAndEntry> next = reader.readLastAddConfirmedAndEntryAsync(1, 8_000, false);
         writer.addEntry(payload(1));
-        writer.addEntry(payload(2)); // confirms entry 1
+        // This add carries the LAC that confirms entry 1.
+        writer.addEntry(payload(2));
         try (LastConfirmedAndEntry woken = next.get(10, TimeUnit.SECONDS)) {
-            check(woken.getLastAddConfirmed() >= 1, "woken at " + woken.getLastAddConfirmed());
+            check(woken.getLastAddConfirmed() >= 1, "the long poll returned LAC " + woken.getLastAddConfirmed());
             if (woken.hasEntry()) {
-                check(java.util.Arrays.equals(woken.getEntry().getEntryBytes(), payload(1)), "another entry came along");
+                check(
+                        java.util.Arrays.equals(woken.getEntry().getEntryBytes(), payload(1)),
+                        "the long poll returned the wrong entry");
             }
         }
         writer.close();
         tail.close();
-        say("POLLED");
+        printLine("POLLED");
     }
 
-    /** Deferred sync: nothing is confirmed before a force, and what was forced is what the ledger is closed with. */
+    /**
+     * Checks deferred sync: the LAC does not advance before a force, and the closed ledger contains the forced entries.
+     */
     private static void deferSync(BookKeeper client, DigestType digest) throws Exception {
         long ledger;
         try (WriteHandle writer = client.newCreateLedgerOp()
@@ -148,7 +155,7 @@ public final class StockClient {
                 .get(30, TimeUnit.SECONDS)) {
             ledger = writer.getId();
             for (int i = 0; i < 50; i++) {
-                check(writer.append(payload(i)) == i, "another id than " + i);
+                check(writer.append(payload(i)) == i, "the append did not return entry id " + i);
             }
             check(writer.getLastAddConfirmed() == -1, "confirmed without a force: " + writer.getLastAddConfirmed());
             writer.force().get(30, TimeUnit.SECONDS);
@@ -158,7 +165,7 @@ public final class StockClient {
         check(reader.getLastAddConfirmed() == 49, "closed at " + reader.getLastAddConfirmed());
         readBack(reader, 50);
         reader.close();
-        say("FORCED");
+        printLine("FORCED");
     }
 
     private static void recoverFromALiveWriter(BookKeeper client, DigestType digest) throws Exception {
@@ -170,7 +177,7 @@ public final class StockClient {
             writer.addEntry(payload(100));
             throw new AssertionError("a fenced writer could write");
         } catch (BKException.BKLedgerFencedException fenced) {
-            say("FENCED");
+            printLine("FENCED");
         }
         readBack(recovered, 100);
         recovered.close();
@@ -180,15 +187,15 @@ public final class StockClient {
         LedgerHandle writer = client.createLedger(3, 3, 2, digest, PASSWORD);
         append(writer, 0, 100);
         BookieId victim = writer.getLedgerMetadata().getAllEnsembles().get(0L).get(0);
-        say("STOP " + victim);
-        check(IN.readLine() != null, "nobody stopped the bookie");
+        printLine("STOP " + victim);
+        check(IN.readLine() != null, "standard input was closed before the bookie was stopped");
         append(writer, 100, 300);
         check(writer.getLedgerMetadata().getAllEnsembles().size() > 1, "the ensemble did not change");
         writer.close();
         LedgerHandle reader = client.openLedger(writer.getId(), digest, PASSWORD);
         readBack(reader, 300);
         reader.close();
-        say("CHANGED");
+        printLine("CHANGED");
     }
 
     private static byte[] payload(int i) {
@@ -205,7 +212,7 @@ public final class StockClient {
         }
     }
 
-    private static void say(String line) {
+    private static void printLine(String line) {
         System.out.println(line);
         System.out.flush();
     }

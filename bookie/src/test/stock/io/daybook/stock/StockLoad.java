@@ -21,24 +21,31 @@ import org.apache.bookkeeper.client.LedgerHandle;
 import org.apache.bookkeeper.conf.ClientConfiguration;
 
 /**
- * A stock client that writes and reads without a pause while bookies come and go; runs in a process of its own with nothing but stock classes.
+ * Continuously writes and reads with the Apache BookKeeper client while a test stops and starts bookies. Runs in a
+ * separate process that has no other Daybook code on its class path.
  *
- * <p>Argument: metadata URI. It writes ledger after ledger, and one entry a round to a ledger that stays open; meanwhile it reads old and new ledgers whole. Says
- * {@code READY} after the first ledger. Asked {@code far}, it says how many ledgers there are. Asked {@code end}, it stops writing, reads every entry of every
- * ledger with a new client, and says {@code ledgers entries reads failedWrites failedReads lostEntries}. What went wrong stands on standard error.
+ * <p>The argument is the metadata URI. Each write round creates, fills and closes one ledger, and appends one entry to
+ * a ledger that stays open. A second thread reads old and new ledgers in full. The process prints {@code READY} after
+ * the first round, and reports failures on standard error.
+ *
+ * <p>The command {@code far} prints the number of ledgers. The command {@code end} stops the load, reads every entry of
+ * every ledger with a new client, and prints {@code ledgers entries reads failedWrites failedReads lostEntries}.
  */
 public final class StockLoad {
     private static final byte[] PASSWORD = "stock".getBytes(StandardCharsets.UTF_8);
     private static final int ENTRIES = 20;
-    private static final int PAUSE_MILLIS = 20;
+    private static final int INTERVAL_MILLIS = 20;
 
-    private final Map<Long, Integer> stored = new TreeMap<>(); // entries acknowledged, by ledger; guarded by itself
+    // The number of acknowledged entries by ledger id. Guarded by its own monitor.
+    private final Map<Long, Integer> stored = new TreeMap<>();
     private final BookKeeper client;
-    private LedgerHandle open; // writer's thread only, as are the next three
-    private int opened;
+    // This field and the next three are confined to the writer thread.
+    private LedgerHandle open;
+    private int openLedgerEntries;
     private int rounds;
     private int failedWrites;
-    private int reads; // reader's thread only, as are the next two
+    // This field and the next two are confined to the reader thread.
+    private int reads;
     private int failedReads;
     private final Random random = new Random(1);
 
@@ -53,19 +60,19 @@ public final class StockLoad {
         try (BookKeeper client = connect(arguments[0])) {
             StockLoad load = new StockLoad(client);
             load.write();
-            say("READY");
-            writer.scheduleWithFixedDelay(load::write, 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
-            reader.scheduleWithFixedDelay(load::read, 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            printLine("READY");
+            writer.scheduleWithFixedDelay(load::write, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+            reader.scheduleWithFixedDelay(load::read, 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
             for (String line = in.readLine(); !"end".equals(line); line = in.readLine()) {
                 if (line == null) {
                     Runtime.getRuntime().halt(0);
                 }
-                say("" + load.ledgers().size());
+                printLine("" + load.ledgers().size());
             }
             finish(writer);
             finish(reader);
             load.open.close();
-            load.sum(arguments[0]);
+            load.verifyAndReport(arguments[0]);
         }
         Runtime.getRuntime().halt(0);
     }
@@ -79,7 +86,7 @@ public final class StockLoad {
     private static void finish(ExecutorService work) throws InterruptedException {
         work.shutdown();
         if (!work.awaitTermination(60, TimeUnit.SECONDS)) {
-            throw new IllegalStateException("a request is still under way after a minute");
+            throw new IllegalStateException("a request is still in flight after one minute");
         }
     }
 
@@ -101,10 +108,10 @@ public final class StockLoad {
         try {
             if (open == null) {
                 open = client.createLedger(3, 3, 2, DigestType.CRC32C, PASSWORD);
-                opened = 0;
+                openLedgerEntries = 0;
             }
-            add(open, opened);
-            opened++;
+            add(open, openLedgerEntries);
+            openLedgerEntries++;
         } catch (BKException | InterruptedException failure) {
             onFailedWrite(open == null ? -1 : open.getId(), failure);
             open = null;
@@ -132,16 +139,16 @@ public final class StockLoad {
         }
     }
 
-    /** One ledger of all, and the newest, which may still be written to. */
+    /** Reads one random ledger and the newest ledger, which may still be open. */
     private void read() {
         Map<Long, Integer> all = ledgers();
         List<Long> ids = List.copyOf(all.keySet());
         for (long ledger : List.of(ids.get(random.nextInt(ids.size())), ids.get(ids.size() - 1))) {
             reads++;
             try (LedgerHandle handle = client.openLedgerNoRecovery(ledger, DigestType.CRC32C, PASSWORD)) {
-                // the last entry of an open ledger is confirmed by the next one
+                // The last entry of an open ledger is not readable until the next add carries its LAC.
                 int readable = handle.isClosed() ? all.get(ledger) : all.get(ledger) - 1;
-                int wrong = readable == 0 ? 0 : wrong(handle, readable);
+                int wrong = readable == 0 ? 0 : countMismatches(handle, readable);
                 if (wrong > 0) {
                     throw new IllegalStateException(wrong + " entries differ");
                 }
@@ -153,7 +160,7 @@ public final class StockLoad {
         }
     }
 
-    private static int wrong(LedgerHandle handle, int entries) throws BKException, InterruptedException {
+    private static int countMismatches(LedgerHandle handle, int entries) throws BKException, InterruptedException {
         Enumeration<LedgerEntry> found = handle.readEntries(0, entries - 1);
         int wrong = 0;
         for (int i = 0; i < entries; i++) {
@@ -162,8 +169,8 @@ public final class StockLoad {
         return wrong;
     }
 
-    /** Reads everything again; ledgers whose writer failed are recovered by that. */
-    private void sum(String uri) throws Exception {
+    /** Reads all ledgers with a new client and prints the totals. Opening a ledger recovers it if its writer failed. */
+    private void verifyAndReport(String uri) throws Exception {
         int entries = 0;
         int lost = 0;
         Map<Long, Integer> all = ledgers();
@@ -171,7 +178,7 @@ public final class StockLoad {
             for (Map.Entry<Long, Integer> each : all.entrySet()) {
                 entries += each.getValue();
                 try (LedgerHandle handle = another.openLedger(each.getKey(), DigestType.CRC32C, PASSWORD)) {
-                    lost += wrong(handle, each.getValue());
+                    lost += countMismatches(handle, each.getValue());
                 } catch (BKException failure) {
                     lost += each.getValue();
                     System.err.println("LOST ledger " + each.getKey());
@@ -179,7 +186,7 @@ public final class StockLoad {
                 }
             }
         }
-        say(all.size() + " " + entries + " " + reads + " " + failedWrites + " " + failedReads + " " + lost);
+        printLine(all.size() + " " + entries + " " + reads + " " + failedWrites + " " + failedReads + " " + lost);
     }
 
     private static byte[] payload(long ledger, int entry) {
@@ -188,7 +195,7 @@ public final class StockLoad {
         return bytes;
     }
 
-    private static void say(String line) {
+    private static void printLine(String line) {
         System.out.println(line);
         System.out.flush();
     }

@@ -16,9 +16,14 @@ import org.apache.bookkeeper.server.EmbeddedServer;
 import org.apache.bookkeeper.server.conf.BookieConfiguration;
 
 /**
- * The stock client, and a stock bookie, with {@code TLSContextFactory}, in a process of their own. Arguments: metadata URI and folder. Reads
- * {@code client KEY CERTIFICATE AUTHORITIES v2|v3} and says {@code READ 100} or {@code REFUSED}, or {@code bookie KEY CERTIFICATE AUTHORITIES PORT} and says
- * {@code READY}.
+ * Runs the Apache BookKeeper client or bookie with TLS ({@code TLSContextFactory}) in a separate process. The arguments
+ * are the metadata URI and a directory. The commands on standard input are:
+ *
+ * <ul>
+ *   <li>{@code client KEY CERTIFICATE AUTHORITIES v2|v3} writes and reads a ledger, and prints {@code READ 100} or
+ *       {@code REFUSED}.
+ *   <li>{@code bookie KEY CERTIFICATE AUTHORITIES PORT} starts a bookie and prints {@code READY}.
+ * </ul>
  */
 public final class StockTls {
     private static final String FACTORY = "org.apache.bookkeeper.tls.TLSContextFactory";
@@ -34,7 +39,9 @@ public final class StockTls {
             try {
                 System.out.println(words[0].equals("client") ? client(arguments[0], words) : bookie(arguments, words));
                 System.out.flush();
-            } catch (Throwable failure) { // other threads would keep the process alive, and whoever waits for an answer waiting
+            } catch (Throwable failure) {
+                // Halts the JVM on failure. Otherwise other threads would keep it alive, and the test would wait
+                // forever.
                 failure.printStackTrace();
                 Runtime.getRuntime().halt(1);
             }
@@ -76,14 +83,14 @@ public final class StockTls {
     }
 
     private static String bookie(String[] arguments, String[] words) throws Exception {
-        File folder = new File(arguments[1], "stock-" + words[4]);
+        File directory = new File(arguments[1], "stock-" + words[4]);
         ServerConfiguration configuration = new ServerConfiguration();
         configuration.setMetadataServiceUri(arguments[0]);
         configuration.setBookiePort(Integer.parseInt(words[4]));
         configuration.setAdvertisedAddress("127.0.0.1");
         configuration.setAllowLoopback(true);
-        configuration.setJournalDirName(new File(folder, "journal").getPath());
-        configuration.setLedgerDirNames(new String[] {new File(folder, "data").getPath()});
+        configuration.setJournalDirName(new File(directory, "journal").getPath());
+        configuration.setLedgerDirNames(new String[] {new File(directory, "data").getPath()});
         configuration.setDiskUsageThreshold(0.999f);
         configuration.setDiskUsageWarnThreshold(0.998f);
         configuration.setMinUsableSizeForEntryLogCreation(1);

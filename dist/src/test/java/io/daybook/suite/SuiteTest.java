@@ -30,13 +30,13 @@ final class SuiteTest {
             "io.daybook.testkit.DaybookTestTest$Failing",
             "io.daybook.benchmarks.micro.jmh_generated.");
 
-    /** Code that has a reason to read the clock in the default run. None of it bounds a duration from above. */
+    /** Code that may read the clock in the default run. None of it asserts an upper bound on a duration. */
     private static final List<String> MAY_READ_THE_CLOCK = List.of(
             // Tests the clock itself.
             "io.daybook.base.time.SystemClockTest.",
             // Delays traffic on request.
             "io.daybook.relay.BookieRelay.",
-            // Tells the records of a new owner from those of the killed one by their timestamps.
+            // Uses timestamps to distinguish the records of a new owner from those of the killed owner.
             "io.daybook.process.OwnedStream.",
             // Checks that an injected delay has passed.
             "io.daybook.testkit.DaybookTestTest.timed(");

@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Values as people write them. */
+/** Fuzz targets for the parsers of configuration values. */
 final class ConfigTargets {
     private ConfigTargets() {}
 
@@ -51,7 +51,10 @@ final class ConfigTargets {
         }
     }
 
-    /** Lines of a path, an equals sign and a value; they are flags, and the same without their first line a file. */
+    /**
+     * Parses lines of the form {@code path=value}. The first line is treated as a command-line flag, and the others as
+     * the content of a configuration file.
+     */
     private static void settings(byte[] input) {
         String text = new String(input, UTF_8);
         ConfigTree.Builder builder = ConfigTree.builder("file");
@@ -82,7 +85,7 @@ final class ConfigTargets {
 
     private static void check(boolean same, String text) {
         if (!same) {
-            throw new AssertionError("'" + text + "' came back as another value");
+            throw new AssertionError("'" + text + "' changed in a format and parse round trip");
         }
     }
 }

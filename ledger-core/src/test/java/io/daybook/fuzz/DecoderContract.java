@@ -27,17 +27,18 @@ public abstract class DecoderContract {
     }
 
     @TestFactory
-    Stream<DynamicTest> readsOrRefusesWhatASeedMakesOfSamples() {
+    Stream<DynamicTest> acceptsOrRejectsSeededMutations() {
         return chosen().map(target -> dynamicTest(target.name(), () -> Fuzzer.run(target, SEED, INPUTS)));
     }
 
-    /** Each in a process with a heap of 64 MiB. */
+    /** Runs Jazzer on each target in a separate process, with 64 MiB of heap available to the decoder. */
     @TestFactory
     @Tag("long")
-    Stream<DynamicTest> readsOrRefusesWhatIsGuidedByCoverage() {
+    Stream<DynamicTest> acceptsOrRejectsCoverageGuidedInputs() {
         GuidedRuns runs = new GuidedRuns(targets, chosen().toList(), Integer.getInteger("fuzz.seconds", 120));
         return chosen().map(target -> dynamicTest(target.name(), () -> {
-            assumeTrue(GuidedRuns.possible(), "Jazzer is not on the class path; the Maven profile fuzz brings it");
+            assumeTrue(
+                    GuidedRuns.isJazzerAvailable(), "Jazzer is not on the class path; enable the Maven profile fuzz");
             runs.await(target);
         }));
     }

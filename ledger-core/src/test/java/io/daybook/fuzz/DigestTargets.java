@@ -11,7 +11,7 @@ import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Stored entries and explicit-LAC packets; the first byte names the digest. */
+/** The fuzz target for stored entries and explicit LAC packets. The first input byte selects the digest type. */
 final class DigestTargets {
     private static final Password PASSWORD = Password.of("p");
     private static final DigestType[] TYPES = DigestType.values();
@@ -45,11 +45,11 @@ final class DigestTargets {
         try {
             digest.unpackLac(7, Unpooled.wrappedBuffer(input, 1, input.length - 1));
         } catch (DigestMismatchException noPacket) {
-            // an entry, then
+            // The input is not an LAC packet, but may still be a valid entry.
         }
         try (LedgerEntry entry = digest.unpack(7, -1, Unpooled.wrappedBuffer(input, 1, input.length - 1))) {
             if (entry.payload().readableBytes() != input.length - 1 - digest.overhead()) {
-                throw new AssertionError("a payload of another length than was stored");
+                throw new AssertionError("the payload length does not match the stored entry");
             }
         }
     }

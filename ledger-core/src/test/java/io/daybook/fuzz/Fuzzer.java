@@ -20,7 +20,7 @@ import java.util.concurrent.TimeoutException;
  */
 public final class Fuzzer {
     private static final int POOL_MAX = 512;
-    // Time of the processor: the machine may be busy with other things
+    // The CPU time after which a decoder is considered stuck. Wall-clock time would depend on the machine's load.
     private static final long STUCK_NANOS = 10_000_000_000L;
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
@@ -30,8 +30,10 @@ public final class Fuzzer {
     private final Set<String> seen = new HashSet<>();
 
     private volatile byte[] current = {};
-    private volatile long thread; // that tries; 0 before it begins
-    private volatile long since; // its processor time when it took the current input
+    // The id of the fuzzing thread, or 0 before it starts.
+    private volatile long threadId;
+    // The CPU time of the fuzzing thread when it started on the current input.
+    private volatile long inputStartCpuNanos;
 
     private Fuzzer(Target target, long seed) {
         this.target = target;
@@ -39,15 +41,17 @@ public final class Fuzzer {
     }
 
     /**
-     * Tries the regression inputs, the samples and {@code inputs} mutations.
+     * Runs the regression inputs, the samples and {@code inputs} mutations.
      *
-     * @throws AssertionError with the input, if the decoder does what it must not
+     * @throws AssertionError if the decoder violates its contract; the message contains the input
      */
     public static void run(Target target, long seed, int inputs) throws InterruptedException {
         ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
-        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED); // it allocates for each byte that is read
+        // Leak detection allocates memory on every buffer access, which would distort the allocation limit.
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
         PrintStream errors = System.err;
-        System.setErr(new PrintStream(OutputStream.nullOutputStream())); // damage is logged, a thousand times a second
+        // Discards the log, because decoders report corrupt input about a thousand times per second.
+        System.setErr(new PrintStream(OutputStream.nullOutputStream()));
         try {
             new Fuzzer(target, seed).run(inputs);
         } finally {
@@ -63,8 +67,8 @@ public final class Fuzzer {
                 tried.get(1, TimeUnit.SECONDS);
                 return;
             } catch (TimeoutException running) {
-                if (thread != 0 && THREADS.getThreadCpuTime(thread) - since > STUCK_NANOS) {
-                    throw Trial.failure(target, current, "seed " + seed, "does not end", null);
+                if (threadId != 0 && THREADS.getThreadCpuTime(threadId) - inputStartCpuNanos > STUCK_NANOS) {
+                    throw Trial.failure(target, current, "seed " + seed, "does not terminate", null);
                 }
             } catch (ExecutionException failed) {
                 throw failed.getCause() instanceof AssertionError defect ? defect : new AssertionError(failed);
@@ -73,10 +77,10 @@ public final class Fuzzer {
     }
 
     private void tryAll(int inputs) {
-        since = THREADS.getCurrentThreadCpuTime();
-        thread = Thread.currentThread().getId();
+        inputStartCpuNanos = THREADS.getCurrentThreadCpuTime();
+        threadId = Thread.currentThread().getId();
         for (byte[] input : target.regressions()) {
-            attempt(input, "a line of its file");
+            attempt(input, "a regression input");
         }
         for (byte[] sample : target.samples()) {
             pool.add(sample);
@@ -91,18 +95,18 @@ public final class Fuzzer {
         }
     }
 
-    /** Whether the outcome was new. */
+    /** Runs one input, and returns whether it was rejected with a new kind of error. */
     private boolean attempt(byte[] input, String origin) {
         current = input;
-        since = THREADS.getCurrentThreadCpuTime();
-        Throwable refusal = Trial.run(target, input, origin);
-        return refusal != null && seen.add(kind(refusal));
+        inputStartCpuNanos = THREADS.getCurrentThreadCpuTime();
+        Throwable rejection = Trial.run(target, input, origin);
+        return rejection != null && seen.add(kind(rejection));
     }
 
-    /** The sentence without what differs from input to input. */
-    private static String kind(Throwable refusal) {
-        String text = String.valueOf(refusal.getMessage());
-        StringBuilder kind = new StringBuilder(refusal.getClass().getName());
+    /** Returns the exception's class and message, without the numbers and quoted text that vary between inputs. */
+    private static String kind(Throwable rejection) {
+        String text = String.valueOf(rejection.getMessage());
+        StringBuilder kind = new StringBuilder(rejection.getClass().getName());
         boolean quoted = false;
         for (int i = 0; i < Math.min(text.length(), 400); i++) {
             char c = text.charAt(i);

@@ -4,11 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What Jazzer calls: {@code --target_class=io.daybook.fuzz.GuidedFuzz --target_args="CLASS NAME"}, where CLASS is a {@link Targets} and NAME one of its
- * targets. Jazzer sees which branches an input takes, and goes on from those that take new ones.
+ * The entry point for Jazzer, a coverage-guided fuzzer that keeps mutating the inputs that reach new branches. Run it
+ * with {@code --target_class=io.daybook.fuzz.GuidedFuzz --target_args="CLASS NAME"}, where CLASS implements
+ * {@link Targets} and NAME is one of its targets.
  */
 public final class GuidedFuzz {
-    private static final long ROOM_BYTES = 64 << 20;
+    private static final long FREE_HEAP_BYTES = 64 << 20;
 
     private static Target target;
     private static List<byte[]> ballast;
@@ -22,16 +23,19 @@ public final class GuidedFuzz {
                 .filter(each -> each.name().equals(arguments[1]))
                 .findFirst()
                 .orElseThrow()
-                .underHooks();
-        ballast = fill(ROOM_BYTES);
+                .withInstrumentationAllowance();
+        ballast = fill(FREE_HEAP_BYTES);
     }
 
-    /** Takes so much of the heap that {@code room} bytes are left to the decoder: Jazzer itself needs more than that to start. */
-    private static List<byte[]> fill(long room) {
+    /**
+     * Fills the heap until only {@code freeBytes} bytes remain for the decoder. A smaller heap is not an option,
+     * because Jazzer needs more memory to start.
+     */
+    private static List<byte[]> fill(long freeBytes) {
         System.gc();
         Runtime heap = Runtime.getRuntime();
         List<byte[]> taken = new ArrayList<>();
-        while (heap.maxMemory() - heap.totalMemory() + heap.freeMemory() > room) {
+        while (heap.maxMemory() - heap.totalMemory() + heap.freeMemory() > freeBytes) {
             taken.add(new byte[1 << 20]);
         }
         return taken;

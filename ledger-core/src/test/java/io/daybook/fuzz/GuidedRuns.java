@@ -12,16 +12,16 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Runs of {@link GuidedFuzz}, each in a process of its own, two at a time. What a run finds worth keeping stays in {@code target/fuzz/NAME}, and is where the next
- * one begins; its output is {@code target/fuzz/NAME.log}.
+ * Runs {@link GuidedFuzz} for each target in a separate process, two at a time. The corpus of a target is kept in
+ * {@code target/fuzz/NAME} and seeds the next run. The output is written to {@code target/fuzz/NAME.log}.
  */
 final class GuidedRuns {
     private static final String ENGINE = "com.code_intelligence.jazzer.Jazzer";
-    private static final int AT_ONCE = 2;
+    private static final int PARALLELISM = 2;
 
     private final String provider;
     private final int seconds;
-    private final Path folder = Path.of("target", "fuzz").toAbsolutePath();
+    private final Path directory = Path.of("target", "fuzz").toAbsolutePath();
     private final Map<String, CompletableFuture<Integer>> exits = new HashMap<>();
     private final Iterator<Target> waiting;
     private boolean started;
@@ -33,23 +33,23 @@ final class GuidedRuns {
         chosen.forEach(target -> exits.put(target.name(), new CompletableFuture<>()));
     }
 
-    /** Whether Jazzer is on the class path. */
-    static boolean possible() {
+    /** Returns whether Jazzer is on the class path. */
+    static boolean isJazzerAvailable() {
         return GuidedRuns.class.getResource("/" + ENGINE.replace('.', '/') + ".class") != null;
     }
 
-    /** Waits for the run of {@code target}; fails with what it found. */
+    /** Waits for the run of {@code target}, and fails with Jazzer's report if the run found a defect. */
     void await(Target target) throws IOException {
         if (!started) {
             started = true;
-            for (int i = 0; i < AT_ONCE; i++) {
+            for (int i = 0; i < PARALLELISM; i++) {
                 next();
             }
         }
         int exit = exits.get(target.name()).join();
         List<String> lines = Files.readAllLines(log(target));
         if (exit != 0) {
-            throw new AssertionError("%s: exit code %d; all of it is in %s%n%s"
+            throw new AssertionError("%s: exit code %d; the full output is in %s%n%s"
                     .formatted(target.name(), exit, log(target), finding(lines)));
         }
         lines.stream()
@@ -74,8 +74,8 @@ final class GuidedRuns {
     }
 
     private Process start(Target target) throws IOException {
-        Path samples = Files.createDirectories(folder.resolve(target.name() + ".samples"));
-        Path found = Files.createDirectories(folder.resolve(target.name()));
+        Path samples = Files.createDirectories(directory.resolve(target.name() + ".samples"));
+        Path found = Files.createDirectories(directory.resolve(target.name()));
         List<byte[]> inputs = new ArrayList<>(target.samples());
         inputs.addAll(target.regressions());
         for (int i = 0; i < inputs.size(); i++) {
@@ -83,7 +83,8 @@ final class GuidedRuns {
         }
         List<String> command = List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx192m", // of which GuidedFuzz leaves 64 to the decoder
+                // GuidedFuzz leaves 64 MiB of this heap to the decoder.
+                "-Xmx192m",
                 "-Xmn16m",
                 "-XX:MaxDirectMemorySize=64m",
                 "-XX:+UseSerialGC",
@@ -98,8 +99,8 @@ final class GuidedRuns {
                 "--target_args=" + provider + " " + target.name(),
                 "--instrumentation_includes=io.daybook.**",
                 "--custom_hook_includes=io.daybook.**",
-                "--reproducer_path=" + folder,
-                "-artifact_prefix=" + folder.resolve(target.name()) + ".",
+                "--reproducer_path=" + directory,
+                "-artifact_prefix=" + directory.resolve(target.name()) + ".",
                 "-max_total_time=" + seconds,
                 "-max_len=65536",
                 "-rss_limit_mb=0",
@@ -108,17 +109,17 @@ final class GuidedRuns {
                 found.toString(),
                 samples.toString());
         return new ProcessBuilder(command)
-                .directory(folder.toFile())
+                .directory(directory.toFile())
                 .redirectErrorStream(true)
                 .redirectOutput(log(target).toFile())
                 .start();
     }
 
     private Path log(Target target) {
-        return folder.resolve(target.name() + ".log");
+        return directory.resolve(target.name() + ".log");
     }
 
-    /** The lines about the defect, without the addresses of the engine. */
+    /** Returns up to 20 log lines from the start of the error report, or the last 20 lines if there is no report. */
     private static String finding(List<String> lines) {
         int from = 0;
         while (from < lines.size()

@@ -6,7 +6,7 @@ import io.daybook.ledger.transport.FrameTargets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The decoders of this module. */
+/** The fuzz targets of the ledger-core module. */
 public final class LedgerTargets implements Targets {
 
     @Override

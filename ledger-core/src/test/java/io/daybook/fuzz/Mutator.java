@@ -7,10 +7,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Changes bytes as damage and malice do: flipped bits, cuts, parts of other samples, lengths and counts at their limits, numbers and words where none were. */
+/**
+ * Mutates inputs to imitate corrupt or malicious data. It flips bits, truncates, splices in parts of other samples,
+ * sets lengths and counts to boundary values, and inserts numbers and tokens.
+ */
 final class Mutator {
     private static final int SIZE_MAX = 64 << 10;
-    private static final long[] LIMITS = {
+    private static final long[] BOUNDARY_VALUES = {
         0,
         1,
         2,
@@ -41,7 +44,7 @@ final class Mutator {
         -2,
         -102
     };
-    private static final List<byte[]> WORDS = List.of(
+    private static final List<byte[]> TOKENS = List.of(
                     "\n",
                     "\t",
                     ":",
@@ -105,7 +108,7 @@ final class Mutator {
         return random.nextInt(bound);
     }
 
-    /** Some of {@code pool}, changed in one to eight places. */
+    /** Returns a random input from {@code pool} with one to eight mutations. */
     byte[] next(List<byte[]> pool) {
         byte[] input = pool.get(below(pool.size()));
         for (int changes = 1 << below(4); changes > 0; changes--) {
@@ -129,9 +132,9 @@ final class Mutator {
             case 6 -> replaced(in, at, 0, random(length));
             case 7 -> replaced(in, at, 0, Arrays.copyOfRange(in, at, at + length));
             case 8 -> spliced(in, at, pool.get(below(pool.size())));
-            case 9, 10 -> limit(in, at);
+            case 9, 10 -> withBoundaryValue(in, at);
             case 11 -> replaced(in, at, below(2) == 0 ? 0 : 1, varint(number(in)));
-            case 12 -> replaced(in, at, below(2) == 0 ? 0 : length, WORDS.get(below(WORDS.size())));
+            case 12 -> replaced(in, at, below(2) == 0 ? 0 : length, TOKENS.get(below(TOKENS.size())));
             default -> replaced(in, at, below(2) == 0 ? 0 : length, repeated(in, at, length));
         };
     }
@@ -144,13 +147,13 @@ final class Mutator {
         return bytes;
     }
 
-    /** A limit, the length of the input, or one beside either. */
+    /** Returns a boundary value or the length of the input, plus -1, 0 or 1. */
     private long number(byte[] in) {
-        long number = below(4) == 0 ? in.length : LIMITS[below(LIMITS.length)];
+        long number = below(4) == 0 ? in.length : BOUNDARY_VALUES[below(BOUNDARY_VALUES.length)];
         return number + below(3) - 1;
     }
 
-    private byte[] limit(byte[] in, int at) {
+    private byte[] withBoundaryValue(byte[] in, int at) {
         int width = 1 << below(4);
         byte[] out = in.clone();
         byte[] number = ByteBuffer.allocate(8).putLong(number(in)).array();

@@ -13,18 +13,23 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One decoder under test: samples to begin with, what it may throw, and how much memory it may take. Immutable.
+ * An immutable description of a decoder to fuzz: its sample inputs, the exceptions that it may throw, and its memory
+ * limit.
  *
- * <p>An input that once went wrong stays as a line of {@code fuzz/NAME.txt} in the test resources, in base64 behind what it is; lines are tried first.
+ * <p>Regression inputs are kept in the test resource {@code fuzz/NAME.txt} and are run first. Each line has a
+ * description, a space, and the input in Base64.
  */
 public final class Target {
-    /** Allowed whatever the input: the sentence of a refusal and what is made once. */
+    /** The allocation allowed for any input, which covers error messages and one-time initialization. */
     private static final long BYTES_FIXED = 1 << 20;
 
-    /** Allowed for each byte of the input: texts are cut into words, and most targets read what they have written again. */
+    /**
+     * The additional allocation allowed per input byte. It is generous because parsers split text into tokens, and most
+     * targets also encode the result and decode it again.
+     */
     private static final long BYTES_PER_BYTE = 512;
 
-    /** Reads an input to its end, and checks what can be checked of the result; an AssertionError is a defect. */
+    /** Decodes a whole input and validates the result where possible. An {@code AssertionError} indicates a defect. */
     public interface Decoder {
         void decode(byte[] input) throws Exception;
     }
@@ -32,7 +37,7 @@ public final class Target {
     private final String name;
     private final Decoder decoder;
     private final List<byte[]> samples;
-    private final List<Class<? extends Throwable>> refusals;
+    private final List<Class<? extends Throwable>> rejections;
     private final @Nullable UnaryOperator<byte[]> sealed;
     private final long allocatedMax;
 
@@ -40,46 +45,52 @@ public final class Target {
             String name,
             Decoder decoder,
             List<byte[]> samples,
-            List<Class<? extends Throwable>> refusals,
+            List<Class<? extends Throwable>> rejections,
             @Nullable UnaryOperator<byte[]> sealed,
             long allocatedMax) {
         this.name = name;
         this.decoder = decoder;
         this.samples = List.copyOf(samples);
-        this.refusals = List.copyOf(refusals);
+        this.rejections = List.copyOf(rejections);
         this.sealed = sealed;
         this.allocatedMax = allocatedMax;
     }
 
-    /** A decoder that throws nothing but {@code refusal} for what it cannot read. */
-    public static Target of(String name, Decoder decoder, Class<? extends Throwable> refusal, List<byte[]> samples) {
-        return new Target(name, decoder, samples, List.of(refusal), null, BYTES_FIXED);
+    /** Creates a target whose decoder may reject an input only by throwing {@code rejection}. */
+    public static Target of(String name, Decoder decoder, Class<? extends Throwable> rejection, List<byte[]> samples) {
+        return new Target(name, decoder, samples, List.of(rejection), null, BYTES_FIXED);
     }
 
-    /** A decoder that throws nothing, whatever it is given. */
+    /** Creates a target whose decoder must not throw for any input. */
     public static Target of(String name, Decoder decoder, List<byte[]> samples) {
         return new Target(name, decoder, samples, List.of(), null, BYTES_FIXED);
     }
 
-    /** One more exception that is documented. */
+    /** Returns a copy that also allows the exception type {@code other}. */
     public Target orRefusedWith(Class<? extends Throwable> other) {
-        List<Class<? extends Throwable>> all = new ArrayList<>(refusals);
+        List<Class<? extends Throwable>> all = new ArrayList<>(rejections);
         all.add(other);
         return new Target(name, decoder, samples, all, sealed, allocatedMax);
     }
 
-    /** Formats with checksums: {@code seal} makes those of an input right, in place or in a copy, so that changed bytes get past them. */
+    /**
+     * Returns a copy for a format with checksums. {@code seal} recomputes the checksums of an input, in place or in a
+     * copy, so that mutated bytes reach the code behind the checksum verification.
+     */
     public Target sealedBy(UnaryOperator<byte[]> seal) {
-        return new Target(name, decoder, samples, refusals, seal, allocatedMax);
+        return new Target(name, decoder, samples, rejections, seal, allocatedMax);
     }
 
-    /** Formats that may take more memory than a megabyte for a small input: up to {@code bytes}. */
+    /** Returns a copy that may allocate {@code bytes} bytes for any input, instead of the default of 1 MiB. */
     public Target allocatingUpTo(long bytes) {
-        return new Target(name, decoder, samples, refusals, sealed, bytes);
+        return new Target(name, decoder, samples, rejections, sealed, bytes);
     }
 
-    /** The same for a run that is guided by coverage, whose hooks allocate in the decoder's name. */
-    Target underHooks() {
+    /**
+     * Returns a copy with a higher memory limit for coverage-guided runs, because Jazzer's instrumentation allocates on
+     * the decoder's thread.
+     */
+    Target withInstrumentationAllowance() {
         return allocatingUpTo(allocatedMax + (16 << 20));
     }
 
@@ -91,25 +102,28 @@ public final class Target {
         return samples;
     }
 
-    /** {@code input} with its checksums made right; null if the format has none. */
+    /** Returns a copy of {@code input} with correct checksums, or null if the format has no checksums. */
     byte @Nullable [] seal(byte[] input) {
         return sealed == null ? null : sealed.apply(input.clone());
     }
 
-    /** Most bytes that reading {@code input} may allocate. */
+    /** Returns the maximum number of bytes that decoding {@code input} may allocate. */
     long allocatedMax(byte[] input) {
         return allocatedMax + BYTES_PER_BYTE * input.length;
     }
 
-    /** Reads {@code input}; returns the documented exception, null if it was read, and throws whatever else comes. */
+    /**
+     * Decodes {@code input}. Returns null if it was accepted, or the exception if it was rejected with an allowed type.
+     * Any other exception is thrown.
+     */
     @Nullable
     Throwable outcome(byte[] input) throws Throwable {
         try {
             decoder.decode(input);
             return null;
         } catch (Throwable thrown) {
-            for (Class<? extends Throwable> refusal : refusals) {
-                if (refusal.isInstance(thrown)) {
+            for (Class<? extends Throwable> rejection : rejections) {
+                if (rejection.isInstance(thrown)) {
                     return thrown;
                 }
             }
@@ -117,7 +131,7 @@ public final class Target {
         }
     }
 
-    /** The inputs of {@code fuzz/NAME.txt}. */
+    /** Returns the regression inputs from {@code fuzz/NAME.txt}. */
     List<byte[]> regressions() {
         List<byte[]> inputs = new ArrayList<>();
         try (InputStream file = Target.class.getResourceAsStream("/fuzz/" + name + ".txt")) {

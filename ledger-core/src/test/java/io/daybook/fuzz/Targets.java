@@ -2,9 +2,12 @@ package io.daybook.fuzz;
 
 import java.util.List;
 
-/** The decoders of one module. An implementation is public and can be made without arguments: the guided runs find it by its name. */
+/**
+ * The fuzz targets of one module. An implementation must be public and have a no-argument constructor, because
+ * coverage-guided runs instantiate it by name.
+ */
 public interface Targets {
 
-    /** Each with a name of its own. */
+    /** Returns the targets, whose names must be unique. */
     List<Target> all();
 }

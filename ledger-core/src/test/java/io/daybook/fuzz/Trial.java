@@ -9,18 +9,21 @@ import org.jspecify.annotations.Nullable;
 /** Gives one input to a target and checks that it throws only documented exceptions and uses bounded memory. */
 final class Trial {
     private static final long NANOS_MAX = 100_000_000;
-    // Time of the processor, after which a decoder runs as compiled code
-    private static final long COMPILED_NANOS = 3_000_000_000L;
-    private static final int WORDS_MAX = 200;
+    // The CPU time after which a decoder is assumed to be JIT-compiled.
+    private static final long WARM_UP_NANOS = 3_000_000_000L;
+    private static final int SUMMARY_LENGTH_MAX = 200;
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     private Trial() {}
 
-    /** Tries the input as it is and, where the format has checksums, with these made right. Returns the refusal of the last, null if it was read. */
+    /**
+     * Runs the input unchanged and, if the format has checksums, again with corrected checksums. Returns the exception
+     * that rejected the last run, or null if that run accepted the input.
+     */
     static @Nullable Throwable run(Target target, byte[] input, String origin) {
-        Throwable refusal = one(target, input, origin);
+        Throwable rejection = runOnce(target, input, origin);
         byte[] sealed = target.seal(input);
-        return sealed == null ? refusal : one(target, sealed, origin + ", sealed");
+        return sealed == null ? rejection : runOnce(target, sealed, origin + ", with corrected checksums");
     }
 
     /** Like {@link #run}, and also fails if the input needs more than 100 ms of CPU time. Only long runs use it. */
@@ -28,25 +31,25 @@ final class Trial {
         timed(target, input, origin);
         byte[] sealed = target.seal(input);
         if (sealed != null) {
-            timed(target, sealed, origin + ", sealed");
+            timed(target, sealed, origin + ", with corrected checksums");
         }
     }
 
     private static void timed(Target target, byte[] input, String origin) {
         long start = System.nanoTime();
-        one(target, input, origin);
+        runOnce(target, input, origin);
         long nanos = System.nanoTime() - start;
         if (nanos > NANOS_MAX && exceeds(NANOS_MAX, THREADS::getCurrentThreadCpuTime, target, input)) {
             throw failure(target, input, origin, "took %d ms".formatted(nanos / 1_000_000), null);
         }
     }
 
-    private static @Nullable Throwable one(Target target, byte[] input, String origin) {
+    private static @Nullable Throwable runOnce(Target target, byte[] input, String origin) {
         long thread = Thread.currentThread().getId();
         long allocated = THREADS.getThreadAllocatedBytes(thread);
-        Throwable refusal;
+        Throwable rejection;
         try {
-            refusal = target.outcome(input);
+            rejection = target.outcome(input);
         } catch (Throwable thrown) {
             throw failure(target, input, origin, "threw " + thrown, thrown);
         }
@@ -56,19 +59,19 @@ final class Trial {
                 && exceeds(allocatedMax, () -> THREADS.getThreadAllocatedBytes(thread), target, input)) {
             throw failure(target, input, origin, "allocated %d bytes".formatted(allocated), null);
         }
-        return refusal;
+        return rejection;
     }
 
     /**
-     * Whether it is the input that takes so much, and not the machine: classes that are loaded, or code that is not compiled yet since the processors are busy, take
-     * more time and memory.
+     * Repeats an input, and returns whether it exceeds {@code max} every time. A single run can exceed the limit
+     * because of class loading, or because a busy machine has not yet JIT-compiled the decoder.
      */
-    private static boolean exceeds(long max, LongSupplier meter, Target target, byte[] input) {
-        long end = THREADS.getCurrentThreadCpuTime() + COMPILED_NANOS;
+    private static boolean exceeds(long max, LongSupplier measurement, Target target, byte[] input) {
+        long end = THREADS.getCurrentThreadCpuTime() + WARM_UP_NANOS;
         do {
-            long before = meter.getAsLong();
+            long before = measurement.getAsLong();
             repeat(target, input);
-            if (meter.getAsLong() - before <= max) {
+            if (measurement.getAsLong() - before <= max) {
                 return false;
             }
         } while (THREADS.getCurrentThreadCpuTime() < end);
@@ -79,24 +82,25 @@ final class Trial {
         try {
             target.outcome(input);
         } catch (Throwable changed) {
-            throw new AssertionError("the same input had another outcome at the second time", changed);
+            throw new AssertionError("the same input had a different outcome when it was repeated", changed);
         }
     }
 
     static AssertionError failure(Target target, byte[] input, String origin, String what, @Nullable Throwable cause) {
-        String summary = what.substring(0, Math.min(what.length(), WORDS_MAX))
+        String summary = what.substring(0, Math.min(what.length(), SUMMARY_LENGTH_MAX))
                 .lines()
                 .findFirst()
                 .orElse("");
-        String text = "the decoder %s %s, given %d bytes (%s). As a line of fuzz/%s.txt it stays a test:%n%s %s"
-                .formatted(
-                        target.name(),
-                        summary,
-                        input.length,
-                        origin,
-                        target.name(),
-                        summary.replaceAll("[^A-Za-z0-9.]+", "-"),
-                        Base64.getEncoder().encodeToString(input));
+        String text =
+                "the decoder %s %s, given %d bytes (%s). To keep the input as a regression test, add this line to fuzz/%s.txt:%n%s %s"
+                        .formatted(
+                                target.name(),
+                                summary,
+                                input.length,
+                                origin,
+                                target.name(),
+                                summary.replaceAll("[^A-Za-z0-9.]+", "-"),
+                                Base64.getEncoder().encodeToString(input));
         return new AssertionError(text, cause);
     }
 }

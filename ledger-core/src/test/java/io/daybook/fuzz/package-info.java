@@ -1,6 +1,7 @@
 /**
- * Feeds every decoder with bytes that nobody would send: {@link io.daybook.fuzz.Target} is a decoder with its samples and what it may throw, {@link
- * io.daybook.fuzz.Fuzzer} changes samples by a seed, and {@link io.daybook.fuzz.GuidedFuzz} takes its inputs from Jazzer, which is led by coverage. Only
- * {@link io.daybook.fuzz.DecoderContract} knows a test library.
+ * Fuzz tests for all decoders. A {@link io.daybook.fuzz.Target} describes a decoder, its sample inputs and its allowed
+ * exceptions. {@link io.daybook.fuzz.Fuzzer} mutates the samples deterministically from a seed, and
+ * {@link io.daybook.fuzz.GuidedFuzz} receives coverage-guided inputs from Jazzer.
+ * {@link io.daybook.fuzz.DecoderContract} runs both kinds of fuzzing as JUnit tests.
  */
 package io.daybook.fuzz;

@@ -15,7 +15,7 @@ import java.util.Map;
 /** One JSON object of the golden vectors in {@code src/test/resources/vectors}. */
 public record Vector(Map<String, Object> members) {
 
-    /** The top-level object of {@code vectors/NAME.json}. */
+    /** Reads the top-level object of {@code vectors/NAME.json}. */
     public static Vector file(String name) {
         try (InputStream in = Vector.class.getResourceAsStream("/vectors/" + name + ".json");
                 JsonParser parser = new JsonFactory().createParser(in)) {
@@ -110,7 +110,7 @@ public record Vector(Map<String, Object> members) {
         return value;
     }
 
-    /** The payload of {@code size} bytes that all vectors use. */
+    /** Returns the standard payload of {@code size} bytes that all vectors use. */
     public static byte[] payload(int size) {
         byte[] bytes = new byte[size];
         for (int i = 0; i < size; i++) {

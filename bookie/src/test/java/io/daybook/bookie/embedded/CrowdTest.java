@@ -134,9 +134,9 @@ final class CrowdTest {
         long before = memory();
         long began = System.nanoTime();
         FutureTask<Long> visit = new FutureTask<>(() -> {
-            crowd.ask("come");
+            crowd.request("come");
             long added = memory() - before;
-            crowd.ask("stay");
+            crowd.request("stay");
             return added;
         });
         new Thread(visit, "visit").start();

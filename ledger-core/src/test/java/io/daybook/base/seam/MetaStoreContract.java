@@ -18,30 +18,35 @@ import java.util.concurrent.CompletionStage;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link MetaStore} does while nothing fails. Tests live below {@link #root()}, which is new for each of them. */
+/**
+ * The contract tests that every {@link MetaStore} implementation must pass. Each test creates its nodes under a fresh
+ * {@link #root()}.
+ */
 public abstract class MetaStoreContract {
 
-    /** The store under test, connected. */
+    /** Returns the connected store under test. */
     protected abstract MetaStore store();
 
-    /** A second client of the same tree, with a session of its own. */
+    /** Returns a second client of the same metadata, with a separate session. */
     protected abstract MetaStore otherStore();
 
-    /** The loop that asks. */
+    /** Returns the loop on which requests complete. */
     protected abstract Loop loop();
 
-    /** A path that no other test uses; the test makes it with {@code ensure}. */
+    /** Returns a path that no other test uses. The test creates the node with {@code ensure}. */
     protected abstract String root();
 
-    /** Ends the session of {@link #store()} as if it had been silent for too long. */
+    /** Expires the session of {@link #store()}, as if its heartbeats had timed out. */
     protected abstract void expireSession();
 
-    /** Lets the world go on until {@code stage} has completed; returns its value or throws its failure, unwrapped. */
+    /**
+     * Waits, or runs the simulation, until {@code stage} completes. Returns its value or throws its unwrapped failure.
+     */
     protected abstract <T> T await(CompletionStage<T> stage);
 
     @Test
     void readsBackWhatWasCreated() {
-        String path = make("a", "one");
+        String path = createNode("a", "one");
 
         Node node = await(store().getLinearizable(path, loop()));
 
@@ -53,13 +58,13 @@ public abstract class MetaStoreContract {
 
     @Test
     void keepsEmptyData() {
-        String path = make("a", "");
+        String path = createNode("a", "");
 
         assertThat(await(store().getLinearizable(path, loop())).data()).isEmpty();
     }
 
     @Test
-    void answersNullForWhatIsNotThere() {
+    void returnsNullForAMissingNode() {
         String path = root() + "/absent";
 
         assertThat(await(store().get(path, loop()))).isNull();
@@ -69,21 +74,22 @@ public abstract class MetaStoreContract {
 
     @Test
     void createsANodeOnlyOnce() {
-        String path = make("a", "one");
+        String path = createNode("a", "one");
 
-        refuses(Kind.NODE_EXISTS, () -> await(store().create(path, bytes("two"), Mode.PERSISTENT, loop())));
+        assertFailsWith(Kind.NODE_EXISTS, () -> await(store().create(path, bytes("two"), Mode.PERSISTENT, loop())));
 
         assertThat(await(store().getLinearizable(path, loop())).data()).isEqualTo(bytes("one"));
     }
 
     @Test
     void createsNoNodeWithoutItsParent() {
-        refuses(Kind.NO_NODE, () -> await(store().create(root() + "/absent/a", bytes("x"), Mode.PERSISTENT, loop())));
+        assertFailsWith(
+                Kind.NO_NODE, () -> await(store().create(root() + "/absent/a", bytes("x"), Mode.PERSISTENT, loop())));
     }
 
     @Test
-    void ensuresAPathAndLeavesWhatIsThereAlone() {
-        String path = make("a", "one");
+    void ensureCreatesAPathWithoutChangingExistingNodes() {
+        String path = createNode("a", "one");
 
         await(store().ensure(path + "/b/c", loop()));
         await(store().ensure(path + "/b/c", loop()));
@@ -93,11 +99,11 @@ public abstract class MetaStoreContract {
     }
 
     @Test
-    void replacesDataOnlyInTheExpectedVersion() {
-        String path = make("a", "one");
+    void compareAndSetRequiresTheExpectedVersion() {
+        String path = createNode("a", "one");
 
         assertThat(await(store().cas(path, bytes("two"), 0, loop()))).isEqualTo(1);
-        refuses(Kind.BAD_VERSION, () -> await(store().cas(path, bytes("three"), 0, loop())));
+        assertFailsWith(Kind.BAD_VERSION, () -> await(store().cas(path, bytes("three"), 0, loop())));
         assertThat(await(store().cas(path, bytes("four"), MetaStore.ANY_VERSION, loop())))
                 .isEqualTo(2);
 
@@ -107,32 +113,32 @@ public abstract class MetaStoreContract {
     }
 
     @Test
-    void replacesNothingThatIsNotThere() {
-        refuses(Kind.NO_NODE, () -> await(store().cas(root() + "/absent", bytes("x"), 0, loop())));
+    void compareAndSetFailsForAMissingNode() {
+        assertFailsWith(Kind.NO_NODE, () -> await(store().cas(root() + "/absent", bytes("x"), 0, loop())));
     }
 
     @Test
     void deletesOnlyTheExpectedVersion() {
-        String path = make("a", "one");
+        String path = createNode("a", "one");
 
-        refuses(Kind.BAD_VERSION, () -> await(store().delete(path, 5, loop())));
+        assertFailsWith(Kind.BAD_VERSION, () -> await(store().delete(path, 5, loop())));
         await(store().delete(path, 0, loop()));
 
         assertThat(await(store().getLinearizable(path, loop()))).isNull();
-        refuses(Kind.NO_NODE, () -> await(store().delete(path, 0, loop())));
+        assertFailsWith(Kind.NO_NODE, () -> await(store().delete(path, 0, loop())));
     }
 
     @Test
     void deletesNoNodeWithChildren() {
-        String path = make("a", "one");
+        String path = createNode("a", "one");
         await(store().ensure(path + "/b", loop()));
 
-        refuses(Kind.NOT_EMPTY, () -> await(store().delete(path, MetaStore.ANY_VERSION, loop())));
+        assertFailsWith(Kind.NOT_EMPTY, () -> await(store().delete(path, MetaStore.ANY_VERSION, loop())));
     }
 
     @Test
     void startsAgainAtVersionZeroAfterADelete() {
-        String path = make("a", "one");
+        String path = createNode("a", "one");
         await(store().cas(path, bytes("two"), 0, loop()));
         await(store().delete(path, 1, loop()));
 
@@ -143,7 +149,7 @@ public abstract class MetaStoreContract {
 
     @Test
     void listsChildrenInOrder() {
-        String path = make("a", "");
+        String path = createNode("a", "");
         for (String name : List.of("c", "a", "b")) {
             await(store().create(path + "/" + name, bytes(name), Mode.PERSISTENT, loop()));
         }
@@ -155,23 +161,23 @@ public abstract class MetaStoreContract {
     }
 
     @Test
-    void listsManyChildrenWhole() {
-        String path = make("many", "");
-        List<CompletionStage<String>> making = new ArrayList<>();
+    void listsAllOfManyChildren() {
+        String path = createNode("many", "");
+        List<CompletionStage<String>> creations = new ArrayList<>();
         for (int i = 0; i < 500; i++) {
-            making.add(
+            creations.add(
                     store().create(path + "/child-with-a-name-%04d".formatted(i), bytes(""), Mode.PERSISTENT, loop()));
         }
-        making.forEach(this::await);
+        creations.forEach(this::await);
 
         assertThat(await(store().children(path, loop()))).hasSize(500).isSorted();
     }
 
     @Test
-    void doesAllOrNothing() {
-        String path = make("a", "one");
+    void multiIsAtomic() {
+        String path = createNode("a", "one");
 
-        refuses(
+        assertFailsWith(
                 Kind.BAD_VERSION,
                 () -> await(store().multi(
                                 List.of(
@@ -195,10 +201,10 @@ public abstract class MetaStoreContract {
     }
 
     @Test
-    void namesTheFirstOperationOfManyThatCannotBeDone() {
-        String path = make("a", "one");
+    void multiReportsTheFirstFailingOperation() {
+        String path = createNode("a", "one");
 
-        refuses(
+        assertFailsWith(
                 Kind.NODE_EXISTS,
                 () -> await(store().multi(
                                 List.of(
@@ -206,12 +212,13 @@ public abstract class MetaStoreContract {
                                         new Op.Create(path, bytes("x"), Mode.PERSISTENT),
                                         new Op.Delete(root() + "/absent", 0)),
                                 loop())));
-        refuses(Kind.NO_NODE, () -> await(store().multi(List.of(new Op.CheckVersion(root() + "/absent", 0)), loop())));
+        assertFailsWith(
+                Kind.NO_NODE, () -> await(store().multi(List.of(new Op.CheckVersion(root() + "/absent", 0)), loop())));
     }
 
     @Test
     void numbersSequentialNodes() {
-        String path = make("a", "");
+        String path = createNode("a", "");
 
         String first = await(store().create(path + "/n-", bytes("1"), Mode.EPHEMERAL_SEQUENTIAL, loop()));
         String second = await(store().create(path + "/n-", bytes("2"), Mode.EPHEMERAL_SEQUENTIAL, loop()));
@@ -223,7 +230,7 @@ public abstract class MetaStoreContract {
 
     @Test
     void removesEphemeralNodesWithTheirSession() {
-        String path = make("a", "");
+        String path = createNode("a", "");
         await(otherStore().create(path + "/e", bytes(""), Mode.EPHEMERAL, loop()));
         Node node = await(store().getLinearizable(path + "/e", loop()));
         assertThat(node.ephemeralOwner()).isNotZero().isEqualTo(otherStore().sessionId());
@@ -244,13 +251,14 @@ public abstract class MetaStoreContract {
     }
 
     @Test
-    void tellsWatchersOfCreationChangeAndRemoval() {
+    void notifiesWatchersOfCreationChangeAndDeletion() {
         await(store().ensure(root(), loop()));
         String path = root() + "/watched";
         Changes changes = new Changes();
-        MetaStore.Watch watch = store().watch(path, changes::more, loop());
+        MetaStore.Watch watch = store().watch(path, changes::increment, loop());
 
-        await(store().getLinearizable(path, loop())); // the watch is in place
+        // Once this read completes, the watch is registered.
+        await(store().getLinearizable(path, loop()));
         long before = changes.count();
         await(otherStore().create(path, bytes("one"), Mode.PERSISTENT, loop()));
         await(changes.moreThan(before));
@@ -264,16 +272,19 @@ public abstract class MetaStoreContract {
         watch.close();
     }
 
-    /** Once, a change over another connection that came between the call and the moment when the watch stood was missed for good. */
+    /**
+     * A watch must also report a change that another client makes between the call of {@code watch} and the
+     * registration on the server.
+     */
     @Test
-    void missesNoChangeHoweverSoonItComesAfterTheWatch() {
+    void reportsAChangeImmediatelyAfterTheWatchIsSet() {
         await(store().ensure(root(), loop()));
         for (int i = 0; i < 100; i++) {
             String path = root() + "/soon" + i;
             await(store().create(path, bytes("one"), Mode.PERSISTENT, loop()));
             Changes changes = new Changes();
 
-            MetaStore.Watch watch = store().watch(path, changes::more, loop());
+            MetaStore.Watch watch = store().watch(path, changes::increment, loop());
             await(otherStore().cas(path, bytes("two"), 0, loop()));
 
             await(changes.moreThan(0));
@@ -281,10 +292,13 @@ public abstract class MetaStoreContract {
         }
     }
 
-    /** A watch that fires once is put up again after each change: none that comes meanwhile is missed for good. */
+    /**
+     * An implementation with one-shot watches registers the watch again after each change. It must not miss a change
+     * that happens in between.
+     */
     @Test
-    void tellsWatchersOfTheLastOfManyChanges() {
-        String path = make("a", "");
+    void notifiesWatchersOfTheLastOfManyChanges() {
+        String path = createNode("a", "");
         int changes = 200;
         CompletableFuture<Void> last = new CompletableFuture<>();
         MetaStore.Watch watch = store().watch(
@@ -307,12 +321,13 @@ public abstract class MetaStoreContract {
     }
 
     @Test
-    void tellsWatchersOfChildren() {
-        String path = make("a", "");
+    void notifiesWatchersOfChangedChildren() {
+        String path = createNode("a", "");
         Changes changes = new Changes();
-        MetaStore.Watch watch = store().watch(path, changes::more, loop());
+        MetaStore.Watch watch = store().watch(path, changes::increment, loop());
 
-        await(store().getLinearizable(path, loop())); // the watch is in place
+        // Once this read completes, the watch is registered.
+        await(store().getLinearizable(path, loop()));
         long before = changes.count();
         await(otherStore().create(path + "/b", bytes(""), Mode.PERSISTENT, loop()));
         await(changes.moreThan(before));
@@ -324,22 +339,22 @@ public abstract class MetaStoreContract {
     }
 
     @Test
-    void completesAndTellsOnTheLoopOfTheCaller() {
-        String path = make("a", "");
+    void completesAndNotifiesOnTheCallersLoop() {
+        String path = createNode("a", "");
         CompletableFuture<Boolean> completed = new CompletableFuture<>();
-        CompletableFuture<Boolean> told = new CompletableFuture<>();
-        MetaStore.Watch watch = store().watch(path, () -> told.complete(loop().inLoop()), loop());
+        CompletableFuture<Boolean> notified = new CompletableFuture<>();
+        MetaStore.Watch watch = store().watch(path, () -> notified.complete(loop().inLoop()), loop());
         loop().execute(() -> store().cas(path, bytes("x"), 0, loop())
                 .whenComplete((version, failure) -> completed.complete(loop().inLoop())));
 
         assertThat(await(completed)).isTrue();
-        assertThat(await(told)).isTrue();
+        assertThat(await(notified)).isTrue();
         watch.close();
     }
 
     @Test
     void oneOfManyCompetingWritesWins() {
-        String path = make("a", "");
+        String path = createNode("a", "");
         List<CompletableFuture<Boolean>> outcomes = new ArrayList<>();
 
         for (int i = 0; i < 10; i++) {
@@ -355,8 +370,8 @@ public abstract class MetaStoreContract {
     }
 
     @Test
-    void seesWithALinearizableReadWhatAnotherClientWrote() {
-        String path = make("a", "");
+    void aLinearizableReadSeesAnotherClientsWrite() {
+        String path = createNode("a", "");
 
         for (int i = 0; i < 20; i++) {
             await(otherStore().cas(path, bytes("v" + i), i, loop()));
@@ -366,7 +381,7 @@ public abstract class MetaStoreContract {
 
     @Test
     void startsANewSessionWhenTheOldOneExpires() {
-        String path = make("a", "");
+        String path = createNode("a", "");
         long before = store().sessionId();
         await(store().create(path + "/e", bytes(""), Mode.EPHEMERAL, loop()));
         CompletableFuture<Void> renewed = new CompletableFuture<>();
@@ -378,7 +393,7 @@ public abstract class MetaStoreContract {
                             }
                         },
                         loop());
-        store().watch(path, changes::more, loop());
+        store().watch(path, changes::increment, loop());
 
         expireSession();
         await(renewed);
@@ -393,7 +408,7 @@ public abstract class MetaStoreContract {
     }
 
     @Test
-    void tellsOfTheEndOfASessionThatWasClosed() {
+    void notifiesSessionWatchersOfAClose() {
         List<Session> states = Collections.synchronizedList(new ArrayList<>());
         CompletableFuture<Void> closed = new CompletableFuture<>();
         otherStore()
@@ -413,14 +428,14 @@ public abstract class MetaStoreContract {
         assertThatThrownBy(() -> await(otherStore().get(root(), loop()))).isInstanceOf(MetaException.class);
     }
 
-    // ---- what the tests are made of
+    // ---- helpers
 
-    private String make(String name, String data) {
+    private String createNode(String name, String data) {
         await(store().ensure(root(), loop()));
         return await(store().create(root() + "/" + name, bytes(data), Mode.PERSISTENT, loop()));
     }
 
-    private static void refuses(Kind kind, ThrowingCallable call) {
+    private static void assertFailsWith(Kind kind, ThrowingCallable call) {
         assertThatThrownBy(call)
                 .isInstanceOfSatisfying(
                         MetaException.class,
@@ -433,14 +448,14 @@ public abstract class MetaStoreContract {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Counts calls, and lets a test wait for the next. */
+    /** Counts watch notifications, and lets a test wait until the count exceeds a value. */
     private static final class Changes {
         private long count;
         private final List<Waiting> waiting = new ArrayList<>();
 
         private record Waiting(long above, CompletableFuture<Void> done) {}
 
-        void more() {
+        void increment() {
             List<Waiting> reached = new ArrayList<>();
             synchronized (this) {
                 count++;

@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Cursors against a proxy that, like those of earlier releases, reports no lease epoch. */
+/** Tests cursors against a proxy that reports no lease epoch, as proxies of earlier releases do. */
 class ProxyCursorTest {
     private static final StreamException STOPPING =
             new StreamException.Unavailable(Outcome.NOT_APPLIED, "stopping", null);
@@ -77,7 +77,7 @@ class ProxyCursorTest {
     }
 
     @Test
-    void aWaitingCommitIsOneRequestAndCommitsBehindItShareTheNext() {
+    void commitsQueuedBehindAnInFlightCommitShareOneRequest() {
         StreamCursor cursor = open(CursorOptions.DEFAULT);
         requests.clear();
 
@@ -99,7 +99,7 @@ class ProxyCursorTest {
     }
 
     @Test
-    void aCursorThatCannotBeResumedIsNotTakenAgain() {
+    void aCursorThatCannotBeResumedIsNotReacquired() {
         StreamCursor cursor = open(CursorOptions.DEFAULT);
         failNextRequest.set(true);
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class ProxyReaderTest {
     private final Queue<Consumer<StreamObserver<ReadResponse>>> sessions = new ConcurrentLinkedQueue<>();
 
-    /** Runs the scripted sessions. Each session after those delivers one record. */
+    /** A proxy that first runs the scripted sessions. Every later session delivers one record. */
     private final ScriptedProxy proxy = new ScriptedProxy(new DataGrpc.DataImplBase() {
         @Override
         public void readSession(ReadRequest request, StreamObserver<ReadResponse> client) {
@@ -69,7 +69,7 @@ class ProxyReaderTest {
     }
 
     @Test
-    void aTokenThatIsRenewedLateCostsNoRead() {
+    void aLateTokenRenewalDoesNotFailARead() {
         opensAndFails(new StreamException.Unavailable(Outcome.UNKNOWN, "the token has expired", null));
         rejects(new StreamException.Unauthenticated(Outcome.NOT_APPLIED, "the token has expired"));
 
@@ -94,7 +94,7 @@ class ProxyReaderTest {
     }
 
     @Test
-    void aReadFailsWithTheAddressWhenTheProxyStaysAway() {
+    void aReadFailsWithTheAddressWhenTheProxyStaysUnreachable() {
         sessions.add(client -> client.onNext(ReadResponse.getDefaultInstance()));
         CompletableFuture<Records> next = open().next();
         String address = proxy.address().toString();

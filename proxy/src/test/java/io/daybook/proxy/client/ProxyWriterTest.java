@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The results of appends whose sessions fail before they have a response. */
+/** Tests the outcome of appends whose session fails before they receive a response. */
 class ProxyWriterTest {
     private static final StreamInfo INFO =
             new StreamInfo("s", new StreamId(7), StreamConfig.DEFAULT, 0, 1, null, false, 0, 0, List.of());
@@ -51,34 +51,35 @@ class ProxyWriterTest {
      * A scripted failure of one session.
      *
      * @param stored how many appends the session stores without responding
-     * @param later how far the clock advances before the failure
+     * @param cause the error with which the session fails
+     * @param delay how far the clock advances before the failure
      */
-    private record Ending(int stored, StreamException why, Duration later) {}
+    private record SessionFailure(int stored, StreamException cause, Duration delay) {}
 
     /** Stores each sequence number once, and fails sessions as scripted. */
     private final class OneStream extends DataGrpc.DataImplBase {
-        private final Queue<Ending> endings = new ConcurrentLinkedQueue<>();
+        private final Queue<SessionFailure> sessionFailures = new ConcurrentLinkedQueue<>();
         private final Map<Producer, Long> offsets = new ConcurrentHashMap<>();
         private final List<String> records = new CopyOnWriteArrayList<>();
 
         @Override
         public StreamObserver<AppendRequest> appendSession(StreamObserver<AppendResponse> caller) {
             return new StreamObserver<>() {
-                private @Nullable Ending ending;
+                private @Nullable SessionFailure sessionFailure;
                 private boolean begun;
                 private int stored;
-                private boolean over;
+                private boolean failed;
 
                 @Override
                 public void onNext(AppendRequest request) {
-                    if (over) {
+                    if (failed) {
                         return;
                     }
-                    ending = begun ? ending : endings.poll();
+                    sessionFailure = begun ? sessionFailure : sessionFailures.poll();
                     begun = true;
-                    if (ending == null || ending.stored() > 0) {
+                    if (sessionFailure == null || sessionFailure.stored() > 0) {
                         long offset = offsets.computeIfAbsent(request.getProducer(), number -> store(request));
-                        if (ending == null) {
+                        if (sessionFailure == null) {
                             caller.onNext(AppendResponse.newBuilder()
                                     .setFirstOffset(offset)
                                     .setLastOffset(offset)
@@ -87,10 +88,10 @@ class ProxyWriterTest {
                         }
                         stored++;
                     }
-                    if (stored == ending.stored()) {
-                        over = true;
-                        proxy.advanceClock(ending.later());
-                        caller.onError(Failures.of(ending.why()));
+                    if (stored == sessionFailure.stored()) {
+                        failed = true;
+                        proxy.advanceClock(sessionFailure.delay());
+                        caller.onError(Failures.of(sessionFailure.cause()));
                     }
                 }
 
@@ -120,10 +121,10 @@ class ProxyWriterTest {
     }
 
     @Test
-    void aTokenThatIsRenewedLateCostsNoAppend() {
-        stream.endings.add(new Ending(2, LOST, Duration.ZERO));
-        stream.endings.add(
-                new Ending(0, new StreamException.Unauthenticated(Outcome.NOT_APPLIED, "ended"), Duration.ZERO));
+    void aLateTokenRenewalDoesNotFailAnAppend() {
+        stream.sessionFailures.add(new SessionFailure(2, LOST, Duration.ZERO));
+        stream.sessionFailures.add(new SessionFailure(
+                0, new StreamException.Unauthenticated(Outcome.NOT_APPLIED, "ended"), Duration.ZERO));
         CompletableFuture<AppendResult> first = append("a");
         CompletableFuture<AppendResult> second = append("b");
 
@@ -134,9 +135,10 @@ class ProxyWriterTest {
     }
 
     @Test
-    void numbersThatTheStreamMayHaveAreNotGivenToOtherAppends() {
-        stream.endings.add(new Ending(2, LOST, Duration.ZERO));
-        stream.endings.add(new Ending(0, new StreamException.Denied(Outcome.NOT_APPLIED, "denied"), Duration.ZERO));
+    void sequenceNumbersOfAppendsInDoubtAreNotReused() {
+        stream.sessionFailures.add(new SessionFailure(2, LOST, Duration.ZERO));
+        stream.sessionFailures.add(
+                new SessionFailure(0, new StreamException.Denied(Outcome.NOT_APPLIED, "denied"), Duration.ZERO));
         CompletableFuture<AppendResult> first = append("a");
         CompletableFuture<AppendResult> second = append("b");
 
@@ -150,23 +152,26 @@ class ProxyWriterTest {
     @Test
     void rejectedAppendsFreeTheQueue() {
         for (int i = 0; i < 40; i++) {
-            stream.endings.add(new Ending(0, new StreamException.Denied(Outcome.NOT_APPLIED, "denied"), Duration.ZERO));
+            stream.sessionFailures.add(
+                    new SessionFailure(0, new StreamException.Denied(Outcome.NOT_APPLIED, "denied"), Duration.ZERO));
         }
         List<CompletableFuture<AppendResult>> appends = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
             appends.add(writer.append(LogRecord.of(new byte[1_000_000])));
         }
-        CompletableFuture<Void> room = writer.writable();
+        CompletableFuture<Void> writable = writer.writable();
 
         assertThat(appends).allMatch(append -> failure(append) instanceof StreamException.Denied);
-        room.join();
+        writable.join();
     }
 
     @Test
     void anAppendInDoubtStaysUnknownAfterTheRetryTimeout() {
-        stream.endings.add(new Ending(2, LOST, Duration.ZERO));
-        stream.endings.add(new Ending(
-                0, new StreamException.Unavailable(Outcome.NOT_APPLIED, "nobody has it", null), Duration.ofMinutes(2)));
+        stream.sessionFailures.add(new SessionFailure(2, LOST, Duration.ZERO));
+        stream.sessionFailures.add(new SessionFailure(
+                0,
+                new StreamException.Unavailable(Outcome.NOT_APPLIED, "the stream has no owner", null),
+                Duration.ofMinutes(2)));
         CompletableFuture<AppendResult> first = append("a");
         CompletableFuture<AppendResult> second = append("b");
 
@@ -179,9 +184,9 @@ class ProxyWriterTest {
 
     @Test
     void anOverloadedProxyIsRetried() {
-        stream.endings.add(new Ending(0, new StreamException.Throttled("busy"), Duration.ZERO));
-        stream.endings.add(
-                new Ending(0, new StreamException.Unavailable(Outcome.NOT_APPLIED, "busy", null), Duration.ZERO));
+        stream.sessionFailures.add(new SessionFailure(0, new StreamException.Throttled("busy"), Duration.ZERO));
+        stream.sessionFailures.add(new SessionFailure(
+                0, new StreamException.Unavailable(Outcome.NOT_APPLIED, "busy", null), Duration.ZERO));
 
         assertThat(append("a").join().firstOffset()).isZero();
     }
@@ -204,7 +209,7 @@ class ProxyWriterTest {
 
     @Test
     void anAppendInDoubtIsNotResentOnceTheStreamMayHaveForgottenItsProducer() {
-        stream.endings.add(new Ending(1, LOST, Duration.ofMinutes(5)));
+        stream.sessionFailures.add(new SessionFailure(1, LOST, Duration.ofMinutes(5)));
 
         assertThat(failure(append("a")).outcome()).isEqualTo(Outcome.UNKNOWN);
     }
@@ -236,7 +241,8 @@ class ProxyWriterTest {
     void aReusedProducerThatTheStreamHasLostIsReplaced() {
         append("a").join();
         writer.close().join();
-        stream.endings.add(new Ending(0, new StreamException.SequenceGap(0, "restored"), Duration.ZERO));
+        stream.sessionFailures.add(
+                new SessionFailure(0, new StreamException.SequenceGap(0, "restored"), Duration.ZERO));
         new ProxyWriter(proxy.pool(), idleProducers, INFO, WriterOptions.DEFAULT)
                 .append(LogRecord.of("b"))
                 .join();

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
-/** A gRPC server that responds as a test scripts it, and a client for it whose clock only the test advances. */
+/** A gRPC server with scripted responses, and a connection pool for it that uses a manually advanced clock. */
 final class ScriptedProxy implements AutoCloseable {
     private final AtomicLong nanos = new AtomicLong();
     private final Server server;

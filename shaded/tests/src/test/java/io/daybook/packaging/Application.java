@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** Produces and consumes at an address. Tests load it in a class loader that has only the jars under test. */
+/**
+ * A sample application that writes and reads records at a given URI. Tests load it in a class loader that has only the
+ * jars under test.
+ */
 public final class Application implements Function<String, List<String>> {
     /** Long enough to be compressed. */
     static final String VALUE = "hello ".repeat(10_000);

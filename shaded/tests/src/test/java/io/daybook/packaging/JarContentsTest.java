@@ -63,7 +63,10 @@ class JarContentsTest {
                 .isEmpty();
     }
 
-    /** Such a class would differ from its twin in the direct client, and break an application that has both. */
+    /**
+     * A shared class that used a shaded class would differ from its copy in the direct client, and would break an
+     * application that has both jars.
+     */
     @Test
     void theClassesThatTheProxyClientSharesWithOtherArtifactsUseNoShadedClass() throws IOException {
         assertThat(ownClasses(Jars.PROXY_CLIENT).stream()

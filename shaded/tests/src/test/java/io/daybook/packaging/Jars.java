@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 
 /** Locates the jars that the tests combine into class paths. */
 final class Jars {
-    /** Such as {@code shaded/tests/target}. */
+    /** The build directory of this module, such as {@code shaded/tests/target}. */
     private static final Path BUILD = of(Jars.class).getParent();
 
     private static final Path MODULE = Path.of(System.getProperty("basedir"));

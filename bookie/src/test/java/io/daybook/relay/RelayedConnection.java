@@ -4,17 +4,20 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import org.jspecify.annotations.Nullable;
 
-/** One connection of a client, and the one to the bookie that carries it on. Belongs to the relay's loop. */
-final class Crossing {
+/**
+ * A relayed connection: the channel from a client, paired with the relay's channel to the bookie. Confined to the
+ * relay's event loop.
+ */
+final class RelayedConnection {
     private final BookieRelay relay;
     private final Channel client;
     private final FrameReader reader = new FrameReader();
     private final RelayLane requests;
     private @Nullable Channel bookie;
-    private @Nullable RelayLane answers;
+    private @Nullable RelayLane responses;
     private boolean frozen;
 
-    Crossing(BookieRelay relay, Channel client) {
+    RelayedConnection(BookieRelay relay, Channel client) {
         this.relay = relay;
         this.client = client;
         this.requests = new RelayLane(relay, this, Direction.TO_BOOKIE, client);
@@ -25,11 +28,11 @@ final class Crossing {
         return reader;
     }
 
-    /** The way to the bookie is open. */
+    /** Starts forwarding, once the channel to the bookie is connected. */
     void open(Channel toBookie) {
         bookie = toBookie;
         RelayLane back = new RelayLane(relay, this, Direction.TO_CLIENT, toBookie);
-        answers = back;
+        responses = back;
         toBookie.pipeline().addLast(back);
         if (!client.isActive()) {
             toBookie.close();
@@ -39,22 +42,22 @@ final class Crossing {
         back.open(client);
     }
 
-    /** The sender of this direction has closed: nothing reaches it any more. */
-    void gone(Direction sender) {
+    /** Called when the sender of the given direction has closed its channel, and so can no longer receive frames. */
+    void onClosed(Direction sender) {
         if (sender == Direction.TO_BOOKIE) {
-            if (answers != null) {
-                answers.receiverGone();
+            if (responses != null) {
+                responses.onReceiverClosed();
             }
         } else {
-            requests.receiverGone();
+            requests.onReceiverClosed();
         }
         if (!client.isActive() && (bookie == null || !bookie.isActive())) {
             requests.release();
-            relay.forget(this);
+            relay.remove(this);
         }
     }
 
-    /** Nothing gets through any more; nobody is told. */
+    /** Silently discards all further traffic on this connection. */
     void freeze() {
         frozen = true;
     }
@@ -63,17 +66,17 @@ final class Crossing {
         return frozen;
     }
 
-    void wake() {
-        requests.wake();
-        if (answers != null) {
-            answers.wake();
+    void resumeReading() {
+        requests.resumeReading();
+        if (responses != null) {
+            responses.resumeReading();
         }
     }
 
-    void hurry() {
-        requests.hurry();
-        if (answers != null) {
-            answers.hurry();
+    void sendQueuedNow() {
+        requests.sendQueuedNow();
+        if (responses != null) {
+            responses.sendQueuedNow();
         }
     }
 
@@ -84,16 +87,16 @@ final class Crossing {
         }
     }
 
-    /** Ends it without a word: both sides get a reset. */
+    /** Aborts the connection: both peers receive a TCP reset. */
     void reset() {
-        resetting(client);
+        resetOnClose(client);
         if (bookie != null) {
-            resetting(bookie);
+            resetOnClose(bookie);
         }
         close();
     }
 
-    private static void resetting(Channel channel) {
+    private static void resetOnClose(Channel channel) {
         if (channel.isActive()) {
             channel.config().setOption(ChannelOption.SO_LINGER, 0);
         }

@@ -32,8 +32,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A client and a bookie that says OK to everything, at the two ends of a relay; both write down what arrives. */
-final class TwoEnds implements AutoCloseable {
+/**
+ * A test fixture that connects a client through a relay to a fake bookie, which responds OK to every request. Both
+ * endpoints record the frames that they receive.
+ */
+final class RelayFixture implements AutoCloseable {
     static final long LEDGER = 7;
     static final String CLOSED = "closed";
 
@@ -47,10 +50,11 @@ final class TwoEnds implements AutoCloseable {
     private volatile @Nullable Conn bookieSide;
 
     final BookieRelay relay = BookieRelay.start(bookie.address());
-    final boolean inHex; // arrivals as bytes instead of words
+    // Whether frames are recorded as hex dumps instead of summaries such as "ADD 1".
+    final boolean inHex;
     final Conn client;
 
-    TwoEnds(boolean v3, boolean inHex, boolean withRelay) {
+    RelayFixture(boolean v3, boolean inHex, boolean withRelay) {
         this.v3 = v3;
         this.inHex = inHex;
         for (Direction direction : Direction.values()) {
@@ -61,44 +65,44 @@ final class TwoEnds implements AutoCloseable {
         client = Awaiting.real(transport.connect(
                 to,
                 loop,
-                new End(Direction.TO_CLIENT, (conn, frame) -> {
+                new Endpoint(Direction.TO_CLIENT, (conn, frame) -> {
                     Response response = decoder.decode(frame);
-                    String words = response.operation() + words(response);
+                    String summary = response.operation() + entrySuffix(response);
                     response.release();
-                    return words;
+                    return summary;
                 }),
                 Duration.ofSeconds(10)));
     }
 
-    private static String words(Response response) {
+    private static String entrySuffix(Response response) {
         return response instanceof Response.Add add
                 ? " " + add.entryId()
                 : response instanceof Response.Read read ? " " + read.entryId() : "";
     }
 
-    static TwoEnds through(boolean v3) {
-        return new TwoEnds(v3, false, true);
+    static RelayFixture withRelay(boolean v3) {
+        return new RelayFixture(v3, false, true);
     }
 
     private ConnHandler accepted(Conn conn) {
         bookieSide = conn;
         RequestDecoder decoder = new RequestDecoder();
-        return new End(Direction.TO_BOOKIE, (from, frame) -> {
+        return new Endpoint(Direction.TO_BOOKIE, (from, frame) -> {
             Request request = decoder.decode(frame);
-            String words = request.operation() + words(request);
-            Frames.send(from, answer(request), PooledByteBufAllocator.DEFAULT);
+            String summary = request.operation() + entrySuffix(request);
+            Frames.send(from, responseTo(request), PooledByteBufAllocator.DEFAULT);
             request.release();
-            return words;
+            return summary;
         });
     }
 
-    private static String words(Request request) {
+    private static String entrySuffix(Request request) {
         return request instanceof Request.Add add
                 ? " " + add.entryId()
                 : request instanceof Request.Read read ? " " + read.entryId() : "";
     }
 
-    private static Response answer(Request request) {
+    private static Response responseTo(Request request) {
         Tag tag = request.tag();
         if (request instanceof Request.Read read) {
             int size = read.entryId() < 1000 ? 30 : 1 << 16;
@@ -125,7 +129,7 @@ final class TwoEnds implements AutoCloseable {
         return Response.refusing(request, Status.OK);
     }
 
-    /** An entry with ids where bookies look for them. */
+    /** Returns an entry whose header has the ledger id, entry id and LAC at the positions that bookies expect. */
     static ByteBuf body(long entry, int size) {
         ByteBuf body = PooledByteBufAllocator.DEFAULT.buffer(size);
         body.writeLong(LEDGER).writeLong(entry).writeLong(entry - 1);
@@ -144,7 +148,7 @@ final class TwoEnds implements AutoCloseable {
         return Request.Read.plain(tag(2000 + entry), LEDGER, entry);
     }
 
-    /** One request of each type there is in this wire format. */
+    /** Returns sample requests of the types that this protocol version supports. */
     List<Request> everyType() {
         byte[] key = new byte[20];
         List<Request> all = new ArrayList<>(List.of(
@@ -171,20 +175,23 @@ final class TwoEnds implements AutoCloseable {
         loop.execute(() -> Frames.send(client, request, PooledByteBufAllocator.DEFAULT));
     }
 
-    /** The next {@code count} frames, or ends of connections, that arrive from {@code direction}. */
+    /**
+     * Waits for the next {@code count} frames in the given direction. A closed connection is reported as
+     * {@link #CLOSED}.
+     */
     List<String> arrivals(Direction direction, int count) throws InterruptedException {
         List<String> all = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             String next = arrivals.get(direction).poll(30, TimeUnit.SECONDS);
             if (next == null) {
-                throw new AssertionError("after %s nothing more came in 30 s".formatted(all));
+                throw new AssertionError("no further frame arrived within 30 s after %s".formatted(all));
             }
             all.add(next);
         }
         return all;
     }
 
-    /** What arrives from {@code direction} before the connection ends. */
+    /** Returns the frames that arrive in the given direction until the connection closes. */
     List<String> arrivalsUntilClosed(Direction direction) throws InterruptedException {
         List<String> all = new ArrayList<>();
         for (String next = arrivals(direction, 1).get(0);
@@ -195,37 +202,37 @@ final class TwoEnds implements AutoCloseable {
         return all;
     }
 
-    /** Whether the sender of {@code direction} has to wait for its receiver. */
-    boolean stopped(Direction direction) {
+    /** Returns whether back-pressure has made the sender's connection in the given direction unwritable. */
+    boolean isBackPressured(Direction direction) {
         Conn sender = direction == Direction.TO_BOOKIE ? client : bookieSide;
-        return sender != null && !Awaiting.real(asked(sender));
+        return sender != null && !Awaiting.real(queryWritable(sender));
     }
 
-    private static Promise<Boolean> asked(Conn sender) {
+    private static Promise<Boolean> queryWritable(Conn sender) {
         Promise<Boolean> writable = sender.loop().promise();
         sender.loop().execute(() -> writable.complete(sender.writable()));
         return writable;
     }
 
-    /** Reads a frame, which it takes over, and answers it. */
-    private interface Reading {
+    /** Takes ownership of a frame, responds if it is a request, and returns a summary of it. */
+    private interface FrameHandler {
         String read(Conn conn, ByteBuf frame);
     }
 
-    private final class End implements ConnHandler {
+    private final class Endpoint implements ConnHandler {
         private final Direction direction;
-        private final Reading reading;
+        private final FrameHandler handler;
 
-        End(Direction direction, Reading reading) {
+        Endpoint(Direction direction, FrameHandler handler) {
             this.direction = direction;
-            this.reading = reading;
+            this.handler = handler;
         }
 
         @Override
         public void onFrame(Conn conn, ByteBuf frame) {
             String hex = inHex ? ByteBufUtil.hexDump(frame) : "";
-            String words = reading.read(conn, frame);
-            arrivals.get(direction).add(inHex ? hex : words);
+            String summary = handler.read(conn, frame);
+            arrivals.get(direction).add(inHex ? hex : summary);
         }
 
         @Override

@@ -55,13 +55,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Incidents that begin on the network, played over real connections. Each is played twice: as it is, and with a rule taken away or a switch of
- * the relay turned that must make it fail, since a story that cannot fail tells nothing.
+ * Regression tests for known failure modes that start in the network, run over real connections. Each scenario runs
+ * twice: once normally, and once as a negative control, with a planted bug or an additional fault that must make it
+ * fail. The negative control proves that the scenario can detect the failure.
  */
 @Timeout(120)
-@SuppressWarnings("NullAway.Init") // JUnit sets them
+// Initialized in @BeforeAll.
+@SuppressWarnings("NullAway.Init")
 @Tag("long")
-final class LessonsTest {
+final class NetworkLessonsTest {
     private static final int BOOKIES = 4;
     private static final int PAYLOAD = 256;
     private static final Replication THREE = new Replication(3, 3, 2);
@@ -72,7 +74,7 @@ final class LessonsTest {
 
     @BeforeAll
     static void start() {
-        // Auto-recovery would make the copies that clients are expected to make
+        // Auto-recovery is off, because it would create the copies that the clients are expected to write.
         cluster = EmbeddedBookies.start(RepairBench.idle(BOOKIES));
         cluster.addresses().forEach(address -> relays.add(BookieRelay.start(address)));
     }
@@ -89,14 +91,14 @@ final class LessonsTest {
         relays.forEach(BookieRelay::heal);
     }
 
-    // ---- RG-01: Recovery read without fencing, and the old writer could still collect an ack quorum.
+    // ---- RG-01: If recovery reads do not fence, the old writer can still reach an ack quorum.
 
     @Test
-    void rg01_whatAWriterGotAcknowledgedWhileItWasFencedIsInTheClosedLedger() {
-        keepsWhatWasAcknowledged();
+    void rg01_anEntryAcknowledgedDuringFencingIsInTheClosedLedger() {
+        keepsAcknowledgedEntries();
     }
 
-    /** The planted bug: recovery reads do not fence (R50). */
+    /** Negative control, with a planted bug: recovery reads do not fence the ledger (R50). */
     @Test
     void rg01_aRecoveryWhoseReadsDoNotFenceLosesAnAcknowledgedEntry() {
         assertThatThrownBy(() -> PlantedProgram.play("READS_DO_NOT_FENCE", FencedLate.class))
@@ -104,44 +106,49 @@ final class LessonsTest {
                 .hasMessageContaining("acknowledged");
     }
 
-    /** The same story with a cluster of its own, in a program that has one. */
+    /** Runs the scenario with its own cluster, inside the program that contains the planted bug. */
     static final class FencedLate implements Runnable {
         @Override
         public void run() {
             start();
             try {
-                keepsWhatWasAcknowledged();
+                keepsAcknowledgedEntries();
             } finally {
                 stop();
             }
         }
     }
 
-    /** The story of X6: a bookie is partitioned off while the others are fenced, the writer goes on, the partition heals. */
-    private static void keepsWhatWasAcknowledged() {
+    /**
+     * One bookie misses the fencing request while the others are fenced, and then receives a delayed add from the old
+     * writer. If that add is acknowledged, the closed ledger must contain it (X6).
+     */
+    private static void keepsAcknowledgedEntries() {
         try (ClientSession writing = session(ClientConfig.DEFAULT);
                 ClientSession recovering = session(ClientConfig.DEFAULT)) {
             LedgerWriter writer = create(writing, THREE);
             List<BookieRelay> members = members(writer);
-            append(writer, 0, 1); // all have heard of the ledger: none will look at its record again
+            // After this add all bookies know the ledger, so none of them reads its metadata again.
+            append(writer, 0, 1);
             Match add =
                     Match.requests().of(Operation.ADD).ledger(writer.ledger()).normal();
-            Held toFirst = members.get(0).hold(add);
-            Rule second = members.get(1).watch(answers(writer, Operation.ADD).entry(1));
-            Held toThird = members.get(2).hold(add);
+            HoldRule toFirst = members.get(0).hold(add);
+            Rule second = members.get(1).watch(responses(writer, Operation.ADD).entry(1));
+            HoldRule toThird = members.get(2).hold(add);
             CompletableFuture<Long> append = writer.append(RelayPayloads.of(1, PAYLOAD));
             second.await(1);
             toFirst.await(1);
             toThird.await(1);
 
             members.get(2).drop(requests(writer, Operation.READ).entry(-1).fencing());
-            Held late = members.get(1).hold(answers(writer, Operation.READ).entry(1));
+            HoldRule late =
+                    members.get(1).hold(responses(writer, Operation.READ).entry(1));
             try (LedgerReader closed = recover(recovering, writer.ledger())) {
                 toThird.release();
                 boolean acknowledged = succeeds(append);
 
                 assertThat(!acknowledged || closed.lastAddConfirmed() >= 1)
-                        .as("the closed ledger has what was acknowledged")
+                        .as("the closed ledger contains every acknowledged entry")
                         .isTrue();
             } finally {
                 toFirst.drop();
@@ -151,33 +158,36 @@ final class LessonsTest {
         }
     }
 
-    // ---- RG-05: Recovery waited for the slowest replier of a write set although enough others had answered.
+    // ---- RG-05: Recovery must not wait for the slowest bookie of a write set once enough others have responded.
 
     @Test
-    void rg05_aSlowLastReplierInEveryWriteSetDoesNotHoldUpRecovery() {
-        recoversWithout(1);
+    void rg05_oneSlowBookiePerWriteSetDoesNotDelayRecovery() {
+        recoversWithSlowBookies(1);
     }
 
-    /** The switch: one more replier of each write set is late, and the others are too few to decide anything. */
+    /**
+     * Negative control: a second bookie of each write set is also slow, which leaves too few responses for a decision.
+     */
     @Test
-    void rg05_twoSlowRepliersInEveryWriteSetDo() {
-        assertThatThrownBy(() -> recoversWithout(2))
+    void rg05_twoSlowBookiesPerWriteSetDelayRecovery() {
+        assertThatThrownBy(() -> recoversWithSlowBookies(2))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("in time");
     }
 
-    private static void recoversWithout(int lastRepliers) {
+    private static void recoversWithSlowBookies(int slowPerWriteSet) {
         int entries = 40;
         try (ClientSession session = session(ClientConfig.DEFAULT)) {
             LedgerWriter writer = create(session, new Replication(4, 3, 2));
             List<BookieRelay> members = members(writer);
             append(writer, 0, entries);
             for (int slot = 0; slot < 4; slot++) {
-                int mine = slot;
-                members.get(slot).hold(answers(writer, Operation.READ).fencing().and(passing -> {
-                    long placeInWriteSet = Math.floorMod(mine - passing.entry(), 4L);
-                    return passing.entry() >= 0 && placeInWriteSet < 3 && placeInWriteSet >= 3 - lastRepliers;
-                }));
+                int bookieSlot = slot;
+                members.get(slot)
+                        .hold(responses(writer, Operation.READ).fencing().and(info -> {
+                            long indexInWriteSet = Math.floorMod(bookieSlot - info.entry(), 4L);
+                            return info.entry() >= 0 && indexInWriteSet < 3 && indexInWriteSet >= 3 - slowPerWriteSet;
+                        }));
             }
 
             CompletableFuture<LedgerReader> recovery =
@@ -192,7 +202,7 @@ final class LessonsTest {
         }
     }
 
-    // ---- RG-12: A wire version lost the flag of recovery adds, and recovery could not write to a fenced ledger.
+    // ---- RG-12: If a protocol version loses the recovery flag of adds, recovery cannot write to a fenced ledger.
 
     @ParameterizedTest
     @EnumSource
@@ -200,11 +210,11 @@ final class LessonsTest {
         replicatesTheLastEntry(wire, UnaryOperator.identity());
     }
 
-    /** The switch: the relay takes the flag of recovery adds away. */
+    /** Negative control: the relay clears the recovery flag of adds. */
     @ParameterizedTest
     @EnumSource
     void rg12_withoutItsFlagRecoveryCannotWriteToFencedBookies(Wire wire) {
-        assertThatThrownBy(() -> replicatesTheLastEntry(wire, LessonsTest::withoutRecoveryFlag))
+        assertThatThrownBy(() -> replicatesTheLastEntry(wire, NetworkLessonsTest::withoutRecoveryFlag))
                 .isInstanceOf(LedgerException.RecoveryUndecided.class)
                 .hasMessageContaining("FENCED");
     }
@@ -215,9 +225,10 @@ final class LessonsTest {
             LedgerWriter writer = create(session, THREE);
             List<BookieRelay> members = members(writer);
             append(writer, 0, 10);
-            Rule first = members.get(0).watch(answers(writer, Operation.ADD).entry(10));
-            Held second = members.get(1).hold(requests(writer, Operation.ADD).entry(10));
-            Held third = members.get(2).hold(requests(writer, Operation.ADD).entry(10));
+            Rule first = members.get(0).watch(responses(writer, Operation.ADD).entry(10));
+            HoldRule second =
+                    members.get(1).hold(requests(writer, Operation.ADD).entry(10));
+            HoldRule third = members.get(2).hold(requests(writer, Operation.ADD).entry(10));
             CompletableFuture<Long> last = writer.append(RelayPayloads.of(10, PAYLOAD));
             first.await(1);
             second.await(1);
@@ -232,7 +243,7 @@ final class LessonsTest {
 
             try (LedgerReader closed = recover(session, writer.ledger())) {
                 assertThat(closed.lastAddConfirmed()).isEqualTo(10);
-                assertThat(flagged.stream().mapToLong(Rule::met).sum()).isPositive();
+                assertThat(flagged.stream().mapToLong(Rule::matchCount).sum()).isPositive();
                 for (BookieId bookie : closed.metadata().lastFragment().bookies()) {
                     try (CopyReader copies = new CopyReader(
                             session.transport(), session.loops().loops().all().get(0), address(bookie))) {
@@ -254,20 +265,20 @@ final class LessonsTest {
         return add.tag().v3() ? WireV3.encode(plain, ALLOCATOR) : WireV2.encode(plain, ALLOCATOR);
     }
 
-    // ---- RG-17: A batch read hung on an answer that was shorter than expected.
+    // ---- RG-17: A batch read must not hang on a response that is shorter than expected.
 
-    /** What may come in place of an answer to a batch read. */
-    enum OddBatch {
+    /** Ways to corrupt the response to a batch read. */
+    enum BatchCorruption {
         TRUNCATED {
             @Override
-            ByteBuf of(ByteBuf answer) {
-                return answer.writerIndex(answer.writerIndex() - 5);
+            ByteBuf of(ByteBuf response) {
+                return response.writerIndex(response.writerIndex() - 5);
             }
         },
         EMPTY {
             @Override
-            ByteBuf of(ByteBuf answer) {
-                var decoded = (Response.StridedRead) new ResponseDecoder(true).decode(answer);
+            ByteBuf of(ByteBuf response) {
+                var decoded = (Response.StridedRead) new ResponseDecoder(true).decode(response);
                 decoded.release();
                 return WireV3.encode(
                         new Response.StridedRead(
@@ -282,49 +293,53 @@ final class LessonsTest {
         },
         WITHOUT_ITS_MESSAGE {
             @Override
-            ByteBuf of(ByteBuf answer) {
-                int header = answer.getByte(answer.readerIndex() + 1);
-                return answer.writerIndex(answer.readerIndex() + 2 + header + 2); // header and status
+            ByteBuf of(ByteBuf response) {
+                int header = response.getByte(response.readerIndex() + 1);
+                // Keeps only the header and the status.
+                return response.writerIndex(response.readerIndex() + 2 + header + 2);
             }
         },
         OVERSIZE {
             @Override
-            ByteBuf of(ByteBuf answer) {
+            ByteBuf of(ByteBuf response) {
                 int size = ClientConfig.DEFAULT.frameSizeMax().intBytes() + 1;
-                ByteBuf large = ALLOCATOR.buffer(size).writeBytes(answer);
-                answer.release();
+                ByteBuf large = ALLOCATOR.buffer(size).writeBytes(response);
+                response.release();
                 return large.writeZero(size - large.readableBytes());
             }
         };
 
-        /** What comes instead of {@code answer}, a frame without its length; takes it over. */
-        abstract ByteBuf of(ByteBuf answer);
+        /**
+         * Returns the corrupted form of {@code response}, a frame without its length prefix. Takes ownership of the
+         * buffer.
+         */
+        abstract ByteBuf of(ByteBuf response);
     }
 
     @ParameterizedTest
     @EnumSource
-    void rg17_anOddAnswerToABatchReadIsOvercome(OddBatch odd) {
-        readsInBatches(odd, 1);
+    void rg17_aBatchReadSucceedsDespiteOneBookiesMalformedResponses(BatchCorruption corruption) {
+        readsInBatches(corruption, 1);
     }
 
-    /** The switch: no bookie gives a better answer, not even to a read of one entry. */
+    /** Negative control: all bookies corrupt their batch responses, and responses to single-entry reads are dropped. */
     @ParameterizedTest
     @EnumSource
-    void rg17_whereEveryAnswerIsOddTheReadFailsInsteadOfHanging(OddBatch odd) {
-        assertThatThrownBy(() -> readsInBatches(odd, 3)).hasMessageContaining("read");
+    void rg17_aReadFailsInsteadOfHangingIfEveryResponseIsMalformed(BatchCorruption corruption) {
+        assertThatThrownBy(() -> readsInBatches(corruption, 3)).hasMessageContaining("read");
     }
 
-    private static void readsInBatches(OddBatch odd, int liars) {
+    private static void readsInBatches(BatchCorruption corruption, int faultyBookies) {
         int entries = 200;
         try (ClientSession session = session(ClientSession.config(Wire.V2, Duration.ofSeconds(2)))) {
             LedgerWriter writer = create(session, THREE);
             append(writer, 0, entries);
             Awaiting.real(writer.close());
-            List<Rule> lies = new ArrayList<>();
-            for (BookieRelay liar : askedFirst(session, writer).subList(0, liars)) {
-                lies.add(liar.change(answers(writer, Operation.STRIDED_READ), odd::of));
-                if (liars == 3) {
-                    liar.drop(answers(writer, Operation.READ));
+            List<Rule> corruptions = new ArrayList<>();
+            for (BookieRelay faulty : inReadOrder(session, writer).subList(0, faultyBookies)) {
+                corruptions.add(faulty.change(responses(writer, Operation.STRIDED_READ), corruption::of));
+                if (faultyBookies == 3) {
+                    faulty.drop(responses(writer, Operation.READ));
                 }
             }
 
@@ -333,30 +348,30 @@ final class LessonsTest {
                     verify(reader, first, first + 19);
                 }
             }
-            assertThat(lies.stream().mapToLong(Rule::met).sum()).isPositive();
+            assertThat(corruptions.stream().mapToLong(Rule::matchCount).sum()).isPositive();
         }
     }
 
-    /** The relays of the ledger's bookies, the one that is asked first before the others. */
-    private static List<BookieRelay> askedFirst(ClientSession session, LedgerWriter writer) {
-        Map<BookieRelay, Rule> asked = new LinkedHashMap<>();
-        members(writer).forEach(relay -> asked.put(relay, relay.watch(requests(writer, Operation.STRIDED_READ))));
+    /** Returns the relays of the ledger's bookies, starting with the bookie that readers prefer. */
+    private static List<BookieRelay> inReadOrder(ClientSession session, LedgerWriter writer) {
+        Map<BookieRelay, Rule> reads = new LinkedHashMap<>();
+        members(writer).forEach(relay -> reads.put(relay, relay.watch(requests(writer, Operation.STRIDED_READ))));
         try (LedgerReader reader = Awaiting.real(session.client().open(writer.ledger(), OpenOptions.DEFAULT))) {
             verify(reader, 0, 19);
         }
-        List<BookieRelay> order = new ArrayList<>(asked.keySet());
-        order.sort(Comparator.comparing(relay -> -asked.get(relay).met()));
+        List<BookieRelay> order = new ArrayList<>(reads.keySet());
+        order.sort(Comparator.comparing(relay -> -reads.get(relay).matchCount()));
         return order;
     }
 
-    // ---- RG-19: Answers lost on the network were taken for a "no", and an entry that was there was reported missing.
+    // ---- RG-19: A lost response must not be treated as "no such entry", or an existing entry is reported missing.
 
     @Test
     void rg19_underLossAndResetsNothingIsReportedMissing() {
         readsThroughLoss(false);
     }
 
-    /** The switch: the network answers "no such entry" where it had lost the answer. */
+    /** Negative control: the relay replaces some responses with "no such entry". */
     @Test
     void rg19_lossThatCountsAsAbsenceLosesEntries() {
         assertThatThrownBy(() -> readsThroughLoss(true)).isInstanceOf(LedgerException.DataLost.class);
@@ -365,36 +380,36 @@ final class LessonsTest {
     private static void readsThroughLoss(boolean asAbsence) {
         int entries = 500;
         int chunk = 10;
-        ClientConfig impatient = ClientSession.config(Wire.V2, Duration.ofMillis(200));
+        ClientConfig shortTimeouts = ClientSession.config(Wire.V2, Duration.ofMillis(200));
         try (ClientSession writing = session(ClientConfig.DEFAULT);
-                ClientSession reading = session(impatient)) {
+                ClientSession reading = session(shortTimeouts)) {
             LedgerWriter writer = create(writing, THREE);
             append(writer, 0, entries);
             Awaiting.real(writer.close());
-            List<Rule> trouble = new ArrayList<>();
+            List<Rule> faults = new ArrayList<>();
             long seed = 19;
             for (BookieRelay member : members(writer)) {
-                Match answers = Match.answers().ledger(writer.ledger());
+                Match responses = Match.responses().ledger(writer.ledger());
                 if (asAbsence) {
-                    trouble.add(
-                            member.change(answers.and(passing -> passing.entry() % 50 == 0), LessonsTest::noSuchEntry));
+                    faults.add(member.change(
+                            responses.and(info -> info.entry() % 50 == 0), NetworkLessonsTest::noSuchEntry));
                 }
-                trouble.add(member.lose(Match.requests().ledger(writer.ledger()), 0.2, seed++));
-                trouble.add(member.lose(answers, 0.2, seed++));
-                trouble.add(member.resetSome(Match.requests().ledger(writer.ledger()), 0.02, seed++));
+                faults.add(member.dropRandomly(Match.requests().ledger(writer.ledger()), 0.2, seed++));
+                faults.add(member.dropRandomly(responses, 0.2, seed++));
+                faults.add(member.resetRandomly(Match.requests().ledger(writer.ledger()), 0.02, seed++));
             }
 
             try (LedgerReader reader = Awaiting.real(reading.client().open(writer.ledger(), OpenOptions.DEFAULT))) {
                 for (int first = 0; first < entries; first += chunk) {
-                    verifyStubbornly(reader, first, first + chunk - 1);
+                    verifyWithRetries(reader, first, first + chunk - 1);
                 }
             }
-            assertThat(trouble.stream().mapToLong(Rule::met).sum()).isGreaterThan(entries / chunk);
+            assertThat(faults.stream().mapToLong(Rule::matchCount).sum()).isGreaterThan(entries / chunk);
         }
     }
 
-    /** Reads again as long as the client says that a retry helps. */
-    private static void verifyStubbornly(LedgerReader reader, int first, int last) {
+    /** Verifies a range of entries, and retries reads that fail with the advice to retry. */
+    private static void verifyWithRetries(LedgerReader reader, int first, int last) {
         for (int attempt = 0; ; attempt++) {
             try {
                 verify(reader, first, last);
@@ -408,32 +423,35 @@ final class LessonsTest {
 
     private static ByteBuf noSuchEntry(ByteBuf frame) {
         boolean v3 = frame.getUnsignedByte(frame.readerIndex()) > 7;
-        Response answer = new ResponseDecoder(v3).decode(frame);
-        answer.release();
-        Response absent = answer instanceof Response.StridedRead strided
+        Response response = new ResponseDecoder(v3).decode(frame);
+        response.release();
+        Response absent = response instanceof Response.StridedRead strided
                 ? Response.StridedRead.failed(
                         strided.tag(), Status.NO_SUCH_ENTRY, strided.ledgerId(), strided.firstEntry())
                 : Response.Read.failed(
-                        answer.tag(), Status.NO_SUCH_ENTRY, answer.ledgerId(), ((Response.Read) answer).entryId());
+                        response.tag(),
+                        Status.NO_SUCH_ENTRY,
+                        response.ledgerId(),
+                        ((Response.Read) response).entryId());
         return v3 ? WireV3.encode(absent, ALLOCATOR) : WireV2.encode(absent, ALLOCATOR);
     }
 
-    // ---- RG-20: A long poll on a fenced ledger returned at once, again and again.
+    // ---- RG-20: Long polls on a fenced ledger must not return immediately and make the reader spin.
 
     @Test
     void rg20_aTailOfAFencedLedgerThatIsNotClosedWaitsInsteadOfSpinning() {
-        waitsAtTheFence(false);
+        pollsAFencedLedger(false);
     }
 
-    /** The switch: the relay makes bookies answer every long poll at once. */
+    /** Negative control: the relay sets the timeout of each long poll to zero, so bookies respond immediately. */
     @Test
-    void rg20_bookiesThatAnswerAtOnceAreAskedMoreOften() {
-        assertThatThrownBy(() -> waitsAtTheFence(true))
+    void rg20_bookiesThatRespondImmediatelyArePolledMoreOften() {
+        assertThatThrownBy(() -> pollsAFencedLedger(true))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("long polls");
     }
 
-    private static void waitsAtTheFence(boolean answeredAtOnce) {
+    private static void pollsAFencedLedger(boolean respondImmediately) {
         int seconds = 4;
         try (ClientSession session = session(ClientConfig.DEFAULT);
                 ClientSession tailing = session(ClientConfig.DEFAULT)) {
@@ -441,20 +459,21 @@ final class LessonsTest {
             append(writer, 0, 3);
             try (LedgerReader tail = Awaiting.real(tailing.client().open(writer.ledger(), OpenOptions.DEFAULT))) {
                 List<Rule> polls = new ArrayList<>();
-                List<Held> fences = new ArrayList<>();
+                List<HoldRule> fences = new ArrayList<>();
                 for (BookieRelay member : members(writer)) {
                     Match poll =
-                            requests(writer, Operation.READ).normal().entry(-1).and(Passing::v3);
+                            requests(writer, Operation.READ).normal().entry(-1).and(FrameInfo::v3);
                     polls.add(member.watch(poll));
                     fences.add(member.hold(
-                            answers(writer, Operation.READ).fencing().entries(0, Long.MAX_VALUE)));
-                    if (answeredAtOnce) {
-                        member.change(poll, LessonsTest::withoutPatience);
+                            responses(writer, Operation.READ).fencing().entries(0, Long.MAX_VALUE)));
+                    if (respondImmediately) {
+                        member.change(poll, NetworkLessonsTest::withZeroTimeout);
                     }
                 }
                 CompletableFuture<LedgerReader> recovery =
                         session.client().openAndRecover(writer.ledger(), OpenOptions.DEFAULT);
-                fences.forEach(held -> held.await(1)); // all are fenced, nothing is decided
+                // Every bookie is now fenced, but recovery cannot finish while the responses are held.
+                fences.forEach(held -> held.await(1));
                 assertThat(Awaiting.real(session.client().metadata(writer.ledger()))
                                 .state())
                         .isEqualTo(LedgerState.IN_RECOVERY);
@@ -462,32 +481,32 @@ final class LessonsTest {
                 LedgerReader.Poll nothing = Awaiting.real(tail.poll(3, Duration.ofSeconds(seconds)));
                 assertThat(nothing.entry()).isNull();
                 assertThat(nothing.closed()).isFalse();
-                assertThat(polls.stream().mapToLong(Rule::met).sum())
+                assertThat(polls.stream().mapToLong(Rule::matchCount).sum())
                         .as("long polls in %s s", seconds)
                         .isBetween(1L, 2L * seconds);
 
-                fences.forEach(Held::release);
+                fences.forEach(HoldRule::release);
                 Awaiting.real(recovery).close();
             }
         }
     }
 
-    private static ByteBuf withoutPatience(ByteBuf frame) {
+    private static ByteBuf withZeroTimeout(ByteBuf frame) {
         Request.Read poll = (Request.Read) new RequestDecoder().decode(frame);
         return WireV3.encode(Request.Read.poll(poll.tag(), poll.ledgerId(), poll.previousLac(), 0), ALLOCATOR);
     }
 
-    // ---- RG-22: A connection whose other side was gone was kept for a quarter of an hour.
+    // ---- RG-22: A half-open connection must be detected in seconds, not after the TCP timeout of 15 minutes.
 
     @Test
-    void rg22_aConnectionWhoseOtherSideIsGoneIsNoticedWithinTenSeconds() {
-        comesBack(BookieRelay::freeze);
+    void rg22_aHalfOpenConnectionIsDetectedWithinTenSeconds() {
+        readsResumeAfter(BookieRelay::freeze);
     }
 
-    /** The switch: new connections are as dead as the old one. */
+    /** Negative control: new connections lose all traffic too. */
     @Test
-    void rg22_aBookieThatIsGoneStaysGone() {
-        assertThatThrownBy(() -> comesBack(relay -> {
+    void rg22_readsKeepFailingWhileTheBookieIsUnreachable() {
+        assertThatThrownBy(() -> readsResumeAfter(relay -> {
                     relay.silence(Direction.TO_BOOKIE);
                     relay.silence(Direction.TO_CLIENT);
                 }))
@@ -495,43 +514,43 @@ final class LessonsTest {
                 .hasMessageContaining("noticed");
     }
 
-    private static void comesBack(Consumer<BookieRelay> trouble) {
+    private static void readsResumeAfter(Consumer<BookieRelay> faults) {
         try (ClientSession session = session(ClientConfig.DEFAULT)) {
             LedgerWriter writer = create(session, new Replication(1, 1, 1));
             append(writer, 0, 10);
             Awaiting.real(writer.close());
             try (LedgerReader reader = Awaiting.real(session.client().open(writer.ledger(), OpenOptions.DEFAULT))) {
                 verify(reader, 0, 9);
-                trouble.accept(members(writer).get(0));
+                faults.accept(members(writer).get(0));
 
                 long deadline = System.nanoTime() + Duration.ofSeconds(10).toNanos();
-                boolean back = false;
-                while (!back && System.nanoTime() < deadline) {
+                boolean resumed = false;
+                while (!resumed && System.nanoTime() < deadline) {
                     try {
                         verify(reader, 0, 9);
-                        back = true;
+                        resumed = true;
                     } catch (LedgerException.ReadFailed unanswered) {
                         assertThat(unanswered.advice()).isEqualTo(Advice.RETRY);
                     }
                 }
-                assertThat(back).as("noticed within ten seconds").isTrue();
+                assertThat(resumed).as("noticed within ten seconds").isTrue();
             }
         }
     }
 
-    // ---- parts
+    // ---- helpers
 
     private static ClientSession session(ClientConfig config) {
-        Map<HostPort, HostPort> detours = new LinkedHashMap<>();
-        relays.forEach(relay -> detours.put(relay.bookie(), relay.address()));
-        return ClientSession.open(cluster.uri(), config, detours);
+        Map<HostPort, HostPort> routes = new LinkedHashMap<>();
+        relays.forEach(relay -> routes.put(relay.bookie(), relay.address()));
+        return ClientSession.open(cluster.uri(), config, routes);
     }
 
     private static LedgerWriter create(ClientSession session, Replication replication) {
         return Awaiting.real(session.client().create(LedgerOptions.DEFAULT.withReplication(replication)));
     }
 
-    /** The relays of a new ledger's bookies, in the order of its slots. */
+    /** Returns the relays of a new ledger's bookies, in ensemble order. */
     private static List<BookieRelay> members(LedgerWriter writer) {
         return writer.metadata().lastFragment().bookies().stream()
                 .map(bookie -> relays.get(cluster.numberOf(bookie)))
@@ -546,8 +565,8 @@ final class LessonsTest {
         return Match.requests().of(operation).ledger(writer.ledger());
     }
 
-    private static Match answers(LedgerWriter writer, Operation operation) {
-        return Match.answers().of(operation).ledger(writer.ledger());
+    private static Match responses(LedgerWriter writer, Operation operation) {
+        return Match.responses().of(operation).ledger(writer.ledger());
     }
 
     private static void append(LedgerWriter writer, int first, int count) {
