@@ -58,6 +58,15 @@ public final class BookieRegistry implements AutoCloseable {
         return tracker == null ? Membership.UNKNOWN : tracker.members();
     }
 
+    /**
+     * Returns the failure of the last read if {@link #members} is empty because a different cluster has replaced this one,
+     * and otherwise null.
+     */
+    public @Nullable Exception replacement() {
+        LiveMembership tracker = liveMembership;
+        return tracker == null ? null : tracker.replacement();
+    }
+
     /** Calls {@code changed} on {@code loop} after each change of {@link #members}. Requires {@link #follow}. */
     public MetaStore.Watch watch(Runnable changed, Loop loop) {
         LiveMembership tracker = liveMembership;

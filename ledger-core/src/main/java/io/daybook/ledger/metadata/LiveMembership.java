@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import org.jspecify.annotations.Nullable;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
@@ -49,6 +50,8 @@ final class LiveMembership {
     /** The bookies that are still listed although the last read has missed them. */
     private Set<BookieId> missedOnce = Set.of();
 
+private volatile @Nullable Exception replacement;
+
     LiveMembership(MetaStore store, String root, Loop loop) {
         this.store = store;
         this.root = root;
@@ -72,7 +75,9 @@ final class LiveMembership {
         return members;
     }
 
-    MetaStore.Watch watch(Runnable changed, Loop listenerLoop) {
+    @Nullable Exception replacement() { return replacement; }
+
+MetaStore.Watch watch(Runnable changed, Loop listenerLoop) {
         Runnable listener = () -> listenerLoop.execute(changed);
         listeners.add(listener);
         return () -> listeners.remove(listener);
@@ -153,7 +158,8 @@ final class LiveMembership {
         Membership next = confirmed ? read : read.keeping(missed, members);
         missedOnce = confirmed ? Set.of() : missed;
         publish(next);
-        first.complete(next);
+replacement = null;
+first.complete(next);
         if (!confirmed) {
             refreshes.trigger();
         }
@@ -165,7 +171,8 @@ final class LiveMembership {
         }
         // If another cluster has replaced this one, the listed addresses may hold other ledgers under the same ids.
         boolean replaced = store instanceof SameClusterStore same && same.replaced();
-        publish(replaced ? Membership.UNKNOWN : members.asStale());
+        replacement = replaced ? failure : null;
+publish(replaced ? Membership.UNKNOWN : members.asStale());
         first.completeExceptionally(failure);
         return loop.completed(null);
     }

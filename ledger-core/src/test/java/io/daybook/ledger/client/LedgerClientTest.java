@@ -285,7 +285,10 @@ final class LedgerClientTest {
         members.subList(0, 2).forEach(killed -> cluster.kill(killed.toString()));
 
         assertThat(await(large)).isZero();
-        assertThat(writer.metadata().lastFragment().bookies()).doesNotContain(members.get(0));
+        // There is one spare bookie. It replaces whichever of the two killed bookies fails first.
+List<BookieId> after = writer.metadata().lastFragment().bookies();
+assertThat(after).filteredOn(bookie -> !members.contains(bookie)).hasSize(1);
+assertThat(after.get(2)).isEqualTo(members.get(2));
     }
 
     @Test
