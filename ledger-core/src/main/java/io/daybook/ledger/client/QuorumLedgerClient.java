@@ -105,11 +105,12 @@ final class QuorumLedgerClient implements LedgerClient {
         Loop first = options.loop() != null ? options.loop() : loops.all().get(0);
         return runOn(first, (ClientLoop clientLoop, Promise<LedgerWriter> result) -> {
             Exception replacement = registry.replacement();
-if (replacement != null) {
-// The list of bookies is empty then, but starting more bookies would not help.
-throw new LedgerException.MetadataFailed(Outcome.NOT_APPLIED, "no ledger was created: " + replacement.getMessage(), replacement);
-}
-Choice choice = clientLoop.newEnsemble(options.replication());
+            if (replacement != null) {
+                // The list of bookies is empty then, but starting more bookies would not help.
+                throw new LedgerException.MetadataFailed(
+                        Outcome.NOT_APPLIED, "no ledger was created: " + replacement.getMessage(), replacement);
+            }
+            Choice choice = clientLoop.newEnsemble(options.replication());
             if (!choice.complete()) {
                 result.completeExceptionally(new LedgerException.NotEnoughBookies(
                         Outcome.NOT_APPLIED,

@@ -1,6 +1,5 @@
 package io.daybook.ledger.metadata;
 
-import org.jspecify.annotations.Nullable;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
@@ -17,6 +16,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,7 +50,7 @@ final class LiveMembership {
     /** The bookies that are still listed although the last read has missed them. */
     private Set<BookieId> missedOnce = Set.of();
 
-private volatile @Nullable Exception replacement;
+    private volatile @Nullable Exception replacement;
 
     LiveMembership(MetaStore store, String root, Loop loop) {
         this.store = store;
@@ -75,9 +75,12 @@ private volatile @Nullable Exception replacement;
         return members;
     }
 
-    @Nullable Exception replacement() { return replacement; }
+    @Nullable
+    Exception replacement() {
+        return replacement;
+    }
 
-MetaStore.Watch watch(Runnable changed, Loop listenerLoop) {
+    MetaStore.Watch watch(Runnable changed, Loop listenerLoop) {
         Runnable listener = () -> listenerLoop.execute(changed);
         listeners.add(listener);
         return () -> listeners.remove(listener);
@@ -158,8 +161,8 @@ MetaStore.Watch watch(Runnable changed, Loop listenerLoop) {
         Membership next = confirmed ? read : read.keeping(missed, members);
         missedOnce = confirmed ? Set.of() : missed;
         publish(next);
-replacement = null;
-first.complete(next);
+        replacement = null;
+        first.complete(next);
         if (!confirmed) {
             refreshes.trigger();
         }
@@ -172,7 +175,7 @@ first.complete(next);
         // If another cluster has replaced this one, the listed addresses may hold other ledgers under the same ids.
         boolean replaced = store instanceof SameClusterStore same && same.replaced();
         replacement = replaced ? failure : null;
-publish(replaced ? Membership.UNKNOWN : members.asStale());
+        publish(replaced ? Membership.UNKNOWN : members.asStale());
         first.completeExceptionally(failure);
         return loop.completed(null);
     }

@@ -286,9 +286,9 @@ final class LedgerClientTest {
 
         assertThat(await(large)).isZero();
         // There is one spare bookie. It replaces whichever of the two killed bookies fails first.
-List<BookieId> after = writer.metadata().lastFragment().bookies();
-assertThat(after).filteredOn(bookie -> !members.contains(bookie)).hasSize(1);
-assertThat(after.get(2)).isEqualTo(members.get(2));
+        List<BookieId> after = writer.metadata().lastFragment().bookies();
+        assertThat(after).filteredOn(bookie -> !members.contains(bookie)).hasSize(1);
+        assertThat(after.get(2)).isEqualTo(members.get(2));
     }
 
     @Test

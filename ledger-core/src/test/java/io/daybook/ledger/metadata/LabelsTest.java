@@ -27,8 +27,8 @@ final class LabelsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "Zone=a|'Zone=a' is no label",
-                "zone=a,,rack=b|'' is no label",
+                "Zone=a|'Zone=a' is not a valid label",
+                "zone=a,,rack=b|'' is not a valid label",
                 "zone=|the value of label 'zone'",
                 "zone=a b|the value of label 'zone'",
                 "rack|label 'rack' needs a value, such as rack=1",
