@@ -17,7 +17,6 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
-    <nullaway.level>OFF</nullaway.level>
   </properties>
 
   <dependencies>

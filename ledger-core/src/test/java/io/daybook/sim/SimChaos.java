@@ -77,7 +77,7 @@ public final class SimChaos {
 
     private void strike(Trouble kind, SimNode node) {
         SimNode other = victim();
-        details.restart(random.nextLong());
+        details.reseed(random.nextLong());
         if (!world.happens("strike")) {
             return;
         }

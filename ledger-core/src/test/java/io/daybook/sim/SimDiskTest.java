@@ -225,7 +225,7 @@ final class SimDiskTest extends DiskContract {
         DiskFile file = create("a");
         on(() -> file.write(0, sectors('a', 4)));
 
-        disk.ruin(path("a"), 600);
+        disk.makeUnreadable(path("a"), 600);
 
         for (int i = 0; i < 2; i++) {
             assertThatThrownBy(() -> read(file, 0, 2048)).hasMessageContaining("Input/output error");
@@ -239,7 +239,7 @@ final class SimDiskTest extends DiskContract {
     void rotFlipsOneBit() {
         write("a", "x");
 
-        disk.rot(path("a"), 0);
+        disk.flipBit(path("a"), 0);
 
         assertThat(Integer.bitCount(disk.content(path("a"))[0] ^ 'x')).isOne();
     }

@@ -26,7 +26,7 @@ final class SimQueueTest {
                     queue.add(event);
                 }
             }
-            expected.sort(Comparator.<SimEvent>comparingLong(event -> event.at).thenComparingLong(event -> event.tie));
+            expected.sort(Comparator.<SimEvent>comparingLong(event -> event.at).thenComparingLong(event -> event.tieBreaker));
 
             assertThat(queue.foreground()).isEqualTo((int)
                     expected.stream().filter(event -> !event.background).count());
@@ -47,7 +47,7 @@ final class SimQueueTest {
             void fire() {}
         };
         event.at = at;
-        event.tie = tie;
+        event.tieBreaker = tie;
         event.background = background;
         return event;
     }

@@ -18,15 +18,10 @@ final class SimRunnerTest {
     private final SimRunner runner =
             new SimRunner(SystemClock.INSTANCE, new PrintStream(written, true, StandardCharsets.UTF_8));
 
-    private enum Mark {
-        TIMER
-    }
-
     /** Fails for every seed that ends in 3. */
     private static final Consumer<SimWorld> UNLUCKY = world -> {
         SimLoop loop = world.node("n1").loop("loop-0");
         loop.schedule(1_000, () -> {
-            world.mark(Mark.TIMER);
             if (world.seed() % 10 == 3) {
                 throw new IllegalStateException("an unlucky seed");
             }
@@ -36,11 +31,10 @@ final class SimRunnerTest {
 
     @Test
     void namesTheSeedsThatFailAndHowToReplayThem() {
-        SimRunner.Summary summary = runner.run(scenario(UNLUCKY), 1, 20, Options.USUAL);
+        SimRunner.Summary summary = runner.run(scenario(UNLUCKY), 1, 20, Options.DEFAULT);
 
         assertThat(summary.failedSeeds()).containsExactly(3L, 13L);
         assertThat(summary.runs()).isEqualTo(20);
-        assertThat(summary.reached()).containsEntry("Mark.TIMER", 20L);
         assertThat(summary.passed()).isFalse();
         assertThat(text())
                 .contains("seed 3 failed", "an unlucky seed", "./daybook simulate --scenario 'test' --seed 13");
@@ -48,7 +42,7 @@ final class SimRunnerTest {
 
     @Test
     void stopsAfterTenFailures() {
-        SimRunner.Summary summary = runner.run(scenario(UNLUCKY), 0, 100_000, Options.USUAL);
+        SimRunner.Summary summary = runner.run(scenario(UNLUCKY), 0, 100_000, Options.DEFAULT);
 
         assertThat(summary.failedSeeds()).hasSize(10);
         assertThat(summary.runs()).isEqualTo(94);
@@ -56,7 +50,7 @@ final class SimRunnerTest {
 
     @Test
     void replaysAFailureWithItsLastEvents() {
-        ScenarioResult result = runner.replay(scenario(UNLUCKY), 13, Options.USUAL);
+        ScenarioResult result = runner.replay(scenario(UNLUCKY), 13, Options.DEFAULT);
 
         assertThat(result.passed()).isFalse();
         assertThat(text()).contains("n1/loop-0", "timer", "seed 13 FAILED", "an unlucky seed", "trace hash");
@@ -64,7 +58,7 @@ final class SimRunnerTest {
 
     @Test
     void replaysASuccessInOneLine() {
-        assertThat(runner.replay(scenario(UNLUCKY), 12, Options.USUAL).passed()).isTrue();
+        assertThat(runner.replay(scenario(UNLUCKY), 12, Options.DEFAULT).passed()).isTrue();
 
         assertThat(text().lines()).singleElement().asString().contains("seed 12 passed");
     }
@@ -74,9 +68,9 @@ final class SimRunnerTest {
         long[] runs = new long[1];
         Scenario moody = scenario(world -> world.note("moody", "run", runs[0]++, 0));
 
-        assertThatThrownBy(() -> runner.replay(moody, 5, Options.USUAL))
+        assertThatThrownBy(() -> runner.replay(moody, 5, Options.DEFAULT))
                 .isInstanceOf(SimFailure.class)
-                .hasMessageContaining("did not repeat itself");
+                .hasMessageContaining("is not deterministic");
     }
 
     @Test
@@ -94,7 +88,7 @@ final class SimRunnerTest {
                     }
                     world.runFor(Duration.ofSeconds(1));
                 })
-                .run(1, Options.USUAL);
+                .run(1, Options.DEFAULT);
 
         assertThat(result.failure()).hasMessageContaining("the counter passed 3");
         assertThat(result.virtualNanos()).isBetween(3_000_000L, 4_000_000L);
@@ -105,13 +99,12 @@ final class SimRunnerTest {
         SimRunner two = new SimRunner(
                 SystemClock.INSTANCE, new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8), 3);
 
-        SimRunner.Summary one = runner.run(scenario(UNLUCKY), 0, 2_000, Options.USUAL);
-        SimRunner.Summary many = two.run(scenario(UNLUCKY), 0, 2_000, Options.USUAL);
+        SimRunner.Summary one = runner.run(scenario(UNLUCKY), 0, 2_000, Options.DEFAULT);
+        SimRunner.Summary many = two.run(scenario(UNLUCKY), 0, 2_000, Options.DEFAULT);
 
         assertThat(many.hash()).isEqualTo(one.hash());
         assertThat(many.failedSeeds()).isEqualTo(one.failedSeeds());
         assertThat(many.events()).isEqualTo(one.events());
-        assertThat(many.reached()).isEqualTo(one.reached());
     }
 
     @Test
@@ -127,14 +120,14 @@ final class SimRunnerTest {
                     }
                 });
 
-        runner.run(fragile, 1, 1, Options.USUAL);
+        runner.run(fragile, 1, 1, Options.DEFAULT);
         assertThat(text()).contains("breaks I5 with 2 of its 40 decisions", "--replay 'test/1/thing:7,23'");
         assertThat(SimReplay.parse("test/1/thing:7,23")
-                        .run(fragile, Options.USUAL)
+                        .run(fragile, Options.DEFAULT)
                         .invariant())
                 .isEqualTo("I5");
         assertThat(SimReplay.parse("test/1/thing:7+other:1")
-                        .run(fragile, Options.USUAL)
+                        .run(fragile, Options.DEFAULT)
                         .passed())
                 .isTrue();
     }
@@ -147,7 +140,7 @@ final class SimRunnerTest {
         for (String word : List.of("takeover", "takeover/x", "takeover/1/strike", "takeover/1/strike:a", "a/1/b/c")) {
             assertThatThrownBy(() -> SimReplay.parse(word))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContaining("it looks like");
+                    .hasMessageContaining("expected a form like");
         }
     }
 

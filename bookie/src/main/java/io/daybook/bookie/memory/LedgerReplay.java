@@ -18,18 +18,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the records of a journal back into the store after a stop of any kind. Doing so twice changes nothing.
+ * Replays journal records into an entry store after a restart. The replay is idempotent.
  *
- * <p>Records are collected per ledger's loop and handed over in batches, since what concerns a ledger happens on its loop. When the store
- * has no room, replay waits for a flush (RG-43).
+ * <p>A ledger may only be accessed on its own loop, so the records are batched per loop. When the store is full, the
+ * replay waits for a flush.
  *
- * <p><b>Threads.</b> {@link #record} and {@link #finish} are for one loop, that of the replay.
+ * <p>Thread safety: call {@link #record} and {@link #finish} only on the replay loop.
  */
 public final class LedgerReplay {
     private static final int BATCH_RECORDS_MAX = 4_096;
     private static final long BATCH_BYTES_MAX = 4 << 20;
-    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final int LAC_AT = 8;
+    private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final int LAC_OFFSET = 8;
 
     private final EntryStore store;
     private final Loops owners;
@@ -47,7 +47,12 @@ public final class LedgerReplay {
         }
     }
 
-    /** Takes one record, with its payload; null to go on at once, else after the promise, which fails if the store does. */
+    /**
+     * Adds one record and takes ownership of its payload.
+     *
+     * @return null if the caller may continue immediately; otherwise a future to wait for, which fails if the store
+     *     fails
+     */
     public @Nullable CompletableFuture<Void> record(Kind kind, long ledgerId, long entryId, ByteBuf payload) {
         Loop owner = owners.of(ledgerId);
         for (Batch batch : batches) {
@@ -60,7 +65,7 @@ public final class LedgerReplay {
         return records < BATCH_RECORDS_MAX && bytes < BATCH_BYTES_MAX ? null : finish();
     }
 
-    /** Completes when everything taken so far is in the store. */
+    /** Returns a future that completes when all records added so far are in the store. */
     public CompletableFuture<Void> finish() {
         records = 0;
         bytes = 0;
@@ -106,7 +111,7 @@ public final class LedgerReplay {
                 return;
             }
             if (!store.put(record.ledgerId, record.entryId, record.payload, batch.owner)) {
-                batch.owner.schedule(RETRY_NANOS, () -> apply(batch, applied));
+                batch.owner.schedule(RETRY_BACKOFF_NANOS, () -> apply(batch, applied));
                 return;
             }
             batch.records.remove();
@@ -130,12 +135,12 @@ public final class LedgerReplay {
     }
 
     private static long lac(byte[] packet) {
-        return ByteBuffer.wrap(packet).getLong(LAC_AT);
+        return ByteBuffer.wrap(packet).getLong(LAC_OFFSET);
     }
 
     private record Record(Kind kind, long ledgerId, long entryId, ByteBuf payload) {}
 
-    /** Records of one loop's ledgers, in order; owns their payloads. */
+    /** The ordered records for the ledgers of one loop. The batch owns their payloads. */
     private static final class Batch {
         private final Loop owner;
         private final ArrayDeque<Record> records = new ArrayDeque<>();

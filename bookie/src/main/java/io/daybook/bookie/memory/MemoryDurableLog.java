@@ -16,14 +16,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A journal in memory: groups what is appended, and after a while writes the group to its {@link Platter}, which is what a crash leaves.
+ * An in-memory journal with group commit. After a simulated sync delay, each group of records is added to the
+ * {@link DurableRecords}, which survive a crash.
  *
- * <p>For simulations only: appends come from simulated loops of one node.
+ * <p>For simulations only: the class is not thread-safe, and all calls must come from the simulated loops of one node.
  */
 public final class MemoryDurableLog implements DurableLog {
     private static final long SYNC_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
-    private final Platter platter;
+    private final DurableRecords durable;
     private final Loop journal;
     private final int queueMax;
     private final long syncNanos;
@@ -33,17 +34,20 @@ public final class MemoryDurableLog implements DurableLog {
     private @Nullable String syncFailure;
     private BookieException.@Nullable Stopped stopped;
     private boolean held;
-    private boolean crowded;
+    private boolean overloaded;
     private int syncs;
 
-    /** A journal of the node of {@code journal} that refuses more than {@code queueMax} waiting records. */
-    public MemoryDurableLog(Platter platter, Loop journal, int queueMax) {
-        this(platter, journal, queueMax, SYNC_NANOS);
+    /**
+     * Creates a journal that runs on the loop {@code journal}, and rejects appends while {@code queueMax} records are
+     * queued.
+     */
+    public MemoryDurableLog(DurableRecords durable, Loop journal, int queueMax) {
+        this(durable, journal, queueMax, SYNC_NANOS);
     }
 
-    /** The same on a disk that syncs in {@code syncNanos}. */
-    public MemoryDurableLog(Platter platter, Loop journal, int queueMax, long syncNanos) {
-        this.platter = platter;
+    /** Creates a journal whose syncs take {@code syncNanos}. */
+    public MemoryDurableLog(DurableRecords durable, Loop journal, int queueMax, long syncNanos) {
+        this.durable = durable;
         this.journal = journal;
         this.queueMax = queueMax;
         this.syncNanos = syncNanos;
@@ -62,7 +66,7 @@ public final class MemoryDurableLog implements DurableLog {
 
     @Override
     public void appendAll(ByteBuf entries, int count, Loop caller, Completion completion) {
-        OneByOne.appendAll(this, entries, count, caller, completion);
+        PerEntryOperations.appendAll(this, entries, count, caller, completion);
     }
 
     @Override
@@ -70,30 +74,30 @@ public final class MemoryDurableLog implements DurableLog {
         enqueue(new Pending(null, caller, completion));
     }
 
-    /** The next sync fails, and with it this journal (R32). */
+    /** Fails the next sync, which stops this journal permanently (R32). */
     public void failNextSync(String reason) {
         syncFailure = reason;
     }
 
-    /** Whether a sync has failed, or the next one will. */
+    /** Returns whether a sync has failed, or the next one will. */
     public boolean failed() {
         return stopped != null || syncFailure != null;
     }
 
-    /** Nothing is synced until this is called with false. */
+    /** Suspends or resumes syncing. */
     public void hold(boolean on) {
         held = on;
         if (!on && !queue.isEmpty() && !syncing) {
-            begin();
+            startSync();
         }
     }
 
-    /** Nothing more is taken, as if the queue were full, until this is called with false. */
-    public void crowded(boolean on) {
-        crowded = on;
+    /** Sets whether appends are rejected as if the queue were full. */
+    public void overloaded(boolean on) {
+        overloaded = on;
     }
 
-    /** Groups written so far. */
+    /** Returns the number of syncs so far. */
     public int syncs() {
         return syncs;
     }
@@ -101,26 +105,26 @@ public final class MemoryDurableLog implements DurableLog {
     private void enqueue(Pending pending) {
         if (stopped != null) {
             pending.completion.done(stopped);
-        } else if (crowded || queue.size() >= queueMax) {
+        } else if (overloaded || queue.size() >= queueMax) {
             pending.completion.done(new BookieException.Overloaded("the journal in memory is full; retry later"));
         } else {
             queue.add(pending);
             if (!syncing && !held) {
-                begin();
+                startSync();
             }
         }
     }
 
-    private void begin() {
+    private void startSync() {
         syncing = true;
         journal.execute(() -> {
             List<Pending> group = queue;
             queue = new ArrayList<>();
-            journal.schedule(syncNanos, () -> end(group));
+            journal.schedule(syncNanos, () -> finishSync(group));
         });
     }
 
-    private void end(List<Pending> group) {
+    private void finishSync(List<Pending> group) {
         syncing = false;
         syncs++;
         if (syncFailure != null) {
@@ -130,7 +134,7 @@ public final class MemoryDurableLog implements DurableLog {
         } else {
             for (Pending each : group) {
                 if (each.record != null) {
-                    platter.add(each.record);
+                    durable.add(each.record);
                 }
             }
         }
@@ -139,11 +143,12 @@ public final class MemoryDurableLog implements DurableLog {
             try {
                 each.caller.execute(() -> each.completion.done(failure));
             } catch (RejectedExecutionException gone) {
-                continue; // the caller's loop ended: nobody is left to be told
+                // The caller's loop has stopped, so the completion cannot be delivered.
+                continue;
             }
         }
         if (!queue.isEmpty() && !held) {
-            begin();
+            startSync();
         }
     }
 
@@ -152,37 +157,41 @@ public final class MemoryDurableLog implements DurableLog {
     /** One durable record. */
     public record Record(Kind kind, long ledgerId, long entryId, byte @Nullable [] payload) {}
 
-    /** What outlasts a crash. */
-    public static final class Platter {
+    /** The synced records, which survive a crash. */
+    public static final class DurableRecords {
         private final List<Record> records = new ArrayList<>();
-        private final Map<Long, Set<Long>> entries = new TreeMap<>(); // ids per ledger that ever were here
-        private boolean loss;
+        // The ids of all entries that were ever synced, by ledger.
+        private final Map<Long, Set<Long>> entries = new TreeMap<>();
+        private boolean hasLoss;
 
-        /** Everything synced, in order. */
+        /** Returns all synced records, in order. */
         public List<Record> records() {
             return List.copyOf(records);
         }
 
-        /** Whether an entry was synced; what was lost since counts, too. */
+        /** Returns whether an entry was ever synced, even if it has been lost since. */
         public boolean holds(long ledgerId, long entryId) {
             Set<Long> ids = entries.get(ledgerId);
             return ids != null && ids.contains(entryId);
         }
 
-        /** Loses the last {@code n} records, as no disk should; that there was a loss can be seen until it is {@link #settled}. */
+        /**
+         * Simulates data loss by dropping the last {@code n} synced records. The loss is reported until
+         * {@link #clearLoss} is called.
+         */
         public void lose(int n) {
             records.subList(Math.max(0, records.size() - n), records.size()).clear();
-            loss = true;
+            hasLoss = true;
         }
 
-        /** Whether records were lost that nobody has answered for yet. */
-        public boolean loss() {
-            return loss;
+        /** Returns whether records were lost and the bookie has not handled the loss yet. */
+        public boolean hasLoss() {
+            return hasLoss;
         }
 
-        /** All that may be concerned is suspect. */
-        public void settled() {
-            loss = false;
+        /** Clears the loss, after all ledgers that may be affected have been marked suspect. */
+        public void clearLoss() {
+            hasLoss = false;
         }
 
         private void add(Record record) {

@@ -17,39 +17,43 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store of plain maps. All of it is gone with the object, so that after a crash a new one has to be filled from the {@link
- * MemoryDurableLog.Platter}, as the real store is from the journal.
+ * An entry store that keeps everything in maps. After a simulated crash, a new store must be filled from the
+ * {@link MemoryDurableLog.DurableRecords}, just as the real store is from the journal.
  *
- * <p>Odd entries count as cached, even ones as on disk, where a read takes a turn of the loop: so both ways are walked.
+ * <p>To exercise both read paths, entries with odd ids count as cached, and entries with even ids can only be read
+ * asynchronously.
  */
 public final class MemoryEntryStore implements EntryStore {
-    private final Map<Long, Kept> ledgers = new TreeMap<>();
+    private final Map<Long, LedgerData> ledgers = new TreeMap<>();
     private final long bytesMax;
     private final TreeMap<String, String> damaged = new TreeMap<>();
     private long bytes;
-    private boolean missesAtOnce;
+    private boolean synchronousMisses;
 
-    /** A store with room for {@code bytesMax} bytes of entries. */
+    /** Creates a store that accepts {@code bytesMax} bytes of entries between flushes. */
     public MemoryEntryStore(long bytesMax) {
         this.bytesMax = bytesMax;
     }
 
-    /** Whether a read knows at once that an entry is missing, as the real store does for a ledger that it has just removed. */
-    public void missesAtOnce(boolean on) {
-        missesAtOnce = on;
+    /**
+     * Sets whether a read of a missing entry completes synchronously, as it does in the real store for a ledger that
+     * was just removed.
+     */
+    public void synchronousMisses(boolean on) {
+        synchronousMisses = on;
     }
 
     @Override
     public Promise<@Nullable StoredLedger> load(long ledgerId, Loop owner) {
         return later(owner, () -> {
-            Kept kept = ledgers.get(ledgerId);
-            return kept == null ? null : kept.described();
+            LedgerData ledgerData = ledgers.get(ledgerId);
+            return ledgerData == null ? null : ledgerData.toStoredLedger();
         });
     }
 
     @Override
     public void putState(long ledgerId, StoredLedger state, Loop owner) {
-        kept(ledgerId).state = state;
+        ledgerData(ledgerId).state = state;
     }
 
     @Override
@@ -57,9 +61,9 @@ public final class MemoryEntryStore implements EntryStore {
         if (bytes + body.readableBytes() > bytesMax) {
             return false;
         }
-        byte[] old = kept(ledgerId).entries.put(entryId, ByteBufUtil.getBytes(body));
+        byte[] old = ledgerData(ledgerId).entries.put(entryId, ByteBufUtil.getBytes(body));
         bytes += body.readableBytes() - (old == null ? 0 : old.length);
-        kept(ledgerId).maxLac = Math.max(kept(ledgerId).maxLac, body.getLong(body.readerIndex() + 16));
+        ledgerData(ledgerId).maxLac = Math.max(ledgerData(ledgerId).maxLac, body.getLong(body.readerIndex() + 16));
         return true;
     }
 
@@ -72,7 +76,7 @@ public final class MemoryEntryStore implements EntryStore {
 
     @Override
     public Promise<ReadOutcome> read(long ledgerId, long entryId, Loop owner) {
-        if (missesAtOnce && entry(ledgerId, entryId) == null) {
+        if (synchronousMisses && entry(ledgerId, entryId) == null) {
             return owner.completed(ReadOutcome.MISSING);
         }
         return later(owner, () -> {
@@ -105,16 +109,16 @@ public final class MemoryEntryStore implements EntryStore {
     @Override
     public Promise<StoredRecords> readRecords(
             long ledgerId, long firstEntry, int stride, int countMax, long bytesMax, Loop owner) {
-        return OneByOne.readRecords(this, ledgerId, firstEntry, stride, countMax, bytesMax, owner);
+        return PerEntryOperations.readRecords(this, ledgerId, firstEntry, stride, countMax, bytesMax, owner);
     }
 
     @Override
     public Promise<long @Nullable []> entries(long ledgerId, Loop owner) {
         return later(owner, () -> {
-            Kept kept = ledgers.get(ledgerId);
-            return kept == null
+            LedgerData ledgerData = ledgers.get(ledgerId);
+            return ledgerData == null
                     ? null
-                    : kept.entries.keySet().stream().mapToLong(Long::longValue).toArray();
+                    : ledgerData.entries.keySet().stream().mapToLong(Long::longValue).toArray();
         });
     }
 
@@ -128,43 +132,43 @@ public final class MemoryEntryStore implements EntryStore {
         damaged.put(ledgerId + "/" + entryId, reason);
     }
 
-    /** Makes room, as a flush does. */
+    /** Frees the store's capacity, as a flush does. */
     public void flushed() {
         bytes = 0;
     }
 
-    /** Whether anything is kept of the ledger. */
-    public boolean knows(long ledgerId) {
+    /** Returns whether the store has any state of the ledger. */
+    public boolean contains(long ledgerId) {
         return ledgers.containsKey(ledgerId);
     }
 
-    /** The packaged entries of a ledger by id, as they are now; for observers, who must not change them. */
+    /** Returns a view of a ledger's encoded entries by id, for checks. The caller must not modify the arrays. */
     public Map<Long, byte[]> bodies(long ledgerId) {
-        Kept kept = ledgers.get(ledgerId);
-        return kept == null ? Map.of() : Collections.unmodifiableMap(kept.entries);
+        LedgerData ledgerData = ledgers.get(ledgerId);
+        return ledgerData == null ? Map.of() : Collections.unmodifiableMap(ledgerData.entries);
     }
 
-    private Kept kept(long ledgerId) {
-        return ledgers.computeIfAbsent(ledgerId, id -> new Kept());
+    private LedgerData ledgerData(long ledgerId) {
+        return ledgers.computeIfAbsent(ledgerId, id -> new LedgerData());
     }
 
     private byte @Nullable [] entry(long ledgerId, long entryId) {
-        Kept kept = ledgers.get(ledgerId);
-        return kept == null ? null : kept.entries.get(entryId);
+        LedgerData ledgerData = ledgers.get(ledgerId);
+        return ledgerData == null ? null : ledgerData.entries.get(entryId);
     }
 
-    private static <T extends @Nullable Object> Promise<T> later(Loop owner, java.util.function.Supplier<T> look) {
+    private static <T extends @Nullable Object> Promise<T> later(Loop owner, java.util.function.Supplier<T> lookup) {
         Promise<T> promise = owner.promise();
-        owner.execute(() -> promise.complete(look.get()));
+        owner.execute(() -> promise.complete(lookup.get()));
         return promise;
     }
 
-    private static final class Kept {
+    private static final class LedgerData {
         private final TreeMap<Long, byte[]> entries = new TreeMap<>();
         private StoredLedger state = StoredLedger.UNSEEN;
         private long maxLac = -1;
 
-        private StoredLedger described() {
+        private StoredLedger toStoredLedger() {
             return new StoredLedger(
                     state.masterKey(),
                     state.fenced(),

@@ -7,14 +7,14 @@ import io.netty.buffer.Unpooled;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Fills a store from what a {@link MemoryDurableLog} left, with the replay of production. */
+/** Fills an entry store with the synced records of a {@link MemoryDurableLog}, using {@link LedgerReplay}. */
 public final class MemoryReplay {
     private MemoryReplay() {}
 
-    /** Completes on {@code loop}, which owns all ledgers. */
-    public static CompletableFuture<Void> into(EntryStore store, MemoryDurableLog.Platter platter, Loop loop) {
+    /** Replays all records. {@code loop} must own all ledgers, and the returned future completes on it. */
+    public static CompletableFuture<Void> into(EntryStore store, MemoryDurableLog.DurableRecords durable, Loop loop) {
         LedgerReplay replay = new LedgerReplay(store, new Loops(List.of(loop)), loop);
-        for (MemoryDurableLog.Record record : platter.records()) {
+        for (MemoryDurableLog.Record record : durable.records()) {
             byte[] payload = record.payload();
             replay.record(
                     record.kind(),

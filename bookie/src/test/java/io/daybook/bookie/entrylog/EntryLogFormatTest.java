@@ -117,7 +117,7 @@ final class EntryLogFormatTest {
         EntryLogWriter.Finished finished = write();
 
         FileContents fromFooter = contents(finished.listing());
-        node.disk().rot(FILE, finished.listing().footerOffset() + 50);
+        node.disk().flipBit(FILE, finished.listing().footerOffset() + 50);
         FileContents fromRecords = contents(finished.listing());
 
         assertThat(fromFooter).isEqualTo(finished.contents());
@@ -155,11 +155,11 @@ final class EntryLogFormatTest {
         }
         EntryLogWriter.Finished finished = world.await(writer.finish());
         List<EntryRun> runs = finished.contents().runs();
-        node.disk().rot(FILE, finished.listing().footerOffset() + 60);
+        node.disk().flipBit(FILE, finished.listing().footerOffset() + 60);
         // Damage a block header, so that the scan has to search for the next one.
-        node.disk().rot(FILE, runs.get(3).blockOffset() + 3);
+        node.disk().flipBit(FILE, runs.get(3).blockOffset() + 3);
         // Damage a block body.
-        node.disk().rot(FILE, runs.get(8).blockOffset() + 4000);
+        node.disk().flipBit(FILE, runs.get(8).blockOffset() + 4000);
 
         FileContents read = contents(finished.listing());
 
@@ -197,7 +197,7 @@ final class EntryLogFormatTest {
             assertThat(read).isEqualTo(finished.contents());
             assertThat(read.runs().stream().mapToInt(run -> run.ids().count()).sum())
                     .isEqualTo(count);
-            node.disk().rot(path, finished.listing().footerOffset() + 8);
+            node.disk().flipBit(path, finished.listing().footerOffset() + 8);
             assertThat(world.await(EntryLogFile.contents(node.disk(), path, 5, finished.listing(), loop)))
                     .isEqualTo(finished.contents());
         }

@@ -348,7 +348,7 @@ class JournalReplayTest {
     void corruptionIsReportedUntilItIsReleasedAndTheFileIsKept() {
         JournalNode bookie = idleSpecimen(5);
         bookie.powerFailure();
-        bookie.node.disk().rot(Layout.journalFile(JournalNode.DIRECTORY, 1), 2 * BLOCK + 70);
+        bookie.node.disk().flipBit(Layout.journalFile(JournalNode.DIRECTORY, 1), 2 * BLOCK + 70);
         Replayed first = bookie.replay();
         bookie.started();
         bookie.append(1, 500);

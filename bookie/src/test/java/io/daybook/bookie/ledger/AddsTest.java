@@ -263,7 +263,7 @@ final class AddsTest {
     @CsvSource({"false, 2", "true, 2", "false, 6", "true, 6"})
     void anAddThatFillsAGapHasTheSameTimeout(boolean missesAtOnce, int laterEntry) {
         bench.open(60);
-        bench.store.missesAtOnce(missesAtOnce);
+        bench.store.synchronousMisses(missesAtOnce);
         bench.add(7, 5, "012345678901234");
         LedgerBench.RecordedAdd first = bench.add(7, 1, "012345678901234");
         bench.world.runFor(Duration.ofSeconds(3));

@@ -185,7 +185,7 @@ final class HostedLedgerTest {
     void looksUpALedgerOnceBeforeStoringAnything() {
         LedgerBench.RecordedAdd first = bench.add(7, 0, "a");
         LedgerBench.RecordedAdd second = bench.add(7, 1, "b");
-        assertThat(bench.store.knows(7)).isFalse();
+        assertThat(bench.store.contains(7)).isFalse();
         bench.settle();
         bench.add(7, 2, "c");
         bench.settle();
@@ -209,7 +209,7 @@ final class HostedLedgerTest {
         assertThat(lac.status).isEqualTo(Status.NO_SUCH_LEDGER);
         assertThat(bench.read(7, 0).status).isNull();
         bench.settle();
-        assertThat(bench.store.knows(7)).isFalse();
+        assertThat(bench.store.contains(7)).isFalse();
         assertThat(bench.platter.records()).isEmpty();
         assertThat(bench.current(7)).isNotSameAs(before);
     }

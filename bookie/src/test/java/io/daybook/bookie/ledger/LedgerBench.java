@@ -32,7 +32,7 @@ final class LedgerBench {
 
     final SimWorld world;
     final SimNode node;
-    final MemoryDurableLog.Platter platter = new MemoryDurableLog.Platter();
+    final MemoryDurableLog.DurableRecords platter = new MemoryDurableLog.DurableRecords();
     final WriteGate gate = new WriteGate();
     final List<ByteBuf> given = new ArrayList<>();
 

@@ -172,7 +172,7 @@ final class AccessMatrixTest {
     @BeforeEach
     void listen() {
         namespaces.setSource((ledger, loop) -> loop.completed(ledger % 2 == 1 ? "ours" : "theirs"));
-        var log = new MemoryDurableLog(new MemoryDurableLog.Platter(), node.loop("journal"), 100_000);
+        var log = new MemoryDurableLog(new MemoryDurableLog.DurableRecords(), node.loop("journal"), 100_000);
         RequestDispatcher dispatcher = new RequestDispatcher(
                 loops,
                 new LedgerServices(new MemoryEntryStore(1L << 30), log, LedgerLookup.OFF, new WriteGate()),

@@ -250,7 +250,7 @@ final class BookieLossTest {
         close(2, 0);
         world.runFor(Duration.ofMinutes(2));
         Path log = FOLDER.resolve("data/entries/entries-000000000001.log");
-        node.disk().rot(log, 60);
+        node.disk().flipBit(log, 60);
 
         world.runFor(Duration.ofHours(2));
 
@@ -451,7 +451,7 @@ final class BookieLossTest {
         // By now the journal's idle marker records that everything was synced.
         world.runFor(Duration.ofMillis(500));
         node.crash();
-        node.disk().rot(Layout.journalFile(FOLDER.resolve("journal"), 1), 4096 * 6 + 100);
+        node.disk().flipBit(Layout.journalFile(FOLDER.resolve("journal"), 1), 4096 * 6 + 100);
         node.restart();
 
         start();
@@ -479,8 +479,8 @@ final class BookieLossTest {
         assertThat(read(1, 2)).as("an entry of a ledger that is whole").isEqualTo(Status.NO_SUCH_ENTRY);
         Path log = FOLDER.resolve("data/entries/entries-000000000001.log");
         node.crash();
-        node.disk().rot(log, 60);
-        node.disk().rot(log, node.disk().content(log).length - 20);
+        node.disk().flipBit(log, 60);
+        node.disk().flipBit(log, node.disk().content(log).length - 20);
         node.restart();
 
         for (int life = 0; life < 2; life++) {
@@ -504,7 +504,7 @@ final class BookieLossTest {
         }
         world.runFor(Duration.ofMillis(500));
         node.crash();
-        node.disk().rot(Layout.journalFile(FOLDER.resolve("journal"), 1), 4096 * 6 + 100);
+        node.disk().flipBit(Layout.journalFile(FOLDER.resolve("journal"), 1), 4096 * 6 + 100);
         node.restart();
         for (int steps = 20; steps < 900; steps += 9) {
             BookieServer.start(config(), BookieServerTest.seams(node));

@@ -52,7 +52,7 @@ final class GroupRequestTest {
     private final SimWorld world = new SimWorld(3);
     private final SimNode node = world.node("b1");
     private final Loops loops = node.loops("loop", 2);
-    private final MemoryDurableLog.Platter platter = new MemoryDurableLog.Platter();
+    private final MemoryDurableLog.DurableRecords platter = new MemoryDurableLog.DurableRecords();
     private final MemoryDurableLog log = new MemoryDurableLog(platter, node.loop("journal"), 100_000);
     // The metadata lookups that the test has not completed yet.
     private final Map<Long, Promise<LedgerLookup.@Nullable Facts>> asked = new LinkedHashMap<>();

@@ -87,7 +87,7 @@ final class IllegalOrderTest {
             this.loops = node.loops("loop", 2);
             LedgerServices ground = new LedgerServices(
                     new MemoryEntryStore(1L << 30),
-                    new MemoryDurableLog(new MemoryDurableLog.Platter(), node.loop("journal"), 100_000),
+                    new MemoryDurableLog(new MemoryDurableLog.DurableRecords(), node.loop("journal"), 100_000),
                     LedgerLookup.OFF,
                     new WriteGate());
             ServerLimits limits =

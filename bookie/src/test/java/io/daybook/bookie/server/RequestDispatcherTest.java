@@ -49,7 +49,7 @@ final class RequestDispatcherTest {
     private final SimNode node = world.node("b1");
     private final Loops loops = node.loops("loop", 2);
     private final MemoryDurableLog log =
-            new MemoryDurableLog(new MemoryDurableLog.Platter(), node.loop("journal"), 100_000);
+            new MemoryDurableLog(new MemoryDurableLog.DurableRecords(), node.loop("journal"), 100_000);
     private final RequestDispatcher dispatcher = dispatcher(new ServerLimits(
             DataSize.bytes(CONNECTION_BYTES),
             DataSize.bytes(4 * CONNECTION_BYTES),

@@ -151,7 +151,7 @@ final class CompactionTest {
         fixture.flush();
         Path damaged = files(fixture).get(1);
         // Damage the first block, which has entries of ledger 1.
-        fixture.node.disk().rot(damaged, 100);
+        fixture.node.disk().flipBit(damaged, 100);
 
         fixture.compact(true);
 

@@ -34,9 +34,9 @@ final class LateDamageTest {
     private void damage() {
         SimDisk disk = fixture.node.disk();
         // Damage the data.
-        disk.rot(FIRST, 60);
+        disk.flipBit(FIRST, 60);
         // Damage the trailer.
-        disk.rot(FIRST, disk.content(FIRST).length - 20);
+        disk.flipBit(FIRST, disk.content(FIRST).length - 20);
     }
 
     @Test

@@ -157,7 +157,7 @@ final class StoreCrashTest {
         for (Path file : files(fixture)) {
             int size = fixture.node.disk().content(file).length;
             // Damage the trailer.
-            fixture.node.disk().rot(file, size - 40);
+            fixture.node.disk().flipBit(file, size - 40);
         }
         fixture.loseIndex();
         fixture.start();
@@ -196,7 +196,7 @@ final class StoreCrashTest {
                 Path file = ENTRIES.resolve(name);
                 size = fixture.node.disk().content(file).length;
                 fixture.crash();
-                fixture.node.disk().rot(file, bit / 8, bit % 8);
+                fixture.node.disk().flipBit(file, bit / 8, bit % 8);
                 if (bit % 2 == 0) {
                     fixture.loseIndex();
                 }
@@ -215,8 +215,8 @@ final class StoreCrashTest {
         StoreFixture fixture = prepared(5);
         fixture.flush();
         fixture.crash();
-        fixture.node.disk().rot(ENTRIES.resolve("entries.manifest-0"), 20);
-        fixture.node.disk().rot(ENTRIES.resolve("entries.manifest-1"), 21);
+        fixture.node.disk().flipBit(ENTRIES.resolve("entries.manifest-0"), 20);
+        fixture.node.disk().flipBit(ENTRIES.resolve("entries.manifest-1"), 21);
         fixture.loseIndex();
         fixture.start();
 

@@ -385,7 +385,7 @@ final class TieredEntryStoreTest {
             }
         }
         // Damage the second block.
-        large.node.disk().rot(Path.of("/data/entries/entries-000000000001.log"), 70_000);
+        large.node.disk().flipBit(Path.of("/data/entries/entries-000000000001.log"), 70_000);
 
         TreeMap<Long, byte[]> before = large.records(7, 0, 1, 1000, 1 << 20);
 

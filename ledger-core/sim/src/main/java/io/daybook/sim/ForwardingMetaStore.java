@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A metadata store that does what another does; subclasses change some of it, or watch its writes. */
+/** A metadata store that delegates every call. Subclasses override calls or observe the writes. */
 public class ForwardingMetaStore implements MetaStore {
     private final MetaStore store;
 
@@ -15,17 +15,17 @@ public class ForwardingMetaStore implements MetaStore {
         this.store = store;
     }
 
-    /** A write is about to leave. */
+    /** Called before a write is sent. */
     protected void beforeWrite() {}
 
-    /** A write has left, and is not answered yet. */
+    /** Called after a write has been sent, before its response arrives. */
     protected void afterWrite() {}
 
     private <T> Promise<T> write(Supplier<Promise<T>> call) {
         beforeWrite();
-        Promise<T> answer = call.get();
+        Promise<T> response = call.get();
         afterWrite();
-        return answer;
+        return response;
     }
 
     @Override

@@ -5,11 +5,15 @@ import io.daybook.sim.Scenario.Options;
 import java.io.PrintWriter;
 import java.util.List;
 
-/** Looks for each {@link PlantedBug} with seeds from the first on, until an invariant breaks, and prints a table as it goes. */
+/**
+ * Runs the scenario of each {@link PlantedBug} with consecutive seeds until an invariant is violated, and prints one
+ * table row per bug.
+ */
 final class MutantHunt {
     static final long RUNS = 1_000_000;
-    private static final long SOON_RUNS = 20_000; // within which four of five must be found
-    private static final Options QUICK = new Options(0, false);
+    // At least 80% of the bugs must be found within this number of runs.
+    private static final long EARLY_RUNS = 20_000;
+    private static final Options WITHOUT_TRACE = new Options(0, false);
 
     private final List<PlantedBug> bugs;
     private final int threads;
@@ -23,36 +27,36 @@ final class MutantHunt {
         this.out = out;
     }
 
-    /** Runs at most {@code runs} schedules for each; false if fewer were found than must be. */
+    /** Runs at most {@code runs} seeds for each bug. Returns false if too few bugs were found. */
     boolean run(long firstSeed, long runs) {
         int found = 0;
-        int soon = 0;
+        int foundEarly = 0;
         out.printf("%-16s %-58s %12s %-20s %9s%n", "rule", "planted bug", "found after", "broken", "time");
         out.flush();
         for (PlantedBug bug : bugs) {
             long started = clock.nanos();
-            Finding finding = new Finding();
+            Search search = new Search();
             Scenario scenario = SimRunner.scenario(bug);
-            SeedSweep.run(seed -> scenario.run(seed, QUICK), firstSeed, runs, threads, finding::add);
-            boolean caught = !finding.invariant.isEmpty();
+            SeedSweep.run(seed -> scenario.run(seed, WITHOUT_TRACE), firstSeed, runs, threads, search::add);
+            boolean caught = !search.invariant.isEmpty();
             found += caught ? 1 : 0;
-            soon += caught && finding.schedules <= SOON_RUNS ? 1 : 0;
+            foundEarly += caught && search.schedules <= EARLY_RUNS ? 1 : 0;
             out.printf(
                     "%-16s %-58s %12s %-20s %7.1f s%n",
                     bug.rules(),
-                    bug.sentence(),
-                    caught ? "%,d".formatted(finding.schedules) : "never",
-                    finding.invariant,
+                    bug.description(),
+                    caught ? "%,d".formatted(search.schedules) : "never",
+                    search.invariant,
                     (clock.nanos() - started) / 1e9);
             out.flush();
         }
-        out.printf("found %d of %d within %,d, %d within %,d%n", found, bugs.size(), runs, soon, SOON_RUNS);
+        out.printf("found %d of %d within %,d, %d within %,d%n", found, bugs.size(), runs, foundEarly, EARLY_RUNS);
         out.flush();
-        return (runs < RUNS || found == bugs.size()) && (runs < SOON_RUNS || 5 * soon >= 4 * bugs.size());
+        return (runs < RUNS || found == bugs.size()) && (runs < EARLY_RUNS || 5 * foundEarly >= 4 * bugs.size());
     }
 
-    /** Counts schedules up to the first that failed. */
-    private static final class Finding {
+    /** Counts the runs up to and including the first one that failed. */
+    private static final class Search {
         private long schedules;
         private String invariant = "";
 

@@ -9,30 +9,31 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * A bug that can be planted in the program, to see whether the simulator and the tests notice it (R92). It is a small change of the source, which {@link
- * PlantedProgram} makes in a copy.
+ * A small source change that introduces a bug, to check that the simulator and the tests detect it (R92).
+ * {@link PlantedProgram} applies the change to a copy of the source.
  *
- * <p>The bugs are defined in the resource directory {@code planted-bugs}, one file for each layer:
+ * <p>The bugs are defined in the resource directory {@code planted-bugs}, with one file per layer:
  *
  * <pre>
- * takeover!KEEPS_ACKS | R46 step 6 | replaced bookie's acks kept
- * in AppendProtocol
- * - window.withdraw(slot);
+ * takeover!KEEPS_ACKS | R46 step 6 | a replaced bookie's acks are kept
+ * in AppendWindow
+ * - withdraw(entry, slot);
  * + // not withdrawn
  * </pre>
  *
- * <p>The lines after each {@code -} must follow each other in that class exactly once, whatever their indentation; those after {@code +} take their place.
+ * <p>Each group of {@code -} lines must occur exactly once in the named class, ignoring white space and comments. The
+ * {@code +} lines that follow replace the group.
  *
- * @param scenario in which the simulator looks for it; another word, such as {@code unit}, if only tests plant it
- * @param name a word, such as {@code FENCE_IN_MEMORY}
- * @param rules what is taken away, by its numbers in docs/protocol.md
- * @param sentence the bug in a few words
+ * @param scenario the scenario that must find the bug, or another name, such as {@code unit}, if only tests plant it
+ * @param name the bug's identifier, such as {@code FENCE_IN_MEMORY}
+ * @param rules the numbers of the rules in docs/protocol.md that the bug violates
+ * @param description a short description of the bug
  */
-public record PlantedBug(String scenario, String name, String rules, String sentence, List<Change> changes) {
+public record PlantedBug(String scenario, String name, String rules, String description, List<Change> changes) {
     private static final List<String> LAYERS = List.of("ledger", "bookie", "stream", "proxy");
 
     /**
-     * Lines of a class that others take the place of.
+     * One replacement of consecutive lines in a class.
      *
      * @param type the simple name of a top-level class
      */
@@ -52,7 +53,7 @@ public record PlantedBug(String scenario, String name, String rules, String sent
         return all;
     }
 
-    /** The bug called {@code name}. */
+    /** Returns the bug with the given name. */
     public static PlantedBug named(String name) {
         return all().stream()
                 .filter(bug -> bug.name.equals(name))
@@ -60,7 +61,7 @@ public record PlantedBug(String scenario, String name, String rules, String sent
                 .orElseThrow(() -> new IllegalArgumentException("there is no planted bug " + name));
     }
 
-    /** As {@link SimReplay} calls the scenario with this bug. */
+    /** Returns the name under which {@link SimReplay} knows the scenario with this bug. */
     @Override
     public String toString() {
         return scenario + "!" + name;
@@ -69,20 +70,21 @@ public record PlantedBug(String scenario, String name, String rules, String sent
     static List<PlantedBug> parse(String text) {
         List<PlantedBug> bugs = new ArrayList<>();
         String type = "";
-        boolean replacing = true; // a line that goes begins a change
+        // True if the next "-" line starts a new change.
+        boolean startsChange = true;
         for (String line : text.lines().toList()) {
             if (line.startsWith("in ")) {
                 type = line.substring(3).strip();
-                replacing = true;
+                startsChange = true;
             } else if (line.startsWith("-")) {
-                if (replacing) {
+                if (startsChange) {
                     last(bugs, line).changes.add(new Change(type, new ArrayList<>(), new ArrayList<>()));
-                    replacing = false;
+                    startsChange = false;
                 }
                 change(bugs, line).before().add(line.substring(1).strip());
             } else if (line.startsWith("+")) {
                 change(bugs, line).after().add(line.substring(1));
-                replacing = true;
+                startsChange = true;
             } else if (!line.isBlank() && !line.startsWith("#")) {
                 bugs.add(heading(line));
                 type = "";
@@ -95,12 +97,12 @@ public record PlantedBug(String scenario, String name, String rules, String sent
         String[] fields = line.split("\\|", -1);
         String[] names = fields[0].strip().split("!", -1);
         Check.argument(
-                fields.length == 3 && names.length == 2, "\"%s\" is not: scenario!NAME | rules | sentence", line);
+                fields.length == 3 && names.length == 2, "\"%s\" does not have the form: scenario!NAME | rules | description", line);
         return new PlantedBug(names[0], names[1], fields[1].strip(), fields[2].strip(), new ArrayList<>());
     }
 
     private static PlantedBug last(List<PlantedBug> bugs, String line) {
-        Check.argument(!bugs.isEmpty(), "\"%s\" stands before the first bug", line);
+        Check.argument(!bugs.isEmpty(), "\"%s\" comes before the heading of the first bug", line);
         return bugs.get(bugs.size() - 1);
     }
 

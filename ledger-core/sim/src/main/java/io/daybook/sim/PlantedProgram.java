@@ -32,11 +32,13 @@ import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Daybook's classes with a {@link PlantedBug}: those it changes are compiled anew, and all that could meet them are loaded once more. What the program and its
- * simulated surroundings share ({@code io.daybook.base} and this package) is that of the caller, so that both can talk. So is the pool of buffers: another
- * one would keep its memory for ever.
+ * A class loader that contains Daybook with one {@link PlantedBug}. It recompiles the classes that the bug changes, and
+ * loads a second copy of all classes that might refer to them.
  *
- * <p>Needs the source tree and a JDK.
+ * <p>{@code io.daybook.base} and this package are shared with the parent loader, so that the program and the simulator
+ * can call each other. The buffer pool is shared as well, because a second pool would never free its memory.
+ *
+ * <p>Requires the source tree and a JDK.
  */
 public final class PlantedProgram extends ClassLoader {
     private static final Pattern SHARED =
@@ -58,7 +60,7 @@ public final class PlantedProgram extends ClassLoader {
         this.changed = changed;
     }
 
-    /** The program with {@code bug}. Fails if the source no longer has the lines that the bug changes. */
+    /** Returns the program with {@code bug}. Fails if the source no longer has the lines that the bug changes. */
     public static PlantedProgram with(PlantedBug bug) {
         return new PlantedProgram(COMPILED.computeIfAbsent(bug, PlantedProgram::plant));
     }
@@ -76,17 +78,20 @@ public final class PlantedProgram extends ClassLoader {
         return compile(bug, sources);
     }
 
-    /** Runs {@code story}, which must have a constructor without arguments, in the program with the bug {@code name}; in the product if that is empty. */
-    public static void play(String name, Class<? extends Runnable> story) {
+    /**
+     * Runs {@code test} in the program with the bug {@code name}, or in the unchanged program if the name is empty. The
+     * class must have a constructor without arguments.
+     */
+    public static void play(String name, Class<? extends Runnable> test) {
         if (name.isEmpty()) {
-            create(story.getName(), Runnable.class, PlantedProgram.class.getClassLoader())
+            create(test.getName(), Runnable.class, PlantedProgram.class.getClassLoader())
                     .run();
         } else {
-            with(PlantedBug.named(name)).create(story, Runnable.class).run();
+            with(PlantedBug.named(name)).create(test, Runnable.class).run();
         }
     }
 
-    /** A new {@code type} of this program, as the {@code known} type that it shares with the caller. */
+    /** Instantiates this loader's copy of {@code type}, and returns it as the shared type {@code known}. */
     public <T> T create(Class<? extends T> type, Class<T> known) {
         return create(type.getName(), known, this);
     }
@@ -97,12 +102,12 @@ public final class PlantedProgram extends ClassLoader {
             constructor.setAccessible(true);
             return known.cast(constructor.newInstance());
         } catch (ReflectiveOperationException unsuitable) {
-            throw new IllegalArgumentException(type + " cannot be made without arguments", unsuitable);
+            throw new IllegalArgumentException(type + " cannot be instantiated without arguments", unsuitable);
         }
     }
 
-    /** Whether there is what planting takes: the source tree and a compiler. */
-    static boolean possible() {
+    /** Returns whether the source tree and a compiler are available. */
+    static boolean isSupported() {
         return sourceTree() != null && ToolProvider.getSystemJavaCompiler() != null;
     }
 
@@ -128,11 +133,11 @@ public final class PlantedProgram extends ClassLoader {
         if (compiled != null) {
             return compiled;
         }
-        try (InputStream usual = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
-            if (usual == null) {
+        try (InputStream original = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
+            if (original == null) {
                 throw new ClassNotFoundException(name);
             }
-            return usual.readAllBytes();
+            return original.readAllBytes();
         } catch (IOException unreadable) {
             throw new ClassNotFoundException(name, unreadable);
         }
@@ -141,12 +146,14 @@ public final class PlantedProgram extends ClassLoader {
     // ---- sources
 
     private static @Nullable Path sourceTree() {
-        String home = System.getProperty("daybook.home"); // as ./daybook says; in a build it is above the module
-        Path folder = Path.of(home == null ? "" : home).toAbsolutePath();
-        while (folder != null && !Files.isDirectory(folder.resolve("ledger-core/src/main/java"))) {
-            folder = home == null ? folder.getParent() : null;
+        // The ./daybook script sets this property. In a Maven build it is unset, and the source tree is a parent of the
+        // working directory.
+        String home = System.getProperty("daybook.home");
+        Path directory = Path.of(home == null ? "" : home).toAbsolutePath();
+        while (directory != null && !Files.isDirectory(directory.resolve("ledger-core/src/main/java"))) {
+            directory = home == null ? directory.getParent() : null;
         }
-        return folder;
+        return directory;
     }
 
     private static Path find(Path tree, String type) {
@@ -160,11 +167,11 @@ public final class PlantedProgram extends ClassLoader {
                 }
             }
         } catch (IOException unreadable) {
-            throw new IllegalStateException("cannot look through " + tree, unreadable);
+            throw new IllegalStateException("cannot search " + tree, unreadable);
         }
         if (found.size() != 1) {
             throw new IllegalStateException(
-                    "a planted bug is in %s, of which there are %d".formatted(type, found.size()));
+                    "a planted bug refers to the class %s, but %d source files have that name".formatted(type, found.size()));
         }
         return found.get(0);
     }
@@ -205,29 +212,29 @@ public final class PlantedProgram extends ClassLoader {
     private static Map<String, byte[]> compile(PlantedBug bug, Map<Path, String> sources) {
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         if (compiler == null) {
-            throw new IllegalStateException("bugs are planted with a compiler, which this Java lacks; use a JDK");
+            throw new IllegalStateException("planting a bug needs a compiler, which this Java runtime lacks; use a JDK");
         }
         String path = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
         List<JavaFileObject> units = new ArrayList<>();
         sources.forEach((file, text) -> units.add(new Source(file, text)));
         Map<String, ByteArrayOutputStream> written = new LinkedHashMap<>();
         StringWriter errors = new StringWriter();
-        JavaFileManager files = new Memory(compiler.getStandardFileManager(null, null, UTF_8), written);
-        List<String> options = List.of("-proc:none", "-nowarn", "-Xlint:none", "-implicit:none", "-cp", usable(path));
+        JavaFileManager files = new MemoryFileManager(compiler.getStandardFileManager(null, null, UTF_8), written);
+        List<String> options = List.of("-proc:none", "-nowarn", "-Xlint:none", "-implicit:none", "-cp", existingEntries(path));
         if (!compiler.getTask(errors, files, null, options, null, units).call()) {
             throw new IllegalStateException("the bug %s does not compile:%n%s".formatted(bug.name(), errors));
         }
         Map<String, byte[]> classes = new LinkedHashMap<>();
         written.forEach((name, code) -> {
             Check.argument(
-                    !SHARED.matcher(name).matches(), "no bug can be planted in %s, which the simulator uses too", name);
+                    !SHARED.matcher(name).matches(), "cannot plant a bug in %s, because the simulator shares that class", name);
             classes.put(name, code.toByteArray());
         });
         return classes;
     }
 
-    /** Without entries that the compiler would warn of. */
-    private static String usable(String path) {
+    /** Removes the class path entries that do not exist, because the compiler would warn about them. */
+    private static String existingEntries(String path) {
         return String.join(
                 File.pathSeparator,
                 Arrays.stream(path.split(File.pathSeparator))
@@ -249,11 +256,11 @@ public final class PlantedProgram extends ClassLoader {
         }
     }
 
-    /** Takes what is compiled into memory. */
-    private static final class Memory extends ForwardingJavaFileManager<JavaFileManager> {
+    /** Collects the compiler's output in memory. */
+    private static final class MemoryFileManager extends ForwardingJavaFileManager<JavaFileManager> {
         private final Map<String, ByteArrayOutputStream> written;
 
-        Memory(JavaFileManager files, Map<String, ByteArrayOutputStream> written) {
+        MemoryFileManager(JavaFileManager files, Map<String, ByteArrayOutputStream> written) {
             super(files);
             this.written = written;
         }

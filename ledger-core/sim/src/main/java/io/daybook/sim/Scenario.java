@@ -6,60 +6,63 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A story that a seed tells in many ways: sets up a {@link SimWorld}, lets things go wrong, heals, and checks.
+ * A randomized test: it sets up a {@link SimWorld}, injects faults, ends the faults and checks the result.
  *
- * <p>Found by {@code java.util.ServiceLoader}. An implementation keeps nothing between runs, and draws every choice from the seed.
+ * <p>Implementations are found by {@code java.util.ServiceLoader}. They must keep no state between runs, and derive
+ * every choice from the seed.
  */
 public interface Scenario {
 
-    /** A word for the command line, such as {@code fencing}. */
+    /** Returns the name used on the command line, such as {@code takeover}. */
     String name();
 
-    /** What it drives: {@code ledger} or {@code stream}. */
+    /** Returns the layer under test: {@code ledger}, {@code stream}, {@code proxy} or {@code cluster}. */
     default String layer() {
         return "ledger";
     }
 
-    /** Returns the coverage marks that a long series of runs must reach. */
-    default Set<? extends Enum<?>> marks() {
-        return Set.of();
+    
+
+    /**
+     * Returns how many runs this scenario gets when {@code requested} runs of all scenarios are requested. Slow
+     * scenarios get fewer.
+     */
+    default long runs(long requested) {
+        return requested;
     }
 
-    /** How many runs of this scenario belong to {@code asked} schedules of all: slow scenarios take a part. */
-    default long runs(long asked) {
-        return asked;
-    }
-
-    /** One run, best written with {@link ScenarioResult#of}; returns also when a check failed. */
+    /**
+     * Executes one run, usually with {@link ScenarioResult#of}. A failed check is returned in the result, not thrown.
+     */
     ScenarioResult run(long seed, Options options);
 
     /**
-     * What a caller may want of a run.
+     * The options of a run.
      *
-     * @param traceLines how many of the last events of each actor a failing run shows, of its last 65,536
-     * @param damaging whether disks may fail too
-     * @param kept the only unusual decisions that may happen, or null for all
+     * @param traceLines how many events per actor a failed run shows, taken from the last 65,536 events
+     * @param diskFaults whether disk operations may fail as well
+     * @param kept the only fault decisions that may take effect, or null for all
      */
     record Options(
-            int traceLines, boolean damaging, @Nullable Set<SimDecisions.Decision> kept) {
+            int traceLines, boolean diskFaults, @Nullable Set<SimDecisions.Decision> kept) {
 
-        /** The last 200 events; disks keep their promises. */
-        public static final Options USUAL = new Options(200, false);
+        /** Shows the last 200 events, and injects no disk failures. */
+        public static final Options DEFAULT = new Options(200, false);
 
         public Options {
             kept = kept == null ? null : Collections.unmodifiableSet(new LinkedHashSet<>(kept));
         }
 
-        public Options(int traceLines, boolean damaging) {
-            this(traceLines, damaging, null);
+        public Options(int traceLines, boolean diskFaults) {
+            this(traceLines, diskFaults, null);
         }
 
-        Options keeping(@Nullable Set<SimDecisions.Decision> some) {
-            return new Options(traceLines, damaging, some);
+        Options withKept(@Nullable Set<SimDecisions.Decision> decisions) {
+            return new Options(traceLines, diskFaults, decisions);
         }
 
-        Options tracing(int lines) {
-            return new Options(lines, damaging, kept);
+        Options withTraceLines(int lines) {
+            return new Options(lines, diskFaults, kept);
         }
     }
 }

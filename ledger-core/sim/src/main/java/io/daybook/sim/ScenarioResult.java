@@ -9,22 +9,21 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came of one run.
+ * The result of one run.
  *
- * @param traceHash equal for equal runs
- * @param virtualNanos how long the run was in virtual time
- * @param reached how often each coverage mark was reached
- * @param failure the violation that ended the run, or null if all checks held
- * @param decisions of a failed run: the unusual things that were drawn and happened, in their order
- * @param options of a failed run, in clear text
- * @param lastEvents of each actor of a failed run, oldest first
+ * @param traceHash a hash of all events, which is equal for identical runs
+ * @param virtualNanos the duration of the run in virtual time
+ * @param failure the violation that ended the run, or null if all checks passed
+ * @param decisions for a failed run, the fault decisions that took effect, in order
+ * @param options for a failed run, its mode, fault rates and plan as text
+ * @param lastEvents for a failed run, the last events of each actor, oldest first
  */
 public record ScenarioResult(
         long seed,
         long traceHash,
         long events,
         long virtualNanos,
-        Map<String, Long> reached,
+        
         @Nullable Throwable failure,
         List<SimDecisions.Decision> decisions,
         String options,
@@ -33,20 +32,20 @@ public record ScenarioResult(
     private static final Pattern INVARIANT = Pattern.compile("([A-Z]{1,2}[0-9]+[a-z]?) is broken");
 
     public ScenarioResult {
-        reached = Collections.unmodifiableMap(new TreeMap<>(reached)); // not Map.copyOf: its order differs between JVMs
+        
         decisions = List.copyOf(decisions);
         lastEvents = List.copyOf(lastEvents);
     }
 
-    /** Tells {@code story} in {@code world}; what it throws, assertions included, is the failure. */
-    public static ScenarioResult of(SimWorld world, Scenario.Options options, Runnable story) {
+    /** Runs {@code body} in {@code world}. An exception or assertion error from the body becomes the run's failure. */
+    public static ScenarioResult of(SimWorld world, Scenario.Options options, Runnable body) {
         world.decisions().keepOnly(options.kept());
         if (options.traceLines() > 0) {
-            world.traceMore();
+            world.enlargeTrace();
         }
         Throwable failure = null;
         try {
-            story.run();
+            body.run();
         } catch (RuntimeException | AssertionError violation) {
             failure = violation;
         }
@@ -55,19 +54,19 @@ public record ScenarioResult(
                 world.traceHash(),
                 world.events(),
                 world.now(),
-                world.reached(),
+                
                 failure,
                 failure == null ? List.of() : world.decisions().happened(),
                 failure == null ? "" : world.options(),
                 failure == null ? List.of() : world.lastEvents(options.traceLines()));
     }
 
-    /** The name of a mark in reports, such as {@code WriterMark.CLOSED}. */
-    public static String name(Enum<?> mark) {
-        return mark.getDeclaringClass().getSimpleName() + "." + mark.name();
-    }
+    
 
-    /** What was broken, such as {@code I5}, or the kind of the exception that ended the run; empty if it passed. */
+    /**
+     * Returns the code of the violated invariant, such as {@code I5}, or else the class name of the exception that
+     * ended the run. Returns the empty string if the run passed.
+     */
     public String invariant() {
         if (failure == null) {
             return "";
@@ -80,7 +79,7 @@ public record ScenarioResult(
         return number.lookingAt() ? number.group(1) : cause.getClass().getSimpleName();
     }
 
-    /** True if all checks held. */
+    /** Returns whether all checks passed. */
     public boolean passed() {
         return failure == null;
     }

@@ -8,37 +8,42 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells one story per seed on several threads, and hands the results over one at a time in the order of the seeds, so that what becomes
- * of them does not depend on the number of threads. Worlds share nothing.
+ * Runs a range of seeds on several threads. The results are consumed one at a time in seed order, so the outcome does
+ * not depend on the number of threads. The runs share no state.
  */
 final class SeedSweep {
-    private static final int AHEAD_MAX = 1_024; // results that wait for an earlier one
+    // The maximum number of results that may wait for the result of an earlier seed.
+    private static final int AHEAD_MAX = 1_024;
 
-    private final LongFunction<ScenarioResult> story;
-    private final Predicate<ScenarioResult> fold;
+    private final LongFunction<ScenarioResult> runSeed;
+    private final Predicate<ScenarioResult> consumer;
     private final long end;
-    private final TreeMap<Long, ScenarioResult> waiting = new TreeMap<>(); // all below: under this monitor
+    // This field and all fields below are guarded by this object's monitor.
+    private final TreeMap<Long, ScenarioResult> waiting = new TreeMap<>();
     private long next;
-    private long folded;
-    private boolean over;
+    private long nextToConsume;
+    private boolean stopped;
     private @Nullable Throwable thrown;
 
-    private SeedSweep(LongFunction<ScenarioResult> story, long first, long runs, Predicate<ScenarioResult> fold) {
-        this.story = story;
-        this.fold = fold;
+    private SeedSweep(LongFunction<ScenarioResult> runSeed, long first, long runs, Predicate<ScenarioResult> consumer) {
+        this.runSeed = runSeed;
+        this.consumer = consumer;
         this.next = first;
-        this.folded = first;
+        this.nextToConsume = first;
         this.end = first + runs;
     }
 
-    /** Runs {@code runs} seeds from {@code first} on until {@code fold}, called by one thread at a time, answers false. */
+    /**
+     * Runs {@code runs} seeds, starting at {@code first}, and stops early when {@code consumer} returns false. Only one
+     * thread at a time calls the consumer.
+     */
     static void run(
-            LongFunction<ScenarioResult> story, long first, long runs, int threads, Predicate<ScenarioResult> fold) {
+            LongFunction<ScenarioResult> runSeed, long first, long runs, int threads, Predicate<ScenarioResult> consumer) {
         if (threads == 1) {
-            for (long seed = first; seed < first + runs && fold.test(story.apply(seed)); seed++) {}
+            for (long seed = first; seed < first + runs && consumer.test(runSeed.apply(seed)); seed++) {}
             return;
         }
-        SeedSweep sweep = new SeedSweep(story, first, runs, fold);
+        SeedSweep sweep = new SeedSweep(runSeed, first, runs, consumer);
         List<Thread> workers = new ArrayList<>();
         for (int i = 0; i < threads; i++) {
             Thread worker = new Thread(sweep::work, "simulate-" + i);
@@ -68,32 +73,33 @@ final class SeedSweep {
     private void work() {
         try {
             for (long seed = take(); seed < end; seed = take()) {
-                finished(seed, story.apply(seed));
+                finished(seed, runSeed.apply(seed));
             }
-        } catch (Throwable failure) { // an Error must end the series, too
+        } catch (Throwable failure) {
+            // An Error must stop the sweep as well.
             stop(failure);
         }
     }
 
-    /** The next seed, or the end. */
+    /** Returns the next seed to run, or {@code end} if there is none. */
     private synchronized long take() throws InterruptedException {
-        while (!over && next < end && next - folded > AHEAD_MAX) {
+        while (!stopped && next < end && next - nextToConsume > AHEAD_MAX) {
             wait();
         }
-        return over ? end : Math.min(end, next++);
+        return stopped ? end : Math.min(end, next++);
     }
 
     private synchronized void finished(long seed, ScenarioResult result) {
         waiting.put(seed, result);
-        while (!over && !waiting.isEmpty() && waiting.firstKey() == folded) {
-            over = !fold.test(waiting.pollFirstEntry().getValue());
-            folded++;
+        while (!stopped && !waiting.isEmpty() && waiting.firstKey() == nextToConsume) {
+            stopped = !consumer.test(waiting.pollFirstEntry().getValue());
+            nextToConsume++;
         }
         notifyAll();
     }
 
     private synchronized void stop(Throwable failure) {
-        over = true;
+        stopped = true;
         thrown = thrown == null ? failure : thrown;
         notifyAll();
     }

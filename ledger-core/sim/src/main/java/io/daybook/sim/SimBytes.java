@@ -4,11 +4,11 @@ import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** The content of a file, in pages that exist only where something other than zero was written. */
+/** The content of a simulated file. Pages are allocated on the first write; a missing page reads as zeros. */
 final class SimBytes {
-    private static final int PAGE = 4 << 10;
+    private static final int PAGE_BYTES = 4 << 10;
 
-    private byte @Nullable [][] pages = new byte[4][];
+    private byte[] @Nullable [] pages = new byte[4][];
     private long size;
 
     long size() {
@@ -19,22 +19,25 @@ final class SimBytes {
         int done = 0;
         while (done < length) {
             long at = position + done;
-            int inPage = (int) (at % PAGE);
-            int n = Math.min(length - done, PAGE - inPage);
-            System.arraycopy(data, from + done, page((int) (at / PAGE)), inPage, n);
+            int inPage = (int) (at % PAGE_BYTES);
+            int n = Math.min(length - done, PAGE_BYTES - inPage);
+            System.arraycopy(data, from + done, page((int) (at / PAGE_BYTES)), inPage, n);
             done += n;
         }
         size = Math.max(size, position + length);
     }
 
-    /** Appends {@code length} bytes from {@code position}, all below {@link #size}, to {@code into}. */
+    /**
+     * Appends {@code length} bytes, starting at {@code position}, to {@code into}. The range must be within
+     * {@link #size}.
+     */
     void read(long position, int length, ByteBuf into) {
         int done = 0;
         while (done < length) {
             long at = position + done;
-            int inPage = (int) (at % PAGE);
-            int n = Math.min(length - done, PAGE - inPage);
-            int index = (int) (at / PAGE);
+            int inPage = (int) (at % PAGE_BYTES);
+            int n = Math.min(length - done, PAGE_BYTES - inPage);
+            int index = (int) (at / PAGE_BYTES);
             byte[] page = index < pages.length ? pages[index] : null;
             if (page == null) {
                 into.writeZero(n);
@@ -45,15 +48,15 @@ final class SimBytes {
         }
     }
 
-    /** Cuts, or adds zeros. */
+    /** Truncates the content, or extends it with zeros. */
     void resize(long newSize) {
         if (newSize < size) {
-            int first = (int) (newSize / PAGE);
+            int first = (int) (newSize / PAGE_BYTES);
             for (int i = first; i < pages.length; i++) {
                 byte[] page = pages[i];
                 if (page != null) {
                     if (i == first) {
-                        Arrays.fill(page, (int) (newSize % PAGE), PAGE, (byte) 0);
+                        Arrays.fill(page, (int) (newSize % PAGE_BYTES), PAGE_BYTES, (byte) 0);
                     } else {
                         pages[i] = null;
                     }
@@ -64,7 +67,7 @@ final class SimBytes {
     }
 
     void flipBit(long position, int bit) {
-        page((int) (position / PAGE))[(int) (position % PAGE)] ^= (byte) (1 << bit);
+        page((int) (position / PAGE_BYTES))[(int) (position % PAGE_BYTES)] ^= (byte) (1 << bit);
     }
 
     SimBytes copy() {
@@ -82,10 +85,10 @@ final class SimBytes {
 
     byte[] toArray() {
         byte[] all = new byte[Math.toIntExact(size)];
-        for (int i = 0; i < pages.length && (long) i * PAGE < size; i++) {
+        for (int i = 0; i < pages.length && (long) i * PAGE_BYTES < size; i++) {
             byte[] page = pages[i];
             if (page != null) {
-                System.arraycopy(page, 0, all, i * PAGE, (int) Math.min(PAGE, size - (long) i * PAGE));
+                System.arraycopy(page, 0, all, i * PAGE_BYTES, (int) Math.min(PAGE_BYTES, size - (long) i * PAGE_BYTES));
             }
         }
         return all;
@@ -97,7 +100,7 @@ final class SimBytes {
         }
         byte[] page = pages[index];
         if (page == null) {
-            page = new byte[PAGE];
+            page = new byte[PAGE_BYTES];
             pages[index] = page;
         }
         return page;

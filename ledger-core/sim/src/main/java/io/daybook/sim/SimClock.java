@@ -4,18 +4,21 @@ import io.daybook.base.error.Check;
 import io.daybook.base.time.Clock;
 import java.time.Duration;
 
-/** A node's idea of the time: virtual time with an origin, a rate and a wall clock of its own. */
+/** The clock of one node. It follows virtual time, with its own origin, drift and wall clock offset. */
 public final class SimClock implements Clock {
-    /** The true time at which every world begins: 2026-01-01. */
+    /** The true time at which every simulation starts: 2026-01-01. */
     public static final long EPOCH_MILLIS = 1_767_225_600_000L;
 
     private final SimNode node;
     private final SimWorld world;
-    private final long origin; // what this clock's monotonic time was when the world began
+    // This clock's monotonic time at the start of the simulation.
+    private final long origin;
     private long wallOffsetMillis;
-    private long driftPpm; // parts per million faster than virtual time
+    // How much faster than virtual time this clock runs, in parts per million.
+    private long driftPpm;
     private long driftSince;
-    private long driftBase; // monotonic time at driftSince
+    // This clock's monotonic time at the virtual time driftSince.
+    private long driftBase;
 
     SimClock(SimNode node, long origin) {
         this.node = node;
@@ -35,19 +38,22 @@ public final class SimClock implements Clock {
         return EPOCH_MILLIS + wallOffsetMillis + (nanos() - origin) / 1_000_000;
     }
 
-    /** Moves the wall clock; monotonic time does not notice. */
+    /** Moves the wall clock. Monotonic time is not affected. */
     public void step(Duration by) {
         wallOffsetMillis += by.toMillis();
     }
 
-    /** Monotonic and wall time leap forward, as after the machine was suspended; its timers are that much nearer. */
+    /**
+     * Moves monotonic time and the wall clock forward, as after a suspended machine resumes. The node's timers fire
+     * earlier by the same amount.
+     */
     public void leap(Duration by) {
-        Check.argument(!by.isNegative(), "monotonic time does not go back by %s", by);
+        Check.argument(!by.isNegative(), "cannot move monotonic time backwards by %s", by);
         driftBase += by.toNanos();
-        node.world().hasten(node, by.toNanos());
+        node.world().advanceTimers(node, by.toNanos());
     }
 
-    /** From now on this clock runs {@code ppm} parts per million fast (slow if negative); at most a tenth. */
+    /** Makes this clock run fast by {@code ppm} parts per million, or slow if that is negative. The limit is 10%. */
     public void drift(long ppm) {
         Check.argument(Math.abs(ppm) <= 100_000, "a drift of %d ppm is more than a tenth", ppm);
         driftBase = nanos();
@@ -55,11 +61,12 @@ public final class SimClock implements Clock {
         driftPpm = ppm;
     }
 
-    /** How much virtual time passes until this clock has surely counted {@code nanos}. */
+    /** Returns the virtual time after which this clock has advanced by at least {@code nanos}. */
     long virtual(long nanos) {
         if (driftPpm == 0) {
             return nanos;
         }
-        return (long) Math.ceil(nanos / (1 + driftPpm / 1e6)) + 200_000L; // past the rounding of nanos()
+        // The constant compensates for the rounding in nanos().
+        return (long) Math.ceil(nanos / (1 + driftPpm / 1e6)) + 200_000L;
     }
 }

@@ -1,5 +1,6 @@
 package io.daybook.sim;
 
+import java.util.Objects;
 import io.daybook.base.error.Check;
 import io.daybook.base.error.DaybookException;
 import io.daybook.base.seam.Conn;
@@ -12,20 +13,22 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/** One end of a simulated connection. Owns the frames that have arrived and were not yet given to the handler. */
+/**
+ * One end of a simulated connection. It owns the frames that have arrived but have not been passed to the handler yet.
+ */
 final class SimConn implements Conn {
     private final SimWorld world;
     private final SimTransport transport;
     private final SimLoop loop;
     private final HostPort peer;
     private final ArrayDeque<SimPipe.Segment> inbox = new ArrayDeque<>();
-    private SimConn other;
-    private SimPipe out;
+    private @Nullable SimConn other;
+    private @Nullable SimPipe out;
     private @Nullable ConnHandler handler;
     private boolean reading = true;
     private boolean delivering;
     private boolean closed;
-    private boolean closedTold;
+    private boolean closeNotified;
 
     SimConn(SimWorld world, SimTransport transport, SimLoop loop, HostPort peer) {
         this.world = world;
@@ -39,20 +42,28 @@ final class SimConn implements Conn {
         this.out = new SimPipe(world, link, this, other);
     }
 
-    /** The accepting side asks for its handler. */
+    private SimConn other() {
+        return Objects.requireNonNull(other, "the connection has not been joined");
+    }
+
+    private SimPipe out() {
+        return Objects.requireNonNull(out, "the connection has not been joined");
+    }
+
+    /** Obtains the handler of the accepting end from {@code acceptor}. */
     void accept(Transport.Acceptor acceptor) {
-        loop.tell(() -> {
+        loop.executeIfAlive(() -> {
             if (!closed) {
                 start(acceptor.accept(this));
             }
         });
     }
 
-    /** From now on frames go to {@code handler}. */
+    /** Starts delivering frames to {@code handler}. */
     void start(ConnHandler handler) {
         this.handler = handler;
         if (closed) {
-            tellClosed(null);
+            notifyClosed(null);
         } else {
             deliverSoon();
         }
@@ -70,23 +81,24 @@ final class SimConn implements Conn {
 
     @Override
     public void send(ByteBuf frame) {
-        Check.state(loop.inLoop(), "a frame was sent from elsewhere than %s", loop);
-        if (!closed && transport.life().alive()) {
+        Check.state(loop.inLoop(), "send must be called on %s", loop);
+        if (!closed && transport.process().alive()) {
             ByteBuf copy = world.allocator().heapBuffer(Math.max(1, frame.readableBytes()));
-            copy.writeBytes(frame); // what the sender does with shared bytes later is not seen by the peer
-            out.send(copy);
+            // The peer gets a copy, so it does not see later changes to the sender's buffer.
+            copy.writeBytes(frame);
+            out().send(copy);
         }
         frame.release();
     }
 
     @Override
     public void send(ByteBuf head, ByteBuf body) {
-        Check.state(loop.inLoop(), "a frame was sent from elsewhere than %s", loop);
-        if (!closed && transport.life().alive()) {
+        Check.state(loop.inLoop(), "send must be called on %s", loop);
+        if (!closed && transport.process().alive()) {
             ByteBuf copy = world.allocator().heapBuffer(Math.max(1, head.readableBytes() + body.readableBytes()));
             copy.writeBytes(head, head.readerIndex(), head.readableBytes());
             copy.writeBytes(body, body.readerIndex(), body.readableBytes());
-            out.send(copy);
+            out().send(copy);
         }
         head.release();
         body.release();
@@ -94,12 +106,12 @@ final class SimConn implements Conn {
 
     @Override
     public boolean writable() {
-        return !closed && out.writable();
+        return !closed && out().writable();
     }
 
     @Override
     public long queuedBytes() {
-        return out.queuedBytes();
+        return out().queuedBytes();
     }
 
     @Override
@@ -112,8 +124,8 @@ final class SimConn implements Conn {
 
     @Override
     public void close() {
-        if (!closed && transport.life().alive()) {
-            out.sendEnd();
+        if (!closed && transport.process().alive()) {
+            out().sendEnd();
             finish(null);
         }
     }
@@ -130,7 +142,7 @@ final class SimConn implements Conn {
     }
 
     SimNode peerNode() {
-        return other.node();
+        return other().node();
     }
 
     SimTransport transport() {
@@ -146,41 +158,42 @@ final class SimConn implements Conn {
         deliverSoon();
     }
 
-    void tellWritable(boolean writable) {
-        loop.tell(() -> {
-            if (!closed && handler != null) {
-                call(() -> handler.onWritable(this, writable));
+    void notifyWritable(boolean writable) {
+        loop.executeIfAlive(() -> {
+            ConnHandler current = handler;
+if (!closed && current != null) { call(() -> current.onWritable(this, writable));
             }
         });
     }
 
-    /** The connection is lost for this side. */
-    void broken(String sentence) {
+    /** Closes this end with an I/O error. */
+    void fail(String reason) {
         if (!closed) {
-            out.drop();
-            finish(new IOException(sentence + ": " + this));
+            out().drop();
+            finish(new IOException(reason + ": " + this));
         }
     }
 
-    /** A frame came for an end that is closed. */
-    void answerReset() {
+    /** Sends a reset in response to a frame that arrived after this end was closed. */
+    void respondWithReset() {
         if (!node().poweredOff()) {
-            out.sendReset();
+            out().sendReset();
         }
     }
 
-    /** The process of this end is gone, or the connection was never used. */
+    /** Closes this end without notifying the handler, because the process died or the connection was never used. */
     void died(boolean poweredOff) {
         if (!closed) {
             closed = true;
             releaseInbox();
             if (poweredOff) {
-                out.drop();
+                out().drop();
             } else if (world.chaos().flip()) {
-                out.endUnsent(); // the system delivers what the process had already handed to it
+                // The operating system still delivers the data that the process had already written.
+                out().endUnsent();
             } else {
-                out.drop();
-                out.sendReset();
+                out().drop();
+                out().sendReset();
             }
         }
     }
@@ -190,17 +203,18 @@ final class SimConn implements Conn {
     private void deliverSoon() {
         if (!delivering && reading && !closed && handler != null && !inbox.isEmpty()) {
             delivering = true;
-            loop.tell(this::deliver);
+            loop.executeIfAlive(this::deliver);
         }
     }
 
     private void deliver() {
         delivering = false;
-        int frames = 1 + world.schedule().below(8); // what one read of a socket may bring
+        // One read from a socket may return several frames.
+        int frames = 1 + world.schedule().below(8);
         while (frames-- > 0 && reading && !closed && !inbox.isEmpty()) {
             ByteBuf frame = inbox.poll().frame();
             if (frame == null) {
-                out.drop();
+                out().drop();
                 finish(null);
             } else {
                 onFrame(frame);
@@ -211,7 +225,7 @@ final class SimConn implements Conn {
 
     private void onFrame(ByteBuf frame) {
         int size = frame.readableBytes();
-        other.out.taken(size);
+        other().out().consumed(size);
         if (size == 0 || size + 4 > transport.frameSizeMax()) {
             frame.release();
             abort(new TransportException(
@@ -220,10 +234,10 @@ final class SimConn implements Conn {
                     null));
             return;
         }
-        call(() -> handler.onFrame(this, frame));
+        call(() -> Objects.requireNonNull(handler).onFrame(this, frame));
     }
 
-    /** A failure that a handler lets out closes the connection; a bug ends the run. */
+    /** Runs a handler callback. A {@link DaybookException} closes the connection; any other exception fails the run. */
     private void call(Runnable step) {
         try {
             step.run();
@@ -234,8 +248,8 @@ final class SimConn implements Conn {
 
     private void abort(Throwable cause) {
         if (!closed) {
-            out.drop();
-            out.sendReset();
+            out().drop();
+            out().sendReset();
             finish(cause);
         }
     }
@@ -243,12 +257,12 @@ final class SimConn implements Conn {
     private void finish(@Nullable Throwable cause) {
         closed = true;
         releaseInbox();
-        loop.tell(() -> tellClosed(cause));
+        loop.executeIfAlive(() -> notifyClosed(cause));
     }
 
-    private void tellClosed(@Nullable Throwable cause) {
-        if (handler != null && !closedTold) {
-            closedTold = true;
+    private void notifyClosed(@Nullable Throwable cause) {
+        if (handler != null && !closeNotified) {
+            closeNotified = true;
             handler.onClosed(this, cause);
         }
     }

@@ -9,25 +9,27 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every draw of a run that made something unusual happen, numbered within its named stream; a replay may keep some of them only.
+ * Records the decisions of a run. A decision is a random draw that injects a fault or an unusual delay. Decisions are
+ * numbered within named streams, and a replay can suppress all but a subset of them.
  *
- * <p>A number counts the decisions of its stream whether they happened or were suppressed. Draws go on as if nothing was suppressed, so
- * that a decision means the same in a run with fewer of them, as far as that run takes the same way.
+ * <p>Suppressed decisions are still drawn and numbered. A number therefore refers to the same decision in a reduced
+ * run, for as long as that run follows the same path.
  */
 final class SimDecisions {
     private final Map<String, int[]> counts = new LinkedHashMap<>();
     private final List<Decision> happened = new ArrayList<>();
-    private @Nullable Set<Decision> kept; // null: all
+    // The decisions that may take effect, or null for all.
+    private @Nullable Set<Decision> kept;
 
-    /** The {@code index}th decision of {@code stream}, from 0 on. */
+    /** The decision with the zero-based {@code index} in {@code stream}. */
     record Decision(String stream, int index) {}
 
-    /** From now on only {@code some} happen; null for all. */
-    void keepOnly(@Nullable Set<Decision> some) {
-        kept = some == null ? null : new LinkedHashSet<>(some);
+    /** Suppresses all decisions except {@code allowed}. Null suppresses none. */
+    void keepOnly(@Nullable Set<Decision> allowed) {
+        kept = allowed == null ? null : new LinkedHashSet<>(allowed);
     }
 
-    /** Counts one more decision of {@code stream}; false if it is suppressed. */
+    /** Counts the next decision of {@code stream}, and returns false if it is suppressed. */
     boolean happens(String stream) {
         Decision next = new Decision(stream, counts.computeIfAbsent(stream, first -> new int[1])[0]++);
         if (kept != null && !kept.contains(next)) {
@@ -37,7 +39,7 @@ final class SimDecisions {
         return true;
     }
 
-    /** Those that were not suppressed, in the order in which they happened. */
+    /** Returns the decisions that were not suppressed, in the order in which they took effect. */
     List<Decision> happened() {
         return List.copyOf(happened);
     }

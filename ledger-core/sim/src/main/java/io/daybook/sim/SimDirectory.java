@@ -5,13 +5,16 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A directory: the names that are seen, those on the medium, and the changes between. */
+/**
+ * A simulated directory. It keeps the visible entries, the durable entries, and the changes that are not synced yet.
+ */
 final class SimDirectory {
-    private TreeMap<String, Object> live = new TreeMap<>(); // SimInode or SimDirectory
+    // Each value is a SimInode or a SimDirectory.
+    private TreeMap<String, Object> live = new TreeMap<>();
     private final TreeMap<String, Object> durable = new TreeMap<>();
     private final List<Change> pending = new ArrayList<>();
 
-    /** One change of names; a rename is one change, in the directory of the new name. */
+    /** One change to the entries. A rename is a single, atomic change. */
     private interface Change {
         void apply();
     }
@@ -47,7 +50,7 @@ final class SimDirectory {
         pending.add(() -> durable.remove(name, entry));
     }
 
-    /** Moves {@code from} of this directory to {@code name} of {@code target}. */
+    /** Moves the entry {@code from} of this directory to {@code name} in {@code target}. */
     void rename(String from, SimDirectory target, String name) {
         Object entry = live.remove(from);
         target.live.put(name, entry);
@@ -65,7 +68,8 @@ final class SimDirectory {
         };
         target.pending.add(change);
         if (target != this) {
-            pending.add(change); // one fact, which the sync of either directory saves
+            // Syncing either directory makes the rename durable.
+            pending.add(change);
         }
     }
 
@@ -74,8 +78,8 @@ final class SimDirectory {
         pending.clear();
     }
 
-    /** Chooses, for this directory, which of its pending changes the medium got. */
-    void choose(SimDisk.CrashOutcome outcome, SimRandom random) {
+    /** Simulates a power failure: chooses which of the pending changes become durable. */
+    void crash(SimDisk.CrashOutcome outcome, SimRandom random) {
         int n = pending.size();
         switch (outcome) {
             case ALL -> sync();
@@ -96,8 +100,8 @@ final class SimDirectory {
         pending.clear();
     }
 
-    /** After all directories have chosen: only what is on the medium is seen. */
-    void forget() {
+    /** Makes only the durable entries visible. Call this after {@code crash} has been called on all directories. */
+    void revertToDurable() {
         live = new TreeMap<>(durable);
     }
 }

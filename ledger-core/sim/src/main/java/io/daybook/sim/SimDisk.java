@@ -20,11 +20,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's file system, in memory. Writes, sizes and names are pending until a sync of the file or its directory; a power failure keeps what
- * {@link CrashOutcome} says.
+ * The in-memory file system of a node. Writes, size changes and directory entries are pending until the file or its
+ * directory is synced. {@link CrashOutcome} determines which pending changes survive a power failure.
  *
- * <p>All operations complete later, those of one file in order; an operation takes effect at its completion, and one that was under way when
- * the process died may or may not have.
+ * <p>All operations are asynchronous, and those on one file complete in order. An operation takes effect when it
+ * completes. An operation that was in flight when the process died may or may not have taken effect.
  */
 public final class SimDisk implements Disk {
     private final SimWorld world;
@@ -33,7 +33,7 @@ public final class SimDisk implements Disk {
     private final SimTree tree = new SimTree();
     private final List<SimFile> open = new ArrayList<>();
     private final int alignment;
-    private SimLife life;
+    private SimProcess process;
 
     private long budgetBytes = Long.MAX_VALUE;
     private long quotaBytes = Long.MAX_VALUE;
@@ -49,97 +49,107 @@ public final class SimDisk implements Disk {
     private boolean shortWriteNext;
     private boolean loseWriteNext;
     private long misdirectNext;
-    private @Nullable CrashOutcome forced;
-    private final Map<Path, Boolean> failed = new TreeMap<>(); // directories, and whether they can be read still
-    private final Map<Path, Long> partitions = new TreeMap<>(); // directories, and their bytes
+    private @Nullable CrashOutcome nextCrashOutcome;
+    // Maps the directory of each failed device to whether the device is still readable.
+    private final Map<Path, Boolean> failed = new TreeMap<>();
+    // Maps the directory of each separate file system to its capacity in bytes.
+    private final Map<Path, Long> partitions = new TreeMap<>();
 
-    /** What a power failure leaves of what was never synced. */
+    /** Which unsynced changes survive a power failure. */
     public enum CrashOutcome {
-        /** Everything. */
+        /** All changes. */
         ALL,
-        /** Nothing. */
+        /** No changes. */
         NONE,
-        /** The first so many writes of each file. */
+        /** A random prefix of the writes to each file. */
         PREFIX,
-        /** Any of the writes. */
+        /** A random subset of the writes. */
         WRITES,
-        /** Any of the sectors of any of the writes. */
+        /** A random subset of the sectors of each write. */
         SECTORS,
-        /** The first so many writes, and the beginning of the next. */
+        /** A random prefix of the writes, and the first sectors of the next write. */
         TORN
     }
 
-    SimDisk(SimWorld world, String node, SimRandom random) {
+    SimDisk(SimWorld world, String node, SimProcess process, SimRandom random) {
+        this.process = process;
         this.world = world;
         this.node = node;
         this.random = random;
         this.alignment = world.isExploring() && random.flip() ? 512 : 4096;
     }
 
-    // ---- what tests do to it
+    // ---- fault injection and inspection
 
-    /** The next sync of any file or directory fails; what it should have saved never will be, though reads still show it. */
+    /**
+     * Fails the next sync of any file or directory. A file's unsynced data then never becomes durable, although reads
+     * still return it.
+     */
     public void failNextSync(String reason) {
         nextSyncFailure = reason;
     }
 
-    /** The next write fails and stores nothing. */
+    /** Fails the next write without storing anything. */
     public void failNextWrite(String reason) {
         nextWriteFailure = reason;
     }
 
-    /** The next write, or growth of a file, finds the disk full; when anybody looks there is room. */
+    /** Fails the next write or file extension with a full disk, although {@link #space} reports free space. */
     public void fullForNextWrite() {
         fullNext = true;
     }
 
-    /** The next read fails. */
+    /** Fails the next read. */
     public void failNextRead(String reason) {
         nextReadFailure = reason;
     }
 
-    /** The next write stores a part of its bytes and fails. */
+    /** Makes the next write store only part of its bytes, and then fail. */
     public void shortNextWrite() {
         shortWriteNext = true;
     }
 
-    /** The next write is confirmed, synced and never stored: damage. */
+    /** Silently loses the next write: the write and later syncs succeed, but the data never becomes durable. */
     public void loseNextWrite() {
         loseWriteNext = true;
     }
 
-    /** The next write is stored {@code bytes} further on: damage. */
+    /** Silently stores the next write {@code bytes} after its intended position. */
     public void misdirectNextWrite(long bytes) {
         misdirectNext = bytes;
     }
 
-    /** Files may hold this much together; a write beyond fails as on a full disk. */
+    /** Sets the capacity of the disk. A write that exceeds it fails with a full disk. */
     public void budget(long bytes) {
         budgetBytes = bytes;
     }
 
-    /** What is below {@code directory} has a file system of its own, of so many bytes. */
+    /** Makes {@code directory} a separate file system with a capacity of {@code bytes}. */
     public void partition(Path directory, long bytes) {
         partitions.put(directory, bytes);
     }
 
-    /** As {@link #budget}, but the free space does not tell: it is the quota of a user. */
+    /** Sets a user quota: writes beyond it fail with a full disk, but the reported free space does not reflect it. */
     public void quota(long bytes) {
         quotaBytes = bytes;
     }
 
-    /** Whether no further file can be made though there is room. */
+    /** Sets whether creating a file fails even though there is free space. */
     public void outOfInodes(boolean yes) {
         outOfInodes = yes;
     }
 
-    /** Whether no file can be opened for reading since the process has too many open; those who write wait for a descriptor. */
+    /**
+     * Sets whether opening a file for reading fails with "too many open files". Opening for writing still succeeds,
+     * because the real disk waits for a descriptor in that case.
+     */
     public void outOfDescriptors(boolean yes) {
         outOfDescriptors = yes;
     }
 
     /**
-     * The device below {@code directory} fails, also for later processes, until it is replaced ({@link #wipe}) or everything heals: then it has what it had.
+     * Fails the device mounted at {@code directory}. The failure survives restarts. It ends when the device is replaced
+     * ({@link #wipe}), or when the world heals, in which case the old content is accessible again.
      *
      * @param readable whether only writes fail
      */
@@ -148,63 +158,63 @@ public final class SimDisk implements Disk {
         failed.put(directory, readable);
     }
 
-    /** A write takes about {@code write}, a sync about {@code sync}. */
+    /** Sets the approximate latency of writes and syncs. */
     public void latency(Duration write, Duration sync) {
         writeNanos = Math.max(1, write.toNanos());
         syncNanos = Math.max(1, sync.toNanos());
     }
 
-    /** The next power failure ends as {@code outcome} instead of as the seed says. */
+    /** Sets the outcome of the next power failure, which is otherwise random. */
     public void nextCrash(CrashOutcome outcome) {
-        forced = outcome;
+        nextCrashOutcome = outcome;
     }
 
-    /** Flips one bit on the medium. */
-    public void rot(Path file, long position) {
-        rot(file, position, random.below(8));
+    /** Flips a random bit of the byte at {@code position}, on disk and in the page cache. */
+    public void flipBit(Path file, long position) {
+        flipBit(file, position, random.below(8));
     }
 
     /** Flips bit {@code bit}, 0 to 7, of the byte at {@code position}. */
-    public void rot(Path file, long position, int bit) {
+    public void flipBit(Path file, long position, int bit) {
         inode(file).flipBit(position, bit);
     }
 
-    /** The sector at {@code position} can no longer be read, by anyone, until it is written again. */
-    public void ruin(Path file, long position) {
-        inode(file).ruin(position);
+    /** Makes the sector at {@code position} unreadable until it is written again. */
+    public void makeUnreadable(Path file, long position) {
+        inode(file).makeUnreadable(position);
     }
 
-    /** Forgets cached pages: reads see what failed syncs and lost writes really left. */
+    /** Drops the page cache, so that reads reveal the data lost by failed syncs and lost writes. */
     public void evict() {
         tree.inodes().forEach(SimInode::evict);
     }
 
-    /** What a reader of the file would see now; fails if there is none. */
+    /** Returns the content that a read of the file would return now. Fails if the file does not exist. */
     public byte[] content(Path file) {
         return inode(file).live().toArray();
     }
 
-    /** What of the file's content has been synced. */
+    /** Returns the synced content of the file. */
     public byte[] durableContent(Path file) {
         return inode(file).durable().toArray();
     }
 
-    /** True if a file or directory of this name is seen. */
+    /** Returns whether a file or directory with this path is visible. */
     public boolean exists(Path file) {
         return tree.find(file) != null;
     }
 
-    /** Files that are open now. */
+    /** Returns the number of open files. */
     public int openFiles() {
         return open.size();
     }
 
-    /** Bytes in all files. */
+    /** Returns the total size of all files. */
     public long usedBytes() {
         return usedBytes;
     }
 
-    // ---- the seam
+    // ---- the Disk interface
 
     @Override
     public Promise<DiskFile> create(Path file, Access access, Loop owner) {
@@ -297,7 +307,7 @@ public final class SimDisk implements Disk {
             if (found instanceof SimInode) {
                 throw new NotDirectoryException(directory.toString());
             }
-            return found instanceof SimDirectory there ? there.names() : List.of();
+            return found instanceof SimDirectory existing ? existing.names() : List.of();
         });
     }
 
@@ -305,11 +315,11 @@ public final class SimDisk implements Disk {
     public Promise<Void> syncDirectory(Path directory, Loop caller) {
         return perform(caller, "sync-directory", syncNanos, () -> {
             requireDevice(directory, false);
-            if (!(tree.find(directory) instanceof SimDirectory there)) {
+            if (!(tree.find(directory) instanceof SimDirectory existing)) {
                 throw new NoSuchFileException(directory.toString());
             }
             failSync(directory);
-            there.sync();
+            existing.sync();
             return null;
         });
     }
@@ -329,27 +339,30 @@ public final class SimDisk implements Disk {
         });
     }
 
-    /** The device below {@code directory} was replaced: everything there is gone, for good. To be called while no process runs. */
+    /**
+     * Simulates replacing the device mounted at {@code directory}: deletes its content permanently. Call this only
+     * while the node's process is down.
+     */
     public void wipe(Path directory) {
         failed.keySet().removeIf(device -> device.startsWith(directory));
-        if (tree.find(directory) instanceof SimDirectory there) {
+        if (tree.find(directory) instanceof SimDirectory existing) {
             world.note(node, "disk replaced", 0, 0);
-            for (String name : there.names()) {
+            for (String name : existing.names()) {
                 wipe(directory.resolve(name));
-                free(there.get(name));
-                there.remove(name);
+                free(existing.get(name));
+                existing.remove(name);
             }
-            there.sync();
+            existing.sync();
         }
     }
 
-    // ---- life and death
+    // ---- process life cycle
 
-    void attach(SimLife next) {
-        life = next;
+    void attach(SimProcess next) {
+        process = next;
     }
 
-    /** The process died: what it had asked for and not heard of may have been done. */
+    /** Handles the death of the process. Operations in flight may or may not take effect. */
     void detach() {
         for (SimFile file : List.copyOf(open)) {
             file.abandon();
@@ -357,11 +370,11 @@ public final class SimDisk implements Disk {
         open.clear();
     }
 
-    /** The power failed. */
+    /** Handles a power failure. */
     void crash() {
         detach();
-        CrashOutcome outcome = forced != null ? forced : draw();
-        forced = null;
+        CrashOutcome outcome = nextCrashOutcome != null ? nextCrashOutcome : draw();
+        nextCrashOutcome = null;
         world.note(node, "disk crash", outcome.ordinal(), 0);
         for (SimInode inode : tree.inodes()) {
             if (inode.dirty()) {
@@ -392,9 +405,9 @@ public final class SimDisk implements Disk {
         return CrashOutcome.values()[random.below(CrashOutcome.values().length)];
     }
 
-    // ---- for the files
+    // ---- for SimFile
 
-    /** One operation of the disk. */
+    /** One disk operation. */
     interface Action<T> {
         @Nullable
         T run() throws IOException;
@@ -417,22 +430,22 @@ public final class SimDisk implements Disk {
     }
 
     long writeNanos(int bytes) {
-        return spike(writeNanos / 2 + random.below((int) writeNanos) + bytes / 2);
+        return withDelayFault(writeNanos / 2 + random.below((int) writeNanos) + bytes / 2);
     }
 
     long syncNanos() {
-        return spike(syncNanos / 2 + random.below((int) syncNanos));
+        return withDelayFault(syncNanos / 2 + random.below((int) syncNanos));
     }
 
     long readNanos(int bytes) {
-        return spike(writeNanos / 2 + random.below((int) writeNanos) + bytes);
+        return withDelayFault(writeNanos / 2 + random.below((int) writeNanos) + bytes);
     }
 
     SimRandom random() {
         return random;
     }
 
-    /** Stores what may be stored of {@code data}; what is missing makes the write fail. */
+    /** Performs a write and applies any injected fault. A write that fails may have stored part of {@code data}. */
     void write(SimFile file, SimInode inode, long position, byte[] data) throws IOException {
         requireDevice(file.path(), false);
         SimFaults faults = world.faults();
@@ -442,13 +455,13 @@ public final class SimDisk implements Disk {
             throw new IOException("%s: %s".formatted(file.path(), reason));
         }
         long growth = Math.max(0, position + data.length - inode.size());
-        if (isFull(file.path(), growth) || world.strikes(SimFault.DISK_FULL, faults.diskFull)) {
-            long room =
+        if (isFull(file.path(), growth) || world.injects(SimFault.DISK_FULL, faults.diskFull)) {
+            long freeBytes =
                     Math.max(0, Math.min(budgetBytes, quotaBytes) - usedBytes - Math.max(0, position - inode.size()));
-            store(inode, position, data, random.flip() ? 0 : (int) Math.min(room, data.length / 2));
+            store(inode, position, data, random.flip() ? 0 : (int) Math.min(freeBytes, data.length / 2));
             throw new DiskFullException(file.path() + ": No space left on device");
         }
-        if (shortWriteNext || world.strikes(SimFault.DISK_SHORT_WRITE, faults.diskShortWrite)) {
+        if (shortWriteNext || world.injects(SimFault.DISK_SHORT_WRITE, faults.diskShortWrite)) {
             shortWriteNext = false;
             store(inode, position, data, random.below(Math.max(1, data.length)));
             throw new IOException(file.path() + ": Input/output error after a part was written");
@@ -478,10 +491,10 @@ public final class SimDisk implements Disk {
 
     void failRead(SimFile file, SimInode inode, long position, int length) throws IOException {
         requireDevice(file.path(), true);
-        if (inode.isRuined(position, length)) {
+        if (inode.isUnreadable(position, length)) {
             throw new IOException(file.path() + ": Input/output error");
         }
-        if (nextReadFailure != null || world.strikes(SimFault.DISK_READ_ERROR, world.faults().diskReadError)) {
+        if (nextReadFailure != null || world.injects(SimFault.DISK_READ_ERROR, world.faults().diskReadError)) {
             String reason = nextReadFailure == null ? "Input/output error" : nextReadFailure;
             nextReadFailure = null;
             throw new IOException("%s: %s".formatted(file.path(), reason));
@@ -493,7 +506,7 @@ public final class SimDisk implements Disk {
 
     void failSync(Path file) throws IOException {
         requireDevice(file, false);
-        if (nextSyncFailure != null || world.strikes(SimFault.DISK_SYNC_ERROR, world.faults().diskSyncError)) {
+        if (nextSyncFailure != null || world.injects(SimFault.DISK_SYNC_ERROR, world.faults().diskSyncError)) {
             String reason = nextSyncFailure == null ? "Input/output error" : nextSyncFailure;
             nextSyncFailure = null;
             world.note(node, "sync fails", 0, 0);
@@ -501,7 +514,7 @@ public final class SimDisk implements Disk {
         }
     }
 
-    // ---- private parts
+    // ---- helpers
 
     private void requireDevice(Path file, boolean reading) throws IOException {
         for (var device : failed.entrySet()) {
@@ -514,8 +527,8 @@ public final class SimDisk implements Disk {
 
     private long bytesBelow(Path path) {
         Object found = tree.find(path);
-        if (found instanceof SimDirectory there) {
-            return there.names().stream()
+        if (found instanceof SimDirectory existing) {
+            return existing.names().stream()
                     .mapToLong(name -> bytesBelow(path.resolve(name)))
                     .sum();
         }
@@ -548,26 +561,26 @@ public final class SimDisk implements Disk {
     }
 
     private DiskFile opened(Path path, SimInode inode, Access access, Loop owner) {
-        SimFile file = new SimFile(this, path, inode, access, (SimLoop) owner, life);
+        SimFile file = new SimFile(this, path, inode, access, (SimLoop) owner, process);
         open.add(file);
         return file;
     }
 
-    /** Runs {@code action} after its latency, and answers on {@code caller}. */
-    private <T> Promise<T> perform(Loop caller, String what, long nanos, Action<T> action) {
+    /** Runs {@code action} after a simulated latency, and completes the promise on {@code caller}. */
+    private <T> Promise<T> perform(Loop caller, String operation, long nanos, Action<T> action) {
         Promise<T> promise = caller.promise();
-        SimLife asked = life;
-        world.after(spike(nanos / 2 + random.below((int) nanos)), false, () -> {
-            if (asked.alive()) {
-                world.note(node, what, 0, 0);
-                SimFile.answer((SimLoop) caller, promise, action);
+        SimProcess callingProcess = process;
+        world.after(withDelayFault(nanos / 2 + random.below((int) nanos)), false, () -> {
+            if (callingProcess.alive()) {
+                world.note(node, operation, 0, 0);
+                SimFile.runAndComplete((SimLoop) caller, promise, action);
             }
         });
         return promise;
     }
 
-    private long spike(long nanos) {
-        return world.strikes(SimFault.DISK_DELAY, world.faults().diskDelay)
+    private long withDelayFault(long nanos) {
+        return world.injects(SimFault.DISK_DELAY, world.faults().diskDelay)
                 ? nanos * world.chaos().between(2, 1000)
                 : nanos;
     }

@@ -2,7 +2,7 @@ package io.daybook.sim;
 
 import io.daybook.base.seam.Entropy;
 
-/** Random numbers split from the seed of the run. */
+/** An {@link Entropy} source whose numbers are derived from the seed of the run. */
 public final class SimEntropy implements Entropy {
     private final SimRandom random;
 

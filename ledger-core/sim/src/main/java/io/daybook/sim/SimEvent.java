@@ -1,16 +1,20 @@
 package io.daybook.sim;
 
-/** Something that happens in the world at one moment of virtual time. */
+/** An action that is scheduled for a point in virtual time. */
 abstract class SimEvent {
-    long at; // virtual ns; set by the world
-    long tie; // drawn from the seed: the order among events of one moment
-    int place = -1; // in the queue, or -1
-    boolean background; // true for what an idle world may still wait for: timers, give-up times
+    // When the event is due, in virtual nanoseconds. Set by SimWorld.
+    long at;
+    // A random number that orders events that are due at the same time.
+    long tieBreaker;
+    // The index in the event queue's heap, or -1 if the event is not scheduled.
+    int heapIndex = -1;
+    // True for timers and timeouts. A world that has only such events counts as idle.
+    boolean background;
 
-    /** Happens; the world's time is {@link #at}. */
+    /** Runs the action. The virtual time equals {@link #at} during the call. */
     abstract void fire();
 
-    final boolean waiting() {
-        return place >= 0;
+    final boolean isScheduled() {
+        return heapIndex >= 0;
     }
 }

@@ -1,6 +1,6 @@
 package io.daybook.sim;
 
-/** A run went wrong; the message names the seed that repeats it. */
+/** Thrown when a simulation run fails. The message contains the seed that reproduces the run. */
 public final class SimFailure extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -16,7 +16,7 @@ public final class SimFailure extends RuntimeException {
         this.seed = seed;
     }
 
-    /** The seed that repeats the run. */
+    /** Returns the seed that reproduces the run. */
     public long seed() {
         return seed;
     }

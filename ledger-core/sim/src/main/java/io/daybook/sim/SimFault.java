@@ -1,6 +1,6 @@
 package io.daybook.sim;
 
-/** What goes wrong by itself, each with its rate in {@link SimFaults} and a stream of random numbers of its own. */
+/** The kinds of random fault. Each has a rate in {@link SimFaults} and its own random number generator. */
 enum SimFault {
     CONNECTION_BREAK,
     HALF_OPEN,
@@ -18,6 +18,6 @@ enum SimFault {
     META_DOUBLE_WATCH,
     META_EXPIRY;
 
-    /** Its stream of decisions in a {@link SimReplay}. */
+    /** The name of this fault's decision stream in a {@link SimReplay}. */
     final String stream = name().toLowerCase(java.util.Locale.ROOT).replace('_', '-');
 }

@@ -1,52 +1,52 @@
 package io.daybook.sim;
 
 /**
- * How often things go wrong by themselves, per million opportunities; all 0 in a calm world.
+ * The rates of random faults, in occurrences per million opportunities. All rates are 0 by default.
  *
- * <p>Drawn anew for each exploring run (swarm testing: Groce et al., ISSTA 2012), where about half of the faults are off altogether:
- * one that is everywhere hides the bugs that need its absence.
+ * <p>Each exploring run draws new rates, and turns about half of the faults off (swarm testing: Groce et al., ISSTA
+ * 2012). A fault that occurs in every run would hide the bugs that only appear without it.
  */
 public final class SimFaults {
-    /** A connection breaks, per frame sent. */
+    /** A connection breaks. The rate is per frame sent. */
     public int connectionBreak;
-    /** Of breaks, how many leave the other side unaware (half-open). */
+    /** Only one end notices that a connection broke. The rate is per broken connection. */
     public int halfOpen;
-    /** A frame takes up to 100 times as long. */
+    /** A frame is delayed by a factor of up to 100. */
     public int frameDelay;
-    /** A pass of a loop comes up to 10 ms late, as after a collection or a preemption. */
+    /** A loop stalls for up to 10 ms, as in a garbage collection pause or a preemption. */
     public int loopStall;
-    /** A disk operation takes up to 1000 times as long. */
+    /** A disk operation is delayed by a factor of up to 1000. */
     public int diskDelay;
-    /** A write stores a part and fails. */
+    /** A write stores only part of its data, and fails. */
     public int diskShortWrite;
-    /** A write fails for want of space. */
+    /** A write fails because the disk is full. */
     public int diskFull;
     /** A read fails. */
     public int diskReadError;
-    /** A sync fails; what it should have saved is lost though reads still show it. */
+    /** A sync fails. The unsynced data never becomes durable, although reads still return it. */
     public int diskSyncError;
-    /** The reply to a metadata write is lost, whether it happened or not. */
+    /** The response to a metadata write is lost. The write may or may not have been applied. */
     public int metaLostReply;
     /** A metadata request is not delivered. */
     public int metaUnavailable;
-    /** A plain read shows an older state. */
+    /** A non-linearizable metadata read returns stale data. */
     public int metaStaleRead;
-    /** A change is told only after seconds. */
+    /** A watch notification is delayed by seconds. */
     public int metaLateWatch;
-    /** A change is told twice. */
+    /** A watch notification is delivered twice. */
     public int metaDoubleWatch;
-    /** A session expires, per request. */
+    /** A metadata session expires. The rate is per request. */
     public int metaExpiry;
     /** Has no effect. It is still drawn, because removing the draw would change the schedule of every recorded seed. */
     public int rareDecision;
 
-    /** Nothing goes wrong by itself. */
+    /** Returns rates that inject no faults. */
     public static SimFaults none() {
         return new SimFaults();
     }
 
-    /** Rates drawn from {@code random}; disks keep their promises unless {@code damaging}. */
-    static SimFaults drawn(SimRandom random, boolean damaging) {
+    /** Draws random rates. Disk operations can fail only if {@code diskFaults} is true. */
+    static SimFaults drawn(SimRandom random, boolean diskFaults) {
         SimFaults faults = new SimFaults();
         faults.connectionBreak = rate(random, 20_000);
         faults.halfOpen = rate(random, 500_000);
@@ -60,7 +60,7 @@ public final class SimFaults {
         faults.metaDoubleWatch = rate(random, 200_000);
         faults.metaExpiry = rate(random, 20_000);
         faults.rareDecision = rate(random, 500_000);
-        if (damaging) {
+        if (diskFaults) {
             faults.diskShortWrite = rate(random, 5_000);
             faults.diskFull = rate(random, 5_000);
             faults.diskReadError = rate(random, 10_000);
@@ -94,7 +94,7 @@ public final class SimFaults {
         return copy;
     }
 
-    /** Sets every rate to 0: the beginning of healing. */
+    /** Sets every rate to 0. */
     void clear() {
         connectionBreak = 0;
         halfOpen = 0;

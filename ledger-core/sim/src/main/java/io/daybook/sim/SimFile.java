@@ -10,24 +10,25 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 
-/** An open file of a {@link SimDisk}; owns the bytes of writes that are under way. */
+/** An open file of a {@link SimDisk}. It holds a copy of the data of each write in flight. */
 final class SimFile implements DiskFile {
     private final SimDisk disk;
     private final Path path;
     private final SimInode inode;
     private final Access access;
     private final SimLoop owner;
-    private final SimLife life;
-    private final ArrayDeque<Operation<?>> operations = new ArrayDeque<>(); // the first is under way
+    private final SimProcess process;
+    // The first operation is in progress, and the others are queued behind it.
+    private final ArrayDeque<Operation<?>> operations = new ArrayDeque<>();
     private boolean closed;
 
-    SimFile(SimDisk disk, Path path, SimInode inode, Access access, SimLoop owner, SimLife life) {
+    SimFile(SimDisk disk, Path path, SimInode inode, Access access, SimLoop owner, SimProcess process) {
         this.disk = disk;
         this.path = path;
         this.inode = inode;
         this.access = access;
         this.owner = owner;
-        this.life = life;
+        this.process = process;
     }
 
     @Override
@@ -45,7 +46,7 @@ final class SimFile implements DiskFile {
         byte[] bytes = new byte[data.readableBytes()];
         data.readBytes(bytes);
         data.release();
-        return ask("write", disk.writeNanos(bytes.length), position, bytes.length, true, () -> {
+        return submit("write", disk.writeNanos(bytes.length), position, bytes.length, true, () -> {
             requireWritable();
             if (position % alignment() != 0 || bytes.length % alignment() != 0) {
                 throw new IOException("%s: Invalid argument: %d bytes at %d are not aligned to %d"
@@ -58,7 +59,7 @@ final class SimFile implements DiskFile {
 
     @Override
     public Promise<Integer> read(long position, int length, ByteBuf into) {
-        return ask("read", disk.readNanos(length), position, length, false, () -> {
+        return submit("read", disk.readNanos(length), position, length, false, () -> {
             disk.failRead(this, inode, position, length);
             int available = (int) Math.max(0, Math.min(length, inode.size() - position));
             inode.live().read(position, available, into);
@@ -68,7 +69,7 @@ final class SimFile implements DiskFile {
 
     @Override
     public Promise<Void> sync() {
-        return ask("sync", disk.syncNanos(), 0, 0, false, () -> {
+        return submit("sync", disk.syncNanos(), 0, 0, false, () -> {
             try {
                 disk.failSync(path);
             } catch (IOException failed) {
@@ -82,7 +83,7 @@ final class SimFile implements DiskFile {
 
     @Override
     public Promise<Void> truncate(long size) {
-        return ask("truncate", disk.writeNanos(0), size, 0, true, () -> {
+        return submit("truncate", disk.writeNanos(0), size, 0, true, () -> {
             requireWritable();
             if (size < inode.size()) {
                 disk.resize(this, inode, size);
@@ -93,12 +94,12 @@ final class SimFile implements DiskFile {
 
     @Override
     public Promise<Long> size() {
-        return ask("size", disk.writeNanos(0), 0, 0, false, inode::size);
+        return submit("size", disk.writeNanos(0), 0, 0, false, inode::size);
     }
 
     @Override
     public Promise<Void> preallocate(long size) {
-        return ask("preallocate", disk.writeNanos((int) Math.min(size, 1 << 20)), size, 0, true, () -> {
+        return submit("preallocate", disk.writeNanos((int) Math.min(size, 1 << 20)), size, 0, true, () -> {
             requireWritable();
             if (size > inode.size()) {
                 disk.resize(this, inode, size);
@@ -109,35 +110,35 @@ final class SimFile implements DiskFile {
 
     @Override
     public Promise<Void> close() {
-        return ask("close", disk.writeNanos(0), 0, 0, false, () -> {
+        return submit("close", disk.writeNanos(0), 0, 0, false, () -> {
             closed = true;
             disk.closed(this);
             return null;
         });
     }
 
-    /** The process died: the system may have done some of what was asked. */
+    /** Handles the death of the process. A random prefix of the queued modifications still takes effect. */
     void abandon() {
         for (Operation<?> operation : operations) {
-            if (!operation.changes || disk.random().flip()) {
+            if (!operation.modifies || disk.random().flip()) {
                 break;
             }
-            operation.runUnheard();
+            operation.runWithoutResponse();
         }
         operations.forEach(disk.world()::remove);
         operations.clear();
     }
 
-    /** Runs {@code action} and completes {@code promise} on {@code loop} with what came of it. */
-    static <T> void answer(SimLoop loop, Promise<T> promise, SimDisk.Action<T> action) {
+    /** Runs {@code action}, and completes {@code promise} on {@code loop} with its result or failure. */
+    static <T> void runAndComplete(SimLoop loop, Promise<T> promise, SimDisk.Action<T> action) {
         T result;
         try {
             result = action.run();
         } catch (IOException failure) {
-            loop.tell(() -> promise.completeExceptionally(failure));
+            loop.executeIfAlive(() -> promise.completeExceptionally(failure));
             return;
         }
-        loop.tell(() -> promise.complete(result));
+        loop.executeIfAlive(() -> promise.complete(result));
     }
 
     private void requireWritable() throws IOException {
@@ -146,19 +147,20 @@ final class SimFile implements DiskFile {
         }
     }
 
-    private <T> Promise<T> ask(
-            String what, long nanos, long first, long second, boolean changes, SimDisk.Action<T> action) {
+    private <T> Promise<T> submit(
+            String name, long nanos, long first, long second, boolean modifies, SimDisk.Action<T> action) {
         Check.argument(
                 first >= 0 && second >= 0,
                 "%s of %s at %d, %d bytes: neither may be negative",
-                what,
+                name,
                 path,
                 first,
                 second);
         Promise<T> promise = owner.promise();
-        Operation<T> operation = new Operation<>(what, nanos, first, second, changes, promise, action);
-        if (!life.alive()) {
-            return promise; // the process is gone, and so is who would hear of it
+        Operation<T> operation = new Operation<>(name, nanos, first, second, modifies, promise, action);
+        if (!process.alive()) {
+            // The process is dead, so the promise never completes.
+            return promise;
         }
         operations.add(operation);
         if (operations.size() == 1) {
@@ -168,52 +170,52 @@ final class SimFile implements DiskFile {
     }
 
     private final class Operation<T> extends SimEvent {
-        private final String what;
+        private final String name;
         private final long nanos;
         private final long first;
         private final long second;
-        private final boolean changes;
+        private final boolean modifies;
         private final Promise<T> promise;
         private final SimDisk.Action<T> action;
 
         Operation(
-                String what,
+                String name,
                 long nanos,
                 long first,
                 long second,
-                boolean changes,
+                boolean modifies,
                 Promise<T> promise,
                 SimDisk.Action<T> action) {
-            this.what = what;
+            this.name = name;
             this.nanos = nanos;
             this.first = first;
             this.second = second;
-            this.changes = changes;
+            this.modifies = modifies;
             this.promise = promise;
             this.action = action;
         }
 
         @Override
         void fire() {
-            disk.world().note(disk.node(), what, first, second);
+            disk.world().note(disk.node(), name, first, second);
             operations.poll();
-            answer(owner, promise, closed ? SimFile::isClosed : action);
+            runAndComplete(owner, promise, closed ? SimFile::failAsClosed : action);
             Operation<?> next = operations.peek();
             if (next != null) {
                 disk.world().add(next, next.nanos);
             }
         }
 
-        void runUnheard() {
+        void runWithoutResponse() {
             try {
                 action.run();
-            } catch (IOException nobodyHears) {
+            } catch (IOException unreported) {
                 disk.world().note(disk.node(), "failed unheard", first, second);
             }
         }
     }
 
-    private static <T> T isClosed() throws IOException {
+    private static <T> T failAsClosed() throws IOException {
         throw new ClosedChannelException();
     }
 }

@@ -2,15 +2,15 @@ package io.daybook.sim;
 
 import io.daybook.base.seam.Host;
 
-/** The process of one life of a node: to exit is to die. */
+/** The {@link Host} of one simulated process. Exiting kills the process. */
 public final class SimHost implements Host {
     private final SimNode node;
-    private final SimLife life;
+    private final SimProcess process;
     private final long bootId;
 
-    SimHost(SimNode node, SimLife life, long bootId) {
+    SimHost(SimNode node, SimProcess process, long bootId) {
         this.node = node;
-        this.life = life;
+        this.process = process;
         this.bootId = bootId;
     }
 
@@ -21,7 +21,7 @@ public final class SimHost implements Host {
 
     @Override
     public void exit(int status, String reason) {
-        if (life.alive()) {
+        if (process.alive()) {
             node.exited(status, reason);
         }
     }

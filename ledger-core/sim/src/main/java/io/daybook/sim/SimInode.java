@@ -4,17 +4,25 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 
-/** A file whatever its name: what reads see, what is on the medium, and what lies between, in order. */
+/**
+ * The data of a simulated file, independent of its name: the content that reads return, the durable content, and the
+ * ordered list of unsynced changes.
+ */
 final class SimInode {
-    static final int SECTOR = 512;
+    static final int SECTOR_BYTES = 512;
 
     private SimBytes live = new SimBytes();
     private SimBytes durable = new SimBytes();
     private final List<Change> pending = new ArrayList<>();
-    private final TreeSet<Long> ruined = new TreeSet<>(); // sectors that cannot be read
-    private boolean lostPages; // reads show more than the medium will ever hold
+    // The numbers of the sectors that cannot be read.
+    private final TreeSet<Long> badSectors = new TreeSet<>();
+    // True if reads return data that will never become durable.
+    private boolean lostPages;
 
-    /** A write of these bytes, or where {@code data} is empty a new size. */
+    /**
+     * A write of {@code data} at {@code position}, or, if {@code resize} is set, a change of the size to
+     * {@code position}.
+     */
     private record Change(long position, byte[] data, boolean resize) {
 
         void apply(SimBytes to) {
@@ -42,21 +50,22 @@ final class SimInode {
         return !pending.isEmpty() || lostPages;
     }
 
-    void ruin(long position) {
-        ruined.add(position / SECTOR);
+    void makeUnreadable(long position) {
+        badSectors.add(position / SECTOR_BYTES);
     }
 
-    boolean isRuined(long position, int length) {
-        return !ruined.isEmpty()
+    boolean isUnreadable(long position, int length) {
+        return !badSectors.isEmpty()
                 && length > 0
-                && !ruined.subSet(position / SECTOR, (position + length - 1) / SECTOR + 1)
+                && !badSectors.subSet(position / SECTOR_BYTES, (position + length - 1) / SECTOR_BYTES + 1)
                         .isEmpty();
     }
 
     void write(long position, byte[] data) {
-        if (!ruined.isEmpty()
-                && data.length > 0) { // a drive puts a fresh sector in the place of a bad one when it is written
-            ruined.subSet(position / SECTOR, (position + data.length - 1) / SECTOR + 1)
+        if (!badSectors.isEmpty()
+                && data.length > 0) {
+                    // A drive remaps a bad sector when the sector is written.
+            badSectors.subSet(position / SECTOR_BYTES, (position + data.length - 1) / SECTOR_BYTES + 1)
                     .clear();
         }
         Change change = new Change(position, data, false);
@@ -70,13 +79,13 @@ final class SimInode {
         pending.add(change);
     }
 
-    /** The medium confirms the write and does nothing. */
+    /** Simulates a lost write: the data is visible in the page cache, but never reaches the disk. */
     void lose(long position, byte[] data) {
         live.write(position, data, 0, data.length);
         lostPages = true;
     }
 
-    /** The medium writes elsewhere. */
+    /** Simulates a misdirected write: the data reaches the disk at {@code wrongPosition}. */
     void misdirect(long position, long wrongPosition, byte[] data) {
         live.write(position, data, 0, data.length);
         pending.add(new Change(wrongPosition, data, false));
@@ -90,13 +99,16 @@ final class SimInode {
         pending.clear();
     }
 
-    /** As Linux does it: the dirty pages count as clean, so no later sync writes them, while reads go on showing them. */
+    /**
+     * Simulates a failed sync as on Linux: the dirty pages are marked clean, so reads still return them but no later
+     * sync writes them.
+     */
     void failSync() {
         pending.clear();
         lostPages = true;
     }
 
-    /** Memory was needed elsewhere: reads see the medium again, and what may still get there. */
+    /** Drops the page cache, so that reads return only the durable content and the pending changes. */
     void evict() {
         if (lostPages) {
             lostPages = false;
@@ -112,7 +124,7 @@ final class SimInode {
         live.flipBit(position, bit);
     }
 
-    /** Power fails: {@code outcome} decides what of the pending changes the medium got. */
+    /** Simulates a power failure. {@code outcome} determines which pending changes become durable. */
     void crash(SimDisk.CrashOutcome outcome, SimRandom random) {
         int n = pending.size();
         switch (outcome) {
@@ -145,7 +157,10 @@ final class SimInode {
         }
     }
 
-    /** Stores some of the sectors: the first few, or any; the size may grow without the content. */
+    /**
+     * Simulates a torn write by storing a prefix or a random subset of its sectors. The file may grow even if the data
+     * is not stored.
+     */
     private void tear(Change change, SimRandom random, boolean prefix) {
         if (change.resize || change.data.length == 0) {
             if (random.flip()) {
@@ -157,13 +172,13 @@ final class SimInode {
         if (end > durable.size() && random.flip()) {
             durable.resize(end);
         }
-        long firstSector = change.position / SECTOR;
-        long sectors = (end + SECTOR - 1) / SECTOR - firstSector;
+        long firstSector = change.position / SECTOR_BYTES;
+        long sectors = (end + SECTOR_BYTES - 1) / SECTOR_BYTES - firstSector;
         long kept = prefix ? random.between(0, sectors) : sectors;
         for (long sector = 0; sector < kept; sector++) {
             if (prefix || random.flip()) {
-                long from = Math.max(change.position, (firstSector + sector) * SECTOR);
-                long to = Math.min(end, (firstSector + sector + 1) * SECTOR);
+                long from = Math.max(change.position, (firstSector + sector) * SECTOR_BYTES);
+                long to = Math.min(end, (firstSector + sector + 1) * SECTOR_BYTES);
                 durable.write(from, change.data, (int) (from - change.position), (int) (to - from));
             }
         }

@@ -3,12 +3,14 @@ package io.daybook.sim;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The wire from one node to another; the way back is another link. */
+/** The one-way network link from one node to another. The reverse direction is a separate link. */
 final class SimLink {
     private final SimWorld world;
     private final String name;
-    private final List<Runnable> waiting = new ArrayList<>(); // what resumes when the link is up again
-    private final List<Runnable> watchers = new ArrayList<>(); // told of each cut and each repair
+    // Actions to run when the link is up again.
+    private final List<Runnable> waiting = new ArrayList<>();
+    // Callbacks that run whenever the link is cut or healed.
+    private final List<Runnable> watchers = new ArrayList<>();
     private long baseNanos;
     private long jitterNanos;
     private long factor;
@@ -18,9 +20,9 @@ final class SimLink {
         this.world = world;
         this.name = name;
         SimRandom random = world.schedule();
-        boolean wild = world.isExploring();
-        this.baseNanos = wild ? random.magnitude(5_000, 1_000_000) : 20_000;
-        this.jitterNanos = wild ? random.magnitude(1_000, 2_000_000) : 30_000;
+        boolean exploring = world.isExploring();
+        this.baseNanos = exploring ? random.magnitude(5_000, 1_000_000) : 20_000;
+        this.jitterNanos = exploring ? random.magnitude(1_000, 2_000_000) : 30_000;
         long slow = world.mode() == SimMode.SLOW_LINKS && random.below(4) == 0 ? random.magnitude(10, 100) : 1;
         this.factor = slow > 1 && world.happens("slow-way") ? slow : 1;
     }
@@ -33,10 +35,10 @@ final class SimLink {
         return cut;
     }
 
-    /** The time one frame takes, in ns. */
+    /** Draws the delay of one frame, in nanoseconds. */
     long delay() {
         long delay = (baseNanos + world.schedule().below((int) Math.min(jitterNanos, Integer.MAX_VALUE))) * factor;
-        if (world.strikes(SimFault.FRAME_DELAY, world.faults().frameDelay)) {
+        if (world.injects(SimFault.FRAME_DELAY, world.faults().frameDelay)) {
             delay *= world.chaos().between(2, 100);
         }
         return delay;
@@ -58,7 +60,7 @@ final class SimLink {
         List.copyOf(watchers).forEach(Runnable::run);
     }
 
-    /** Puts the link up; what waited goes on. */
+    /** Restores the link, and runs the actions that waited for it. */
     void heal() {
         if (cut) {
             world.note(name, "up", 0, 0);
@@ -68,7 +70,7 @@ final class SimLink {
         resume();
     }
 
-    /** Asks for {@code step} to run when the link may work again. */
+    /** Registers {@code step} to run when the link may be usable again. */
     void whenUp(Runnable step) {
         waiting.add(step);
     }

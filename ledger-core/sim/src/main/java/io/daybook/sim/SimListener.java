@@ -4,7 +4,7 @@ import io.daybook.base.exec.Loops;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.Transport;
 
-/** A bound address; gives each new connection a loop. */
+/** A simulated listening socket. It assigns each accepted connection to a loop. */
 final class SimListener implements Transport.Listener {
     private final SimNode node;
     private final SimTransport transport;
@@ -43,7 +43,7 @@ final class SimListener implements Transport.Listener {
         return acceptor;
     }
 
-    /** The loop of the next connection, in turn. */
+    /** Returns the loop for the next connection, in round-robin order. */
     SimLoop nextLoop() {
         int turn = (int) (accepted++ % loops.all().size());
         return (SimLoop) loops.all().get(turn);

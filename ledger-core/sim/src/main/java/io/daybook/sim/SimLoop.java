@@ -12,27 +12,30 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 
 /**
- * A loop without a thread: its passes are events of the world, each running as many of the queued tasks as the seed says.
+ * An event loop without a thread. Each pass of the loop is a simulation event that runs a random number of the queued
+ * tasks.
  *
- * <p>Belongs to one life of its node; when that ends, so do its tasks and timers, and {@link #execute} refuses.
+ * <p>The loop belongs to one process. When the process dies, the loop's tasks and timers are discarded, and
+ * {@link #execute} rejects new tasks.
  */
 public final class SimLoop implements Loop {
     private final SimWorld world;
     private final SimNode node;
-    private final SimLife life;
+    private final SimProcess process;
     private final String name;
     private final ArrayDeque<Runnable> queue = new ArrayDeque<>();
     private final Pass pass = new Pass();
     private List<Runnable> afterPass = new ArrayList<>();
     private boolean closed;
-    private long lagMax; // ns a task waits at most; redrawn in the PRIORITY mode
+    // The maximum delay before a pass. It is redrawn from time to time in the PRIORITY mode.
+    private long lagMaxNanos;
 
-    SimLoop(SimWorld world, SimNode node, SimLife life, String name) {
+    SimLoop(SimWorld world, SimNode node, SimProcess process, String name) {
         this.world = world;
         this.node = node;
-        this.life = life;
+        this.process = process;
         this.name = name;
-        this.lagMax = world.drawLag(node);
+        this.lagMaxNanos = world.drawLag(node);
     }
 
     @Override
@@ -40,7 +43,7 @@ public final class SimLoop implements Loop {
         return name;
     }
 
-    /** The node this loop is of. */
+    /** Returns the node that this loop runs on. */
     public SimNode node() {
         return node;
     }
@@ -60,29 +63,32 @@ public final class SimLoop implements Loop {
         return node.clock();
     }
 
-    /** Lets the world go on meanwhile; an event waits for no other. */
+    /**
+     * Runs the simulation until {@code done} completes or the timeout expires. Inside a task it returns immediately,
+     * because events cannot be nested.
+     */
     @Override
-    public void await(CompletableFuture<?> done, Duration most) {
+    public void await(CompletableFuture<?> done, Duration timeout) {
         if (world.current() == null) {
-            world.runUntil(done::isDone, most);
+            world.runUntil(done::isDone, timeout);
         }
     }
 
     @Override
     public void execute(Runnable task) {
-        if (closed || !life.alive()) {
+        if (closed || !process.alive()) {
             throw new RejectedExecutionException(name + " is closed");
         }
         queue.add(task);
-        if (!pass.waiting() && world.current() != this) {
+        if (!pass.isScheduled() && world.current() != this) {
             world.add(pass, delay());
         }
     }
 
     @Override
     public Timer schedule(long delayNanos, Runnable task) {
-        Check.argument(delayNanos >= 0, "a delay is 0 ns or more, not %d", delayNanos);
-        if (closed || !life.alive()) {
+        Check.argument(delayNanos >= 0, "the delay must not be negative, but is %d ns", delayNanos);
+        if (closed || !process.alive()) {
             throw new RejectedExecutionException(name + " is closed");
         }
         SimTimer timer = new SimTimer(task);
@@ -92,11 +98,11 @@ public final class SimLoop implements Loop {
 
     @Override
     public void afterPass(Runnable task) {
-        Check.state(inLoop(), "afterPass of %s was called from elsewhere", name);
+        Check.state(inLoop(), "afterPass must be called on %s", name);
         afterPass.add(task);
     }
 
-    /** Runs {@code task} as a pass of its own, now: for tests, between two steps of the world. */
+    /** Runs {@code task} immediately, as a separate pass of this loop. Tests call this between simulation steps. */
     public void enter(Runnable task) {
         call(() -> {
             task.run();
@@ -104,22 +110,22 @@ public final class SimLoop implements Loop {
         });
     }
 
-    /** As {@link #enter}, with an answer. */
+    /** Runs {@code task} immediately, as a separate pass of this loop, and returns its result. */
     public <T> T call(Supplier<T> task) {
-        Check.state(world.current() == null, "enter and call of %s are for tests, outside of any task", name);
-        Check.state(!closed && life.alive(), "%s is closed", name);
+        Check.state(world.current() == null, "enter and call of %s must not be used inside a task", name);
+        Check.state(!closed && process.alive(), "%s is closed", name);
         world.enterLoop(this);
         try {
-            T answer = task.get();
+            T result = task.get();
             runAfterPass();
-            return answer;
+            return result;
         } finally {
             world.leaveLoop();
-            again();
+            scheduleNextPass();
         }
     }
 
-    /** Refuses tasks from now on; what is queued still runs. */
+    /** Rejects new tasks. Tasks that are already queued still run. */
     public void close() {
         closed = true;
     }
@@ -129,7 +135,7 @@ public final class SimLoop implements Loop {
         return name;
     }
 
-    /** The node died: nothing of this loop happens any more. */
+    /** Discards all queued tasks, because the process died. */
     void drop() {
         queue.clear();
         afterPass.clear();
@@ -137,28 +143,28 @@ public final class SimLoop implements Loop {
     }
 
     void redrawLag() {
-        lagMax = world.drawLag(node);
+        lagMaxNanos = world.drawLag(node);
     }
 
-    /** For what the world itself tells this loop: quietly nothing once the loop is gone. */
-    void tell(Runnable task) {
-        if (!closed && life.alive()) {
+    /** Queues a task on behalf of the simulator, or does nothing if the loop is closed or its process is dead. */
+    void executeIfAlive(Runnable task) {
+        if (!closed && process.alive()) {
             execute(task);
         }
     }
 
     private long delay() {
-        return world.schedule().below((int) lagMax) + world.stall();
+        return world.schedule().below((int) lagMaxNanos) + world.stall();
     }
 
-    private void again() {
-        if (!queue.isEmpty() && life.alive() && !pass.waiting()) {
+    private void scheduleNextPass() {
+        if (!queue.isEmpty() && process.alive() && !pass.isScheduled()) {
             world.add(pass, delay());
         }
     }
 
     private void runAfterPass() {
-        while (!afterPass.isEmpty() && life.alive()) {
+        while (!afterPass.isEmpty() && process.alive()) {
             List<Runnable> tasks = afterPass;
             afterPass = new ArrayList<>(tasks.size());
             for (int i = 0; i < tasks.size(); i++) {
@@ -175,23 +181,24 @@ public final class SimLoop implements Loop {
                 world.add(this, pausedUntil - world.now());
                 return;
             }
-            int n = batch();
+            int n = drawBatchSize();
             world.note(name, "pass", n, queue.size());
             world.enterLoop(SimLoop.this);
             try {
-                for (int i = 0; i < n && life.alive(); i++) {
+                for (int i = 0; i < n && process.alive(); i++) {
                     queue.poll().run();
                 }
                 runAfterPass();
-            } catch (Throwable failure) { // the outermost place of a task: it ends the run
+            } catch (Throwable failure) {
+                // An exception that escapes from a task fails the run.
                 world.fail("an exception left a task of " + name, failure);
             } finally {
                 world.leaveLoop();
-                again();
+                scheduleNextPass();
             }
         }
 
-        private int batch() {
+        private int drawBatchSize() {
             int queued = queue.size();
             return queued == 1 || world.schedule().flip()
                     ? queued
@@ -214,7 +221,7 @@ public final class SimLoop implements Loop {
 
         @Override
         void fire() {
-            if (closed || !life.alive()) {
+            if (closed || !process.alive()) {
                 return;
             }
             world.note(name, "timer", 0, 0);

@@ -12,64 +12,67 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node's client of the {@link SimMetadata}: requests and replies take time, get lost, and are served in the order they were asked;
- * plain reads may be stale, but never go back.
+ * One node's client of the {@link SimMetadata} service. Requests and responses are delayed and can be lost, and
+ * requests are served in the order in which they were sent. Non-linearizable reads may be stale, but never return an
+ * older state than an earlier response did.
  */
 public final class SimMetaStore implements MetaStore {
     private final SimWorld world;
     private final SimMetadata service;
     private final SimNode node;
-    private final SimLife life;
+    private final SimProcess process;
     private final SimRandom random;
-    private final SimLink there;
-    private final SimLink back;
+    private final SimLink requestLink;
+    private final SimLink responseLink;
     private final Runnable linkChanged = this::linkChanged;
     private final List<Watcher> watchers = new ArrayList<>();
     private final List<SessionWatch> sessionWatches = new ArrayList<>();
     private long session;
-    private long seen; // the newest change a reply has shown
+    // The number of the latest change that this client has seen in a response.
+    private long lastSeenChange;
     private long lastArrival;
     private long lastReply;
-    private long outages; // counts disconnections, so that a late step knows it is late
+    // Incremented on every disconnect and reconnect, so that a delayed action can detect that it is obsolete.
+    private long connectionEpoch;
     private boolean connected = true;
     private boolean suspended;
     private boolean renewing;
     private boolean closed;
 
-    SimMetaStore(SimWorld world, SimNode node, SimLife life, SimRandom random) {
+    SimMetaStore(SimWorld world, SimNode node, SimProcess process, SimRandom random) {
         this.world = world;
         this.service = world.metadata();
         this.node = node;
-        this.life = life;
+        this.process = process;
         this.random = random;
-        this.there = world.network().link(node.name(), SimWorld.METADATA);
-        this.back = world.network().link(SimWorld.METADATA, node.name());
+        this.requestLink = world.network().link(node.name(), SimWorld.METADATA);
+        this.responseLink = world.network().link(SimWorld.METADATA, node.name());
         this.session = service.openSession(this);
-        there.watch(linkChanged);
-        back.watch(linkChanged);
+        requestLink.watch(linkChanged);
+        responseLink.watch(linkChanged);
         service.watchOutage(linkChanged);
         linkChanged();
     }
 
     @Override
     public Promise<@Nullable Node> get(String path, Loop loop) {
-        return ask("get", path, false, loop, () -> service.get(path, readable()));
+        return send("get", path, false, loop, () -> service.get(path, drawReadPosition()));
     }
 
     @Override
     public Promise<@Nullable Node> getLinearizable(String path, Loop loop) {
-        return ask("sync+get", path, false, loop, () -> service.get(path, latest()));
+        return send("sync+get", path, false, loop, () -> service.get(path, latest()));
     }
 
     @Override
     public Promise<String> create(String path, byte[] data, Mode mode, Loop loop) {
-        long asking = session;
-        return ask("create", path, true, loop, () -> service.create(path, data, mode, asking));
+        long requestSession = session;
+        return send("create", path, true, loop, () -> service.create(path, data, mode, requestSession));
     }
 
     @Override
     public Promise<Void> ensure(String path, Loop loop) {
-        return ask("ensure", path, true, loop, () -> {
+        return send("ensure", path, true, loop, () -> {
             service.ensure(path);
             return null;
         });
@@ -77,12 +80,12 @@ public final class SimMetaStore implements MetaStore {
 
     @Override
     public Promise<Integer> cas(String path, byte[] data, int expectedVersion, Loop loop) {
-        return ask("set", path, true, loop, () -> service.set(path, data, expectedVersion));
+        return send("set", path, true, loop, () -> service.set(path, data, expectedVersion));
     }
 
     @Override
     public Promise<Void> delete(String path, int expectedVersion, Loop loop) {
-        return ask("delete", path, true, loop, () -> {
+        return send("delete", path, true, loop, () -> {
             service.delete(path, expectedVersion);
             return null;
         });
@@ -91,24 +94,24 @@ public final class SimMetaStore implements MetaStore {
     @Override
     public Promise<Void> multi(List<Op> operations, Loop loop) {
         List<Op> all = List.copyOf(operations);
-        long asking = session;
-        return ask("multi", all.isEmpty() ? "/" : all.get(0).path(), true, loop, () -> {
-            service.multi(all, asking);
+        long requestSession = session;
+        return send("multi", all.isEmpty() ? "/" : all.get(0).path(), true, loop, () -> {
+            service.multi(all, requestSession);
             return null;
         });
     }
 
     @Override
     public Promise<@Nullable List<String>> children(String path, Loop loop) {
-        return ask("children", path, false, loop, () -> service.children(path, readable()));
+        return send("children", path, false, loop, () -> service.children(path, drawReadPosition()));
     }
 
     @Override
     public Watch watch(String path, Runnable changed, Loop loop) {
         Watcher watcher = new Watcher(path, changed, (SimLoop) IsolatedLoop.unwrap(loop));
-        if (!closed && life.alive()) {
+        if (!closed && process.alive()) {
             watchers.add(watcher);
-            service.place(path).watch(watcher);
+            service.findOrAdd(path).watch(watcher);
         }
         return watcher;
     }
@@ -129,33 +132,33 @@ public final class SimMetaStore implements MetaStore {
     public void close() {
         if (!closed) {
             closed = true;
-            tell(Session.CLOSED);
-            leave();
-            long mine = session;
-            if (there.isCut()) {
-                endLater(mine);
+            notifySessionListeners(Session.CLOSED);
+            removeWatches();
+            long sessionToEnd = session;
+            if (requestLink.isCut()) {
+                endLater(sessionToEnd);
             } else {
-                world.after(there.delay(), false, () -> service.endSession(mine));
+                world.after(requestLink.delay(), false, () -> service.endSession(sessionToEnd));
             }
         }
     }
 
-    // ---- for the world
+    // ---- for the simulator
 
     SimNode node() {
         return node;
     }
 
-    /** The process died without a word: the session ends by itself. */
+    /** Handles the death of the process. The session stays open until it times out. */
     void drop() {
         if (!closed) {
             closed = true;
-            leave();
+            removeWatches();
             endLater(session);
         }
     }
 
-    /** The service gives the session up. */
+    /** Expires the session on the server side. */
     void expire() {
         if (!closed) {
             service.endSession(session);
@@ -167,58 +170,58 @@ public final class SimMetaStore implements MetaStore {
 
     // ---- requests
 
-    private <T> Promise<T> ask(String what, String path, boolean write, Loop loop, Supplier<T> action) {
+    private <T> Promise<T> send(String operation, String path, boolean write, Loop loop, Supplier<T> action) {
         Promise<T> promise = loop.promise();
         Request<T> request =
-                new Request<>(what, path, write, (SimLoop) IsolatedLoop.unwrap(loop), promise, action, session);
+                new Request<>(operation, path, write, (SimLoop) IsolatedLoop.unwrap(loop), promise, action, session);
         if (closed) {
             request.fail(Kind.REFUSED, "the metadata client is closed");
-        } else if (life.alive()) {
-            lastArrival = Math.max(lastArrival + 1, world.now() + there.delay());
+        } else if (process.alive()) {
+            lastArrival = Math.max(lastArrival + 1, world.now() + requestLink.delay());
             world.add(request, lastArrival - world.now());
         }
         return promise;
     }
 
-    /** On its way to the service. */
+    /** A request in transit to the service. */
     private final class Request<T> extends SimEvent {
-        private final String what;
+        private final String operation;
         private final String path;
         private final boolean write;
         private final SimLoop loop;
         private final Promise<T> promise;
         private final Supplier<T> action;
-        private final long asking;
+        private final long requestSession;
 
         Request(
-                String what,
+                String operation,
                 String path,
                 boolean write,
                 SimLoop loop,
                 Promise<T> promise,
                 Supplier<T> action,
-                long asking) {
-            this.what = what;
+                long requestSession) {
+            this.operation = operation;
             this.path = path;
             this.write = write;
             this.loop = loop;
             this.promise = promise;
             this.action = action;
-            this.asking = asking;
+            this.requestSession = requestSession;
         }
 
         @Override
         void fire() {
             SimFaults faults = world.faults();
-            world.note(node.name(), what, path.hashCode(), asking);
-            if (there.isCut() || service.isOut() || world.strikes(SimFault.META_UNAVAILABLE, faults.metaUnavailable)) {
+            world.note(node.name(), operation, path.hashCode(), requestSession);
+            if (requestLink.isCut() || service.isInOutage() || world.injects(SimFault.META_UNAVAILABLE, faults.metaUnavailable)) {
                 failLater(Kind.UNAVAILABLE, "no metadata server answers; nothing was written");
                 return;
             }
-            if (world.strikes(SimFault.META_EXPIRY, faults.metaExpiry)) {
+            if (world.injects(SimFault.META_EXPIRY, faults.metaExpiry)) {
                 expire();
             }
-            if (!service.isOpen(asking)) {
+            if (!service.isOpen(requestSession)) {
                 failLater(Kind.UNAVAILABLE, "the metadata session has expired; nothing was written");
                 return;
             }
@@ -231,7 +234,7 @@ public final class SimMetaStore implements MetaStore {
             try {
                 result = action.get();
                 if (write) {
-                    seen = service.change();
+                    lastSeenChange = service.change();
                 }
             } catch (MetaException refused) {
                 reply(() -> promise.completeExceptionally(refused), lost);
@@ -240,91 +243,91 @@ public final class SimMetaStore implements MetaStore {
             reply(() -> promise.complete(result), lost);
         }
 
-        private void reply(Runnable answer, @Nullable Boolean lost) {
-            if (lost != null || back.isCut()) {
+        private void reply(Runnable completion, @Nullable Boolean lost) {
+            if (lost != null || responseLink.isCut()) {
                 failLater(
                         write ? Kind.AMBIGUOUS : Kind.UNAVAILABLE,
                         write ? "the reply was lost" : "no metadata server answers; nothing was written");
                 return;
             }
-            lastReply = Math.max(lastReply + 1, world.now() + back.delay());
+            lastReply = Math.max(lastReply + 1, world.now() + responseLink.delay());
             world.after(lastReply - world.now(), false, () -> {
                 world.note(node.name(), "reply", path.hashCode(), 0);
-                loop.tell(answer);
+                loop.executeIfAlive(completion);
             });
         }
 
-        private void failLater(Kind kind, String why) {
+        private void failLater(Kind kind, String reason) {
             long wait = world.schedule().between(100_000_000L, 4_000_000_000L);
-            world.after(wait, false, () -> fail(kind, why));
+            world.after(wait, false, () -> fail(kind, reason));
         }
 
-        void fail(Kind kind, String why) {
+        void fail(Kind kind, String reason) {
             world.note(node.name(), "meta fails", kind.ordinal(), path.hashCode());
-            loop.tell(() -> promise.completeExceptionally(
-                    new MetaException(kind, "%s of %s: %s".formatted(what, path, why), null)));
+            loop.executeIfAlive(() -> promise.completeExceptionally(
+                    new MetaException(kind, "%s of %s: %s".formatted(operation, path, reason), null)));
         }
     }
 
     private long latest() {
-        seen = service.change();
-        return seen;
+        lastSeenChange = service.change();
+        return lastSeenChange;
     }
 
-    /** The newest change that a plain read shows. */
-    private long readable() {
+    /** Returns the number of the change at which a non-linearizable read is served. */
+    private long drawReadPosition() {
         long newest = service.change();
-        if (world.strikes(SimFault.META_STALE_READ, world.faults().metaStaleRead)) {
-            newest = random.between(Math.max(seen, newest - 8), newest);
+        if (world.injects(SimFault.META_STALE_READ, world.faults().metaStaleRead)) {
+            newest = random.between(Math.max(lastSeenChange, newest - 8), newest);
         }
-        seen = Math.max(seen, newest);
-        return seen;
+        lastSeenChange = Math.max(lastSeenChange, newest);
+        return lastSeenChange;
     }
 
     // ---- session and connection
 
     private void linkChanged() {
-        boolean up = !there.isCut() && !back.isCut() && !service.isOut();
+        boolean up = !requestLink.isCut() && !responseLink.isCut() && !service.isInOutage();
         if (up == connected || closed) {
             return;
         }
         connected = up;
-        long outage = ++outages;
+        long epoch = ++connectionEpoch;
         if (!up) {
             long timeout = service.sessionTimeout().toNanos();
-            world.after(timeout / 3, true, () -> suspend(outage));
+            world.after(timeout / 3, true, () -> suspend(epoch));
             world.after(timeout, true, () -> {
-                if (outage == outages && !service.isOut()) {
+                if (epoch == connectionEpoch && !service.isInOutage()) {
                     service.endSession(session);
                 }
             });
         } else if (!service.isOpen(session)) {
             renewSoon();
         } else {
-            world.after(back.delay(), false, () -> reconnected(outage));
+            world.after(responseLink.delay(), false, () -> reconnected(epoch));
         }
     }
 
-    private void suspend(long outage) {
-        if (outage == outages && !closed) {
+    private void suspend(long epoch) {
+        if (epoch == connectionEpoch && !closed) {
             suspended = true;
-            tell(Session.SUSPENDED);
+            notifySessionListeners(Session.SUSPENDED);
         }
     }
 
-    private void reconnected(long outage) {
-        if (outage == outages && !closed) {
+    private void reconnected(long epoch) {
+        if (epoch == connectionEpoch && !closed) {
             if (suspended) {
                 suspended = false;
-                tell(Session.CONNECTED);
+                notifySessionListeners(Session.CONNECTED);
             }
-            callAll();
+            notifyAllWatchers();
         }
     }
 
     private void renewSoon() {
         renewing = true;
-        world.after(there.delay() + back.delay(), false, () -> {
+        world.after(requestLink.delay() + responseLink.delay(), false, () -> {
             renewing = false;
             if (closed || !connected || service.isOpen(session)) {
                 return;
@@ -332,40 +335,41 @@ public final class SimMetaStore implements MetaStore {
             suspended = false;
             session = service.openSession(this);
             world.note(node.name(), "session renewed", session, 0);
-            tell(Session.RENEWED);
-            callAll();
+            notifySessionListeners(Session.RENEWED);
+            notifyAllWatchers();
         });
     }
 
-    private void endLater(long mine) {
-        world.after(service.sessionTimeout().toNanos(), true, () -> service.endSession(mine));
+    private void endLater(long sessionToEnd) {
+        world.after(service.sessionTimeout().toNanos(), true, () -> service.endSession(sessionToEnd));
     }
 
-    private void leave() {
-        there.unwatch(linkChanged);
-        back.unwatch(linkChanged);
+    private void removeWatches() {
+        requestLink.unwatch(linkChanged);
+        responseLink.unwatch(linkChanged);
         service.unwatchOutage(linkChanged);
         for (Watcher watcher : List.copyOf(watchers)) {
             watcher.close();
         }
     }
 
-    private void callAll() {
+    private void notifyAllWatchers() {
         List.copyOf(watchers).forEach(Watcher::changed);
     }
 
-    private void tell(Session state) {
+    private void notifySessionListeners(Session state) {
         for (SessionWatch watch : List.copyOf(sessionWatches)) {
-            watch.loop.tell(() -> watch.told(state));
+            watch.loop.executeIfAlive(() -> watch.deliver(state));
         }
     }
 
-    /** Told of changes of one path. */
+    /** A watch on one path. */
     final class Watcher implements Watch {
         private final String path;
         private final Runnable callback;
         private final SimLoop loop;
-        private boolean told; // a call is on its way
+        // True while a notification is in transit.
+        private boolean notificationPending;
         private boolean stopped;
 
         Watcher(String path, Runnable callback, SimLoop loop) {
@@ -378,29 +382,29 @@ public final class SimMetaStore implements MetaStore {
             return SimMetaStore.this;
         }
 
-        /** Something changed; a disconnected client is told when it is back. */
+        /** Sends a change notification. A disconnected client is notified when it reconnects instead. */
         void changed() {
-            if (told || stopped || !connected) {
+            if (notificationPending || stopped || !connected) {
                 return;
             }
-            told = true;
+            notificationPending = true;
             SimFaults faults = world.faults();
-            long delay = back.delay();
-            if (world.strikes(SimFault.META_LATE_WATCH, faults.metaLateWatch)) {
+            long delay = responseLink.delay();
+            if (world.injects(SimFault.META_LATE_WATCH, faults.metaLateWatch)) {
                 delay += world.chaos().between(1_000_000_000L, 5_000_000_000L);
             }
             world.after(delay, false, () -> {
-                told = false;
+                notificationPending = false;
                 call();
             });
-            if (world.strikes(SimFault.META_DOUBLE_WATCH, faults.metaDoubleWatch)) {
-                world.after(delay + back.delay(), false, this::call);
+            if (world.injects(SimFault.META_DOUBLE_WATCH, faults.metaDoubleWatch)) {
+                world.after(delay + responseLink.delay(), false, this::call);
             }
         }
 
         private void call() {
             world.note(node.name(), "watch", path.hashCode(), 0);
-            loop.tell(() -> {
+            loop.executeIfAlive(() -> {
                 if (!stopped) {
                     callback.run();
                 }
@@ -412,7 +416,7 @@ public final class SimMetaStore implements MetaStore {
             if (!stopped) {
                 stopped = true;
                 watchers.remove(this);
-                service.place(path).unwatch(this);
+                service.findOrAdd(path).unwatch(this);
             }
         }
     }
@@ -427,7 +431,7 @@ public final class SimMetaStore implements MetaStore {
             this.loop = loop;
         }
 
-        void told(Session state) {
+        void deliver(Session state) {
             if (!stopped) {
                 listener.onSession(state);
             }

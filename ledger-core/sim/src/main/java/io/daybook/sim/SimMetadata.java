@@ -1,5 +1,6 @@
 package io.daybook.sim;
 
+import java.util.Objects;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Node;
@@ -13,9 +14,13 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The metadata service: a linearizable tree that all {@link SimMetaStore}s share, and what can be done to it. */
+/**
+ * The simulated ZooKeeper service: a linearizable tree of nodes that all {@link SimMetaStore} clients share, with
+ * methods to inject faults.
+ */
 public final class SimMetadata {
-    private static final long FORGET_NANOS = 60_000_000_000L; // a deleted node can be read stale this long
+    // How long a deleted node remains available to stale reads.
+    private static final long DELETED_NODE_RETENTION_NANOS = 60_000_000_000L;
 
     private final SimWorld world;
     private final SimZnode root = new SimZnode("/", null);
@@ -30,12 +35,12 @@ public final class SimMetadata {
 
     SimMetadata(SimWorld world) {
         this.world = world;
-        root.become(0, new Node(new byte[0], 0, 0, 0, 0));
+        root.update(0, new Node(new byte[0], 0, 0, 0, 0));
     }
 
-    // ---- what tests do to it
+    // ---- fault injection and inspection
 
-    /** No request is served while {@code on}; sessions live on. */
+    /** Starts or ends an outage. During an outage no request is served, but sessions do not expire. */
     public void outage(boolean on) {
         if (outage != on) {
             world.note(SimWorld.METADATA, "outage", on ? 1 : 0, 0);
@@ -44,7 +49,10 @@ public final class SimMetadata {
         }
     }
 
-    /** Ends the present session of {@code node}; its ephemeral nodes vanish, and it learns of that soon. */
+    /**
+     * Expires the current session of {@code node} and deletes its ephemeral nodes. The client notices shortly
+     * afterwards.
+     */
     public void expireSession(String node) {
         for (SimMetaStore client : List.copyOf(sessions.values())) {
             if (client.node().name().equals(node)) {
@@ -53,7 +61,11 @@ public final class SimMetadata {
         }
     }
 
-    /** All nodes and sessions are gone, as after a start with an empty disk. Running the answer puts the lasting nodes back, in the place of what is there then. */
+    /**
+     * Deletes all nodes and expires all sessions, as if the servers had restarted with empty disks.
+     *
+     * @return an action that replaces the tree with the persistent nodes that were deleted
+     */
     public Runnable lose() {
         Map<String, Node> lost = new LinkedHashMap<>();
         collect(root, lost);
@@ -76,21 +88,21 @@ public final class SimMetadata {
         collect(root, backup.nodes);
         backup.nodes
                 .keySet()
-                .forEach(path -> backup.sequences.put(path, place(path).sequence()));
+                .forEach(path -> backup.sequences.put(path, findOrAdd(path).sequence()));
         return backup;
     }
 
     /**
-     * Restores a backup. Nodes, versions and sequence counters go back, and no read returns a later state again. All
-     * sessions end. As in ZooKeeper, the ephemeral nodes of the backup reappear and stay for one session timeout.
-     * {@link #changes} keeps growing, because it serves observers and no client sees it.
+     * Restores a backup. Nodes, versions and sequence counters are rolled back, and no read returns a later state
+     * again. All sessions end. As in ZooKeeper, the ephemeral nodes of the backup reappear and stay for one session
+     * timeout. {@link #changes} keeps growing, because it serves observers and no client sees it.
      */
     public void restore(Backup backup) {
         world.note(SimWorld.METADATA, "restored", backup.nodes.size(), 0);
         List.copyOf(sessions.values()).forEach(SimMetaStore::expire);
         sessions.clear();
         change++;
-        backup.nodes.keySet().forEach(this::place);
+        backup.nodes.keySet().forEach(this::findOrAdd);
         reset(root, backup);
         Set<Long> owners = new LinkedHashSet<>();
         backup.nodes.values().forEach(node -> owners.add(node.ephemeralOwner()));
@@ -110,16 +122,16 @@ public final class SimMetadata {
         collect(root, old);
         List<SimZnode> touched = new ArrayList<>();
         for (String path : old.keySet()) {
-            touched.add(place(path));
-            place(path).become(change, null);
+            touched.add(findOrAdd(path));
+            findOrAdd(path).update(change, null);
         }
         nodes.forEach((path, node) -> {
             if (node.ephemeralOwner() == 0) {
-                touched.add(place(path));
-                place(path).become(change, node);
+                touched.add(findOrAdd(path));
+                findOrAdd(path).update(change, node);
             }
         });
-        touched.forEach(SimZnode::tellWatchers);
+        touched.forEach(SimZnode::notifyWatchers);
         List.copyOf(sessions.values()).forEach(SimMetaStore::expire);
     }
 
@@ -133,7 +145,7 @@ public final class SimMetadata {
         }
     }
 
-    /** Moves the clock that dates new nodes. */
+    /** Moves the clock that provides the creation time of new nodes. */
     public void stepClock(Duration by) {
         clockOffsetMillis += by.toMillis();
     }
@@ -142,41 +154,41 @@ public final class SimMetadata {
         return SimClock.EPOCH_MILLIS + clockOffsetMillis + world.now() / 1_000_000;
     }
 
-    /** The reply to the next write is lost, after it was applied or instead. */
+    /** Drops the response to the next write. {@code applied} says whether the write itself takes effect. */
     public void loseNextReply(boolean applied) {
         loseNext = applied;
     }
 
-    /** How long a session outlives the connection; 10 s unless set. */
+    /** Sets how long a session survives without a connection. The default is 10 s. */
     public void sessionTimeout(Duration timeout) {
         sessionTimeout = timeout;
     }
 
-    /** The node as it is now, for observers; null if there is none. */
+    /** Returns the current state of a node, or null if it does not exist. For use by checks. */
     public @Nullable Node node(String path) {
         SimZnode found = find(path);
         return found == null ? null : found.now();
     }
 
-    /** Names below {@code path} as they are now, for observers. */
+    /** Returns the current names of the children of {@code path}. For use by checks. */
     public List<String> children(String path) {
         SimZnode found = find(path);
         return found == null || found.now() == null ? List.of() : found.namesAt(change);
     }
 
-    /** Grows with each change of any node: spares observers looking when there is nothing new. */
+    /** Returns a counter that grows with every change, so that observers can skip their checks when nothing changed. */
     public long changes() {
         return change;
     }
 
-    /** Sessions that have not ended. */
+    /** Returns the number of open sessions. */
     public int sessionCount() {
         return sessions.size();
     }
 
     // ---- for the clients
 
-    boolean isOut() {
+    boolean isInOutage() {
         return outage;
     }
 
@@ -192,7 +204,10 @@ public final class SimMetadata {
         return sessionTimeout;
     }
 
-    /** Null, or whether the write whose reply gets lost shall be applied; asked once per write. */
+    /**
+     * Decides the fate of one write's response. Returns null if the response is delivered. Otherwise the response is
+     * lost, and the result says whether the write is applied.
+     */
     @Nullable
     Boolean loseReply() {
         Boolean forced = loseNext;
@@ -200,7 +215,7 @@ public final class SimMetadata {
         if (forced != null) {
             return forced;
         }
-        return world.strikes(SimFault.META_LOST_REPLY, world.faults().metaLostReply)
+        return world.injects(SimFault.META_LOST_REPLY, world.faults().metaLostReply)
                 ? world.chaos().flip()
                 : null;
     }
@@ -237,7 +252,7 @@ public final class SimMetadata {
             for (SimZnode node : owned) {
                 remove(node, touched);
             }
-            touched.forEach(SimZnode::tellWatchers);
+            touched.forEach(SimZnode::notifyWatchers);
         }
     }
 
@@ -254,12 +269,14 @@ public final class SimMetadata {
     }
 
     String create(String path, byte[] data, Mode mode, long session) {
-        String[] made = new String[1];
-        write(touched -> made[0] = create(path, data, mode, session, touched));
-        return made[0];
+        String[] created = new String[1];
+        write(touched -> created[0] = create(path, data, mode, session, touched));
+        return created[0];
     }
 
-    /** Makes the path's missing nodes; each is a write of its own in ZooKeeper, here all are one. */
+    /**
+     * Creates the missing nodes of a path. This is one atomic write here, whereas ZooKeeper needs one write per node.
+     */
     void ensure(String path) {
         write(touched -> {
             for (int slash = path.indexOf('/', 1); ; slash = path.indexOf('/', slash + 1)) {
@@ -301,8 +318,11 @@ public final class SimMetadata {
         });
     }
 
-    /** The place of {@code path}, made for a watcher if there never was one. */
-    SimZnode place(String path) {
+    /**
+     * Returns the tree entry for {@code path}, and adds an empty entry if there is none, so that the path can be
+     * watched.
+     */
+    SimZnode findOrAdd(String path) {
         SimZnode at = root;
         for (String step : steps(path)) {
             at = at.childOrNew(step);
@@ -315,13 +335,13 @@ public final class SimMetadata {
         outage(false);
     }
 
-    // ---- private parts
+    // ---- helpers
 
     private interface Write {
         void on(Set<SimZnode> touched);
     }
 
-    /** All or nothing; watchers are told once it is all. */
+    /** Applies a write atomically, and notifies the watchers if it succeeds. */
     private void write(Write write) {
         change++;
         Set<SimZnode> touched = new LinkedHashSet<>();
@@ -333,7 +353,7 @@ public final class SimMetadata {
             }
             throw refused;
         }
-        touched.forEach(SimZnode::tellWatchers);
+        touched.forEach(SimZnode::notifyWatchers);
     }
 
     private String create(String path, byte[] data, Mode mode, long session, Set<SimZnode> touched) {
@@ -341,7 +361,7 @@ public final class SimMetadata {
         String parentPath = slash == 0 ? "/" : path.substring(0, slash);
         SimZnode parent = find(parentPath);
         Node parentNow = parent == null ? null : parent.now();
-        if (parentNow == null) {
+        if (parent == null || parentNow == null) {
             throw refused(MetaException.Kind.NO_NODE, "cannot create %s: there is no %s".formatted(path, parentPath));
         }
         String name = path.substring(slash + 1);
@@ -353,20 +373,21 @@ public final class SimMetadata {
             throw refused(MetaException.Kind.NODE_EXISTS, "cannot create %s: it exists".formatted(node.path()));
         }
         if (mode != Mode.EPHEMERAL_SEQUENTIAL) {
-            parent.nextSequence(); // ZooKeeper counts every child that is created.
+            // ZooKeeper's sequence counter also counts non-sequential children.
+            parent.nextSequence();
         }
         long owner = mode == Mode.PERSISTENT ? 0 : session;
         touched.add(node);
-        node.become(change, new Node(data.clone(), 0, 0, millis(), owner));
+        node.update(change, new Node(data.clone(), 0, 0, millis(), owner));
         childrenChanged(parent, parentNow, touched);
         return node.path();
     }
 
     private int set(String path, byte[] data, int expectedVersion, Set<SimZnode> touched) {
         SimZnode node = require(path, expectedVersion);
-        Node old = node.now();
+        Node old = Objects.requireNonNull(node.now());
         touched.add(node);
-        node.become(
+        node.update(
                 change,
                 new Node(
                         data.clone(),
@@ -386,20 +407,20 @@ public final class SimMetadata {
     }
 
     private void remove(SimZnode node, Set<SimZnode> touched) {
-        SimZnode parent = node.parent();
+        SimZnode parent = Objects.requireNonNull(node.parent(), "the root cannot be removed");
         touched.add(node);
-        node.become(change, null);
-        childrenChanged(parent, parent.now(), touched);
-        world.after(FORGET_NANOS, true, () -> {
-            if (node.forgettable()) {
-                parent.forget(node);
+        node.update(change, null);
+        childrenChanged(parent, Objects.requireNonNull(parent.now()), touched);
+        world.after(DELETED_NODE_RETENTION_NANOS, true, () -> {
+            if (node.isUnused()) {
+                parent.removeChild(node);
             }
         });
     }
 
     private void childrenChanged(SimZnode parent, Node was, Set<SimZnode> touched) {
         touched.add(parent);
-        parent.become(
+        parent.update(
                 change,
                 new Node(
                         was.data(),
@@ -412,7 +433,7 @@ public final class SimMetadata {
     private SimZnode require(String path, int expectedVersion) {
         SimZnode node = find(path);
         Node now = node == null ? null : node.now();
-        if (now == null) {
+        if (node == null || now == null) {
             throw refused(MetaException.Kind.NO_NODE, "there is no node %s".formatted(path));
         }
         if (expectedVersion != -1 && expectedVersion != now.version()) {
@@ -462,7 +483,7 @@ public final class SimMetadata {
         }
     }
 
-    private static MetaException refused(MetaException.Kind kind, String sentence) {
-        return new MetaException(kind, sentence, null);
+    private static MetaException refused(MetaException.Kind kind, String message) {
+        return new MetaException(kind, message, null);
     }
 }

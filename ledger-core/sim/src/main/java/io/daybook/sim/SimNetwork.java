@@ -11,11 +11,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The wires between nodes, and what can be done to them. Node names serve as host names; the metadata service is {@link
- * SimWorld#METADATA}.
+ * The simulated network between the nodes, with methods to inject faults. Node names serve as host names, and the
+ * metadata service is called {@link SimWorld#METADATA}.
  *
- * <p>Connections behave as TCP does: what is sent over a cut link waits and is delivered in order once the link is up, unless the sender gives the
- * connection up before (after 15 to 60 s of virtual time); then its peer learns of it only when it sends.
+ * <p>Connections behave like TCP. Data sent over a cut link waits, and is delivered in order once the link is healed.
+ * After 15 to 60 s of virtual time the sender's end times out instead; the peer notices that only when it next sends.
  */
 public final class SimNetwork {
     private final SimWorld world;
@@ -28,12 +28,12 @@ public final class SimNetwork {
         this.world = world;
     }
 
-    /** Nothing passes from {@code from} to {@code to} any more; the other direction works. */
+    /** Blocks all traffic from {@code from} to {@code to}. The other direction keeps working. */
     public void cut(String from, String to) {
         link(from, to).cut();
     }
 
-    /** Nothing passes between the two. */
+    /** Blocks all traffic between two nodes. */
     public void cutBoth(String a, String b) {
         cut(a, b);
         cut(b, a);
@@ -50,19 +50,19 @@ public final class SimNetwork {
         heal(b, a);
     }
 
-    /** Cuts the node off from all others and from metadata, in both directions. */
+    /** Cuts a node off from all other nodes and from the metadata service, in both directions. */
     public void isolate(String node) {
-        for (String other : everyone()) {
+        for (String other : allHosts()) {
             if (!other.equals(node)) {
                 cutBoth(node, other);
             }
         }
     }
 
-    /** Cuts all links between {@code side} and the rest of the world. */
+    /** Cuts all links between the nodes in {@code side} and all other nodes, including the metadata service. */
     public void partition(Collection<String> side) {
         for (String inside : side) {
-            for (String outside : everyone()) {
+            for (String outside : allHosts()) {
                 if (!side.contains(outside)) {
                     cutBoth(inside, outside);
                 }
@@ -70,7 +70,7 @@ public final class SimNetwork {
         }
     }
 
-    /** Puts all links up and undoes {@link #slow}. */
+    /** Heals all links and undoes {@link #slow}. */
     public void healAll() {
         for (SimLink link : List.copyOf(links.values())) {
             link.slow(1);
@@ -78,33 +78,36 @@ public final class SimNetwork {
         }
     }
 
-    /** A frame from {@code from} to {@code to} takes about {@code time}. */
+    /** Sets the approximate latency from {@code from} to {@code to}. */
     public void latency(String from, String to, Duration time) {
         link(from, to).latency(time.toNanos());
     }
 
-    /** The directed link is {@code times} slower than it was drawn. */
+    /** Multiplies the latency from {@code from} to {@code to} by {@code times}. */
     public void slow(String from, String to, int times) {
         link(from, to).slow(times);
     }
 
-    /** Breaks all connections between the two; both sides are told. */
+    /** Resets all connections between two nodes. Both ends notice. */
     public void reset(String a, String b) {
         for (SimConn conn : between(a, b)) {
-            conn.broken("connection reset by the network");
+            conn.fail("connection reset by the network");
         }
     }
 
-    /** Breaks all connections of {@code told} with {@code unaware}; only the first hears of it, the other when it next sends. */
-    public void halfOpen(String told, String unaware) {
-        for (SimConn conn : between(told, unaware)) {
-            if (conn.node().name().equals(told)) {
-                conn.broken("connection timed out");
+    /**
+     * Breaks all connections between two nodes. {@code aware} notices immediately, and {@code unaware} only when it
+     * next sends.
+     */
+    public void halfOpen(String aware, String unaware) {
+        for (SimConn conn : between(aware, unaware)) {
+            if (conn.node().name().equals(aware)) {
+                conn.fail("connection timed out");
             }
         }
     }
 
-    /** Open connection ends, of all nodes. */
+    /** Returns the number of open connection ends on all nodes. */
     public int openConnections() {
         int open = 0;
         for (SimConn conn : conns) {
@@ -127,11 +130,11 @@ public final class SimNetwork {
         return link;
     }
 
-    /** The node that {@code host} names when asked on {@code asking}, or null. */
+    /** Resolves {@code host} as seen from {@code caller}. Returns null for an unknown host. */
     @Nullable
-    SimNode resolve(String host, SimNode asking) {
+    SimNode resolve(String host, SimNode caller) {
         if (isLoopback(host)) {
-            return asking;
+            return caller;
         }
         for (SimNode node : world.nodes()) {
             if (node.name().equals(host)) {
@@ -145,14 +148,14 @@ public final class SimNetwork {
         return host.equals("127.0.0.1") || host.equals("localhost") || host.equals("::1");
     }
 
-    /** The listener at this port of {@code node}, or null. */
+    /** Returns the listener on a port of {@code node}, or null if there is none. */
     @Nullable
     SimListener listener(SimNode node, int port) {
         TreeMap<Integer, SimListener> ports = listeners.get(node.name());
         return ports == null ? null : ports.get(port);
     }
 
-    /** Binds; null if the port is taken. */
+    /** Binds a listener and returns its address, or null if the port is in use. */
     @Nullable
     HostPort bind(SimNode node, HostPort at, SimListener listener) {
         TreeMap<Integer, SimListener> ports = listeners.computeIfAbsent(node.name(), name -> new TreeMap<>());
@@ -163,7 +166,7 @@ public final class SimNetwork {
         return ports.putIfAbsent(port, listener) == null ? new HostPort(at.host(), port) : null;
     }
 
-    /** A port for the calling end of a connection. */
+    /** Returns an ephemeral port for the client end of a connection. */
     int freshPort() {
         return 40_000 + (int) (ports++ % 20_000);
     }
@@ -186,7 +189,7 @@ public final class SimNetwork {
         return List.copyOf(conns);
     }
 
-    /** The node lost all its connections and listeners; peers are told unless the power went. */
+    /** Removes the listeners and connections of a dead process. After a power failure the peers are not notified. */
     void nodeDied(SimNode node, boolean poweredOff) {
         listeners.remove(node.name());
         for (SimConn conn : connections()) {
@@ -197,8 +200,8 @@ public final class SimNetwork {
         conns.removeIf(conn -> conn.node() == node);
     }
 
-    /** The node has power again: what was sent to it is answered, with a reset. */
-    void kick(SimNode node) {
+    /** Resumes the traffic to a restarted node, which responds to frames of old connections with a reset. */
+    void nodeRestarted(SimNode node) {
         String end = ">" + node.name();
         for (SimLink link : List.copyOf(links.values())) {
             if (link.name().endsWith(end) && !link.isCut()) {
@@ -210,16 +213,16 @@ public final class SimNetwork {
     private List<SimConn> between(String a, String b) {
         List<SimConn> found = new ArrayList<>();
         for (SimConn conn : conns) {
-            String here = conn.node().name();
-            String there = conn.peerNode().name();
-            if ((here.equals(a) && there.equals(b)) || (here.equals(b) && there.equals(a))) {
+            String local = conn.node().name();
+            String remote = conn.peerNode().name();
+            if ((local.equals(a) && remote.equals(b)) || (local.equals(b) && remote.equals(a))) {
                 found.add(conn);
             }
         }
         return found;
     }
 
-    private List<String> everyone() {
+    private List<String> allHosts() {
         List<String> names = new ArrayList<>();
         world.nodes().forEach(node -> names.add(node.name()));
         names.add(SimWorld.METADATA);

@@ -11,10 +11,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A machine with one process: hands out the twins of all seams.
+ * A simulated machine that runs one process at a time. It provides the simulated implementations of all interfaces to
+ * the outside world.
  *
- * <p>Loops, connections, listeners, the metadata session, the host and open files belong to one life and end with {@link #crash} or {@link #kill};
- * clock and disk outlast it. After {@link #restart} ask for everything anew.
+ * <p>Loops, connections, listeners, the metadata session, the host and open files belong to the current process, and
+ * end with {@link #crash} or {@link #kill}. Obtain new ones after {@link #restart}. The clock and the disk survive
+ * restarts.
  */
 public final class SimNode {
     private final SimWorld world;
@@ -26,7 +28,7 @@ public final class SimNode {
     private final SimEntropy entropy;
 
     private final Map<String, SimLoop> loops = new LinkedHashMap<>();
-    private SimLife life;
+    private SimProcess process;
     private SimHost host;
     private @Nullable SimTransport transport;
     private @Nullable SimMetaStore metaStore;
@@ -51,10 +53,9 @@ public final class SimNode {
             }
         }
         this.entropy = new SimEntropy(random.split("entropy"));
-        this.disk = new SimDisk(world, name, random.split("disk"));
-        this.life = new SimLife(this, 0);
-        this.host = new SimHost(this, life, random.nextLong());
-        disk.attach(life);
+        this.process = new SimProcess(this, 0);
+        this.disk = new SimDisk(world, name, process, random.split("disk"));
+        this.host = new SimHost(this, process, random.nextLong());
     }
 
     public String name() {
@@ -65,18 +66,18 @@ public final class SimNode {
         return world;
     }
 
-    /** The loop of this name in the present life; made on first use. */
+    /** Returns the current process's loop with this name, and creates it on first use. */
     public SimLoop loop(String loop) {
-        Check.state(life.alive(), "%s is down; restart it first", name);
+        Check.state(process.alive(), "%s is down; restart it first", name);
         SimLoop found = loops.get(loop);
         if (found == null) {
-            found = new SimLoop(world, this, life, name + "/" + loop);
+            found = new SimLoop(world, this, process, name + "/" + loop);
             loops.put(loop, found);
         }
         return found;
     }
 
-    /** Loops {@code prefix-0} to {@code prefix-(n-1)}. */
+    /** Returns the loops named {@code prefix-0} to {@code prefix-(n-1)}. */
     public Loops loops(String prefix, int n) {
         List<SimLoop> all = new ArrayList<>();
         for (int i = 0; i < n; i++) {
@@ -101,49 +102,58 @@ public final class SimNode {
         return host;
     }
 
-    /** The transport of the present life, with frames of up to 5 MiB; accepted connections belong to the loop that listens. */
+    /**
+     * Returns the current process's transport, which accepts frames of up to 5 MiB. Accepted connections run on the
+     * loop that listens.
+     */
     public SimTransport transport() {
-        Check.state(life.alive(), "%s is down; restart it first", name);
+        Check.state(process.alive(), "%s is down; restart it first", name);
         if (transport == null) {
-            transport = new SimTransport(world, this, life, SimTransport.FRAME_SIZE_MAX, null);
+            transport = new SimTransport(world, this, process, SimTransport.FRAME_SIZE_MAX, null);
         }
         return transport;
     }
 
-    /** One more transport, with its own frame limit and, unless null, its own loops for accepted connections. */
+    /**
+     * Creates an additional transport with its own frame size limit. Accepted connections run on {@code accepting}, or
+     * on the loop that listens if that is null.
+     */
     public SimTransport transport(int frameSizeMax, @Nullable Loops accepting) {
-        Check.state(life.alive(), "%s is down; restart it first", name);
-        return new SimTransport(world, this, life, frameSizeMax, accepting);
+        Check.state(process.alive(), "%s is down; restart it first", name);
+        return new SimTransport(world, this, process, frameSizeMax, accepting);
     }
 
-    /** The metadata client of the present life, connected. */
+    /** Returns the current process's metadata client, which has an open session. */
     public SimMetaStore metaStore() {
-        Check.state(life.alive(), "%s is down; restart it first", name);
+        Check.state(process.alive(), "%s is down; restart it first", name);
         if (metaStore == null) {
-            metaStore = new SimMetaStore(world, this, life, random.split("meta " + life.number()));
+            metaStore = new SimMetaStore(world, this, process, random.split("meta " + process.number()));
         }
         return metaStore;
     }
 
-    /** True between a start and the next crash. */
+    /** Returns whether the process is running. */
     public boolean alive() {
-        return life.alive();
+        return process.alive();
     }
 
-    /** How the last process ended by itself, or null if none did. */
+    /** Returns the status and reason with which a process last exited voluntarily, or null if none has. */
     public @Nullable Exit lastExit() {
         return lastExit;
     }
 
-    /** What {@link #restart} runs in each new life. */
+    /** Sets the startup code that {@link #restart} runs in each new process. */
     public SimNode program(Consumer<SimNode> start) {
         program = start;
         return this;
     }
 
-    /** The machine loses power: unsynced disk content is lost as the seed says, peers hear nothing until the restart. */
+    /**
+     * Simulates a power failure. A random part of the unsynced data is lost, and peers get no response until the
+     * restart.
+     */
     public void crash() {
-        if (life.alive()) {
+        if (process.alive()) {
             world.note(name, "crash", 0, 0);
             poweredOff = true;
             die();
@@ -151,31 +161,33 @@ public final class SimNode {
         }
     }
 
-    /** The process dies (kill −9): the operating system lives on, keeps what was written, and resets the connections. */
+    /**
+     * Kills the process, like {@code kill -9}. The operating system keeps the written data and resets the connections.
+     */
     public void kill() {
-        if (life.alive()) {
+        if (process.alive()) {
             world.note(name, "kill", 0, 0);
             die();
             disk.detach();
         }
     }
 
-    /** A new life, after {@link #crash} or {@link #kill}; runs the {@link #program} if there is one. */
+    /** Starts a new process after {@link #crash} or {@link #kill}, and runs the {@link #program} if one is set. */
     public SimNode restart() {
-        Check.state(!life.alive(), "%s is running; crash or kill it first", name);
+        Check.state(!process.alive(), "%s is running; crash or kill it first", name);
         poweredOff = false;
-        life = new SimLife(this, life.number() + 1);
-        host = new SimHost(this, life, random.nextLong());
-        disk.attach(life);
-        world.note(name, "restart", life.number(), 0);
-        world.network().kick(this);
+        process = new SimProcess(this, process.number() + 1);
+        host = new SimHost(this, process, random.nextLong());
+        disk.attach(process);
+        world.note(name, "restart", process.number(), 0);
+        world.network().nodeRestarted(this);
         if (program != null) {
             program.accept(this);
         }
         return this;
     }
 
-    /** Stops all loops for a while, as a collection or SIGSTOP does; clocks, network and disk go on. */
+    /** Pauses all loops, like a garbage collection pause or SIGSTOP. The clock, network and disk keep running. */
     public void pause(Duration time) {
         world.note(name, "pause", time.toNanos(), 0);
         pausedUntil = Math.max(pausedUntil, world.now() + time.toNanos());
@@ -186,7 +198,7 @@ public final class SimNode {
         return name;
     }
 
-    /** How a process ended. */
+    /** The exit status and reason of a process. */
     public record Exit(int status, String reason) {}
 
     void exited(int status, String reason) {
@@ -198,13 +210,13 @@ public final class SimNode {
     void heal() {
         pausedUntil = world.now();
         disk.heal();
-        if (!life.alive()) {
+        if (!process.alive()) {
             restart();
         }
     }
 
-    SimLife life() {
-        return life;
+    SimProcess process() {
+        return process;
     }
 
     boolean poweredOff() {
@@ -224,7 +236,7 @@ public final class SimNode {
     }
 
     private void die() {
-        life.end();
+        process.end();
         loops.values().forEach(SimLoop::drop);
         loops.clear();
         world.network().nodeDied(this, poweredOff);

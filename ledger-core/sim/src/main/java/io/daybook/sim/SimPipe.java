@@ -4,10 +4,14 @@ import io.netty.buffer.ByteBuf;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/** One direction of a connection: bytes queued at the sender, on the wire, and arrived but not read; in order throughout. */
+/**
+ * One direction of a connection. It tracks the frames that are queued at the sender, in flight, or delivered but
+ * unread, and keeps them in order.
+ */
 final class SimPipe extends SimEvent {
-    private static final int HIGH = 64 << 10; // above this much queued the sender is told to stop, below LOW to go on
-    private static final int LOW = 32 << 10;
+    // The connection becomes unwritable above the high watermark of queued bytes, and writable again below the low one.
+    private static final int HIGH_WATERMARK_BYTES = 64 << 10;
+    private static final int LOW_WATERMARK_BYTES = 32 << 10;
 
     private final SimWorld world;
     private final SimLink link;
@@ -15,15 +19,16 @@ final class SimPipe extends SimEvent {
     private final SimConn to;
     private final long windowBytes;
     private final ArrayDeque<ByteBuf> outbox = new ArrayDeque<>();
-    private final ArrayDeque<Segment> flight = new ArrayDeque<>();
+    private final ArrayDeque<Segment> inFlight = new ArrayDeque<>();
     private long queuedBytes;
-    private long unreadBytes; // on the wire or arrived
+    // The bytes that are in flight, or have arrived but are unread.
+    private long unreadBytes;
     private long lastArrival;
     private boolean writable = true;
-    private boolean flushAsked;
-    private @Nullable SimEvent patience;
+    private boolean flushScheduled;
+    private @Nullable SimEvent timeout;
 
-    /** What is on the wire: a frame, or the end. */
+    /** A frame in flight and its arrival time. A null frame marks the end of the stream. */
     record Segment(@Nullable ByteBuf frame, long at) {}
 
     SimPipe(SimWorld world, SimLink link, SimConn from, SimConn to) {
@@ -42,59 +47,59 @@ final class SimPipe extends SimEvent {
         return writable;
     }
 
-    /** Takes {@code frame} over; it leaves at the end of the sender's pass. */
+    /** Takes ownership of {@code frame}, and sends it at the end of the sender's current loop pass. */
     void send(ByteBuf frame) {
         outbox.add(frame);
         queuedBytes += frame.readableBytes();
-        if (writable && queuedBytes > HIGH) {
+        if (writable && queuedBytes > HIGH_WATERMARK_BYTES) {
             writable = false;
-            from.tellWritable(false);
+            from.notifyWritable(false);
         }
-        if (!flushAsked) {
-            flushAsked = true;
+        if (!flushScheduled) {
+            flushScheduled = true;
             from.loop().afterPass(this::flush);
         }
     }
 
-    /** Sends all that is queued, then the end, however small the window. */
+    /** Sends all queued frames regardless of the window, followed by the end of the stream. */
     void sendEnd() {
         for (ByteBuf frame = outbox.poll(); frame != null; frame = outbox.poll()) {
-            depart(frame);
+            transmit(frame);
         }
         queuedBytes = 0;
-        depart(null);
+        transmit(null);
     }
 
-    /** What is on the wire still arrives, then the end; what was queued does not. */
+    /** Discards the queued frames, and sends the end of the stream after the frames in flight. */
     void endUnsent() {
         releaseOutbox();
-        depart(null);
+        transmit(null);
     }
 
-    /** The receiver took {@code bytes} off. */
-    void taken(int bytes) {
+    /** Opens the window after the receiver has consumed {@code bytes}. */
+    void consumed(int bytes) {
         unreadBytes -= bytes;
         if (!from.isClosed()) {
             pump();
         }
     }
 
-    /** Nothing that has not arrived will. */
+    /** Discards all frames that have not arrived yet. */
     void drop() {
         world.remove(this);
-        if (patience != null) {
-            world.remove(patience);
+        if (timeout != null) {
+            world.remove(timeout);
         }
         releaseOutbox();
-        for (Segment segment : flight) {
+        for (Segment segment : inFlight) {
             if (segment.frame != null) {
                 segment.frame.release();
             }
         }
-        flight.clear();
+        inFlight.clear();
     }
 
-    /** Tells the receiver that the sender knows nothing of this connection. */
+    /** Sends a connection reset to the receiver. */
     void sendReset() {
         if (blocked()) {
             link.whenUp(this::sendReset);
@@ -103,20 +108,20 @@ final class SimPipe extends SimEvent {
                 if (blocked()) {
                     link.whenUp(this::sendReset);
                 } else {
-                    to.broken("connection reset by peer");
+                    to.fail("connection reset by peer");
                 }
             });
         }
     }
 
-    /** The first frame on the wire arrives. */
+    /** Delivers the oldest frame in flight. */
     @Override
     void fire() {
         if (blocked()) {
             stall();
             return;
         }
-        Segment segment = flight.poll();
+        Segment segment = inFlight.poll();
         ByteBuf frame = segment.frame;
         if (frame == null) {
             world.note(link.name(), "end", 0, 0);
@@ -127,9 +132,9 @@ final class SimPipe extends SimEvent {
             to.arrived(segment);
         } else if (frame != null) {
             frame.release();
-            to.answerReset();
+            to.respondWithReset();
         }
-        Segment next = flight.peek();
+        Segment next = inFlight.peek();
         if (next != null) {
             world.add(this, Math.max(0, next.at - world.now()));
         }
@@ -144,7 +149,7 @@ final class SimPipe extends SimEvent {
     }
 
     private void flush() {
-        flushAsked = false;
+        flushScheduled = false;
         if (!from.isClosed()) {
             pump();
         }
@@ -158,33 +163,33 @@ final class SimPipe extends SimEvent {
             }
             queuedBytes -= size;
             unreadBytes += size;
-            depart(outbox.poll());
-            if (world.strikes(SimFault.CONNECTION_BREAK, world.faults().connectionBreak)) {
-                breakDown();
+            transmit(outbox.poll());
+            if (world.injects(SimFault.CONNECTION_BREAK, world.faults().connectionBreak)) {
+                breakConnection();
                 return;
             }
         }
-        if (!writable && queuedBytes < LOW) {
+        if (!writable && queuedBytes < LOW_WATERMARK_BYTES) {
             writable = true;
-            from.tellWritable(true);
+            from.notifyWritable(true);
         }
     }
 
-    private void depart(@Nullable ByteBuf frame) {
+    private void transmit(@Nullable ByteBuf frame) {
         lastArrival = Math.max(lastArrival + 1, world.now() + link.delay());
-        flight.add(new Segment(frame, lastArrival));
-        if (flight.size() == 1) {
+        inFlight.add(new Segment(frame, lastArrival));
+        if (inFlight.size() == 1) {
             world.add(this, lastArrival - world.now());
         }
     }
 
-    private void breakDown() {
+    private void breakConnection() {
         world.note(link.name(), "break", 0, 0);
-        boolean oneSided = world.strikes(SimFault.HALF_OPEN, world.faults().halfOpen);
+        boolean oneSided = world.injects(SimFault.HALF_OPEN, world.faults().halfOpen);
         SimConn first = world.chaos().flip() ? from : to;
-        first.broken("connection reset by the network");
+        first.fail("connection reset by the network");
         if (!oneSided) {
-            (first == from ? to : from).broken("connection reset by the network");
+            (first == from ? to : from).fail("connection reset by the network");
         }
     }
 
@@ -194,21 +199,21 @@ final class SimPipe extends SimEvent {
 
     private void stall() {
         link.whenUp(this::resume);
-        if (patience == null && !from.isClosed()) {
-            patience = world.after(world.schedule().between(15_000_000_000L, 60_000_000_000L), true, () -> {
+        if (timeout == null && !from.isClosed()) {
+            timeout = world.after(world.schedule().between(15_000_000_000L, 60_000_000_000L), true, () -> {
                 if (!from.isClosed()) {
-                    from.broken("connection timed out");
+                    from.fail("connection timed out");
                 }
             });
         }
     }
 
     private void resume() {
-        if (patience != null) {
-            world.remove(patience);
-            patience = null;
+        if (timeout != null) {
+            world.remove(timeout);
+            timeout = null;
         }
-        if (!flight.isEmpty() && !waiting()) {
+        if (!inFlight.isEmpty() && !isScheduled()) {
             world.add(this, link.delay());
         }
     }

@@ -4,7 +4,10 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What will happen, soonest first, and by {@link SimEvent#tie} among equals: a binary heap whose events know their place. */
+/**
+ * The queue of scheduled events, ordered by time and then by {@link SimEvent#tieBreaker}. It is a binary heap in which
+ * each event stores its index, so that any event can be removed quickly.
+ */
 final class SimQueue {
     private @Nullable SimEvent[] heap = new SimEvent[256];
     private int size;
@@ -17,24 +20,24 @@ final class SimQueue {
         if (!event.background) {
             foreground++;
         }
-        up(size++, event);
+        siftUp(size++, event);
     }
 
     void remove(SimEvent event) {
-        int place = event.place;
-        if (place < 0) {
+        int index = event.heapIndex;
+        if (index < 0) {
             return;
         }
-        event.place = -1;
+        event.heapIndex = -1;
         if (!event.background) {
             foreground--;
         }
         SimEvent last = heap[--size];
         heap[size] = null;
-        if (place < size) {
-            down(place, last);
-            if (heap[place] == last) {
-                up(place, last);
+        if (index < size) {
+            siftDown(index, last);
+            if (heap[index] == last) {
+                siftUp(index, last);
             }
         }
     }
@@ -44,7 +47,7 @@ final class SimQueue {
         return heap[0];
     }
 
-    /** Everything that waits, in no order to rely on. */
+    /** Returns all scheduled events, in no particular order. */
     List<SimEvent> all() {
         return List.of(Arrays.copyOf(heap, size));
     }
@@ -53,28 +56,28 @@ final class SimQueue {
         return size;
     }
 
-    /** Events that an idle world does not have. */
+    /** Returns the number of events that are not background events. The world is idle when this is 0. */
     int foreground() {
         return foreground;
     }
 
-    private void up(int from, SimEvent event) {
-        int place = from;
-        while (place > 0) {
-            int parent = (place - 1) >>> 1;
+    private void siftUp(int from, SimEvent event) {
+        int index = from;
+        while (index > 0) {
+            int parent = (index - 1) >>> 1;
             if (!before(event, heap[parent])) {
                 break;
             }
-            put(place, heap[parent]);
-            place = parent;
+            put(index, heap[parent]);
+            index = parent;
         }
-        put(place, event);
+        put(index, event);
     }
 
-    private void down(int from, SimEvent event) {
-        int place = from;
+    private void siftDown(int from, SimEvent event) {
+        int index = from;
         while (true) {
-            int child = 2 * place + 1;
+            int child = 2 * index + 1;
             if (child >= size) {
                 break;
             }
@@ -84,18 +87,18 @@ final class SimQueue {
             if (!before(heap[child], event)) {
                 break;
             }
-            put(place, heap[child]);
-            place = child;
+            put(index, heap[child]);
+            index = child;
         }
-        put(place, event);
+        put(index, event);
     }
 
-    private void put(int place, SimEvent event) {
-        heap[place] = event;
-        event.place = place;
+    private void put(int index, SimEvent event) {
+        heap[index] = event;
+        event.heapIndex = index;
     }
 
     private static boolean before(SimEvent a, SimEvent b) {
-        return a.at != b.at ? a.at < b.at : a.tie < b.tie;
+        return a.at != b.at ? a.at < b.at : a.tieBreaker < b.tieBreaker;
     }
 }

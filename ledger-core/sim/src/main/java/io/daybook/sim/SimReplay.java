@@ -12,27 +12,31 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run as a word: {@code scenario/seed}, and if it was shrunk {@code /stream:0,3+stream:1}, the decisions it keeps ({@code /-} for
- * none). A planted bug follows the scenario after an exclamation mark: {@code takeover!FENCE_IN_MEMORY/42/strike:1}.
+ * Identifies one run by a replay string of the form {@code scenario/seed}. A shrunk run also lists the decisions that
+ * it keeps, as in {@code /stream:0,3+stream:1}, or {@code /-} for none. The name of a planted bug follows the scenario
+ * after an exclamation mark: {@code takeover!FENCE_IN_MEMORY/42/strike:1}.
  *
- * @param kept the only decisions that happen, or null for all
+ * @param kept the only decisions that take effect, or null for all
  */
 public record SimReplay(
         String scenario, long seed, @Nullable Set<Decision> kept) {
 
-    /** Runs {@code word} with the scenarios and planted bugs of the class path: a failure as a unit test of one line. */
-    public static ScenarioResult replay(String word) {
-        SimReplay replay = parse(word);
-        return replay.run(SimRunner.scenario(replay.scenario()), Options.USUAL);
+    /**
+     * Runs a replay string, using the scenarios and planted bugs on the class path. This turns a failure into a
+     * one-line unit test.
+     */
+    public static ScenarioResult replay(String text) {
+        SimReplay replay = parse(text);
+        return replay.run(SimRunner.scenario(replay.scenario()), Options.DEFAULT);
     }
 
-    /** Reads what {@link #toString} wrote. */
-    public static SimReplay parse(String word) {
-        String[] parts = word.split("/", -1);
+    /** Parses the format that {@link #toString} produces. */
+    public static SimReplay parse(String text) {
+        String[] parts = text.split("/", -1);
         Check.argument(
                 (parts.length == 2 || parts.length == 3) && parts[1].matches("-?[0-9]{1,18}"),
-                "\"%s\" is no replay; it looks like takeover/42 or takeover/42/strike:0,3+frame-delay:1",
-                word);
+                "\"%s\" is not a replay string; expected a form like takeover/42 or takeover/42/strike:0,3+frame-delay:1",
+                text);
         if (parts.length == 2) {
             return new SimReplay(parts[0], Long.parseLong(parts[1]), null);
         }
@@ -42,9 +46,9 @@ public record SimReplay(
                 String[] halves = stream.split(":", -1);
                 Check.argument(
                         halves.length == 2 && halves[1].matches("[0-9]{1,9}(,[0-9]{1,9})*"),
-                        "\"%s\" in \"%s\" is no list of decisions; it looks like strike:0,3",
+                        "\"%s\" in \"%s\" is not a list of decisions; expected a form like strike:0,3",
                         stream,
-                        word);
+                        text);
                 for (String index : halves[1].split(",")) {
                     kept.add(new Decision(halves[0], Integer.parseInt(index)));
                 }
@@ -57,9 +61,9 @@ public record SimReplay(
         return new SimReplay(scenario, seed, new LinkedHashSet<>(kept));
     }
 
-    /** Runs it in {@code told}, which has the name {@link #scenario}. */
-    ScenarioResult run(Scenario told, Options options) {
-        return told.run(seed, options.keeping(kept));
+    /** Runs this replay in {@code target}, which must be the scenario named by {@link #scenario}. */
+    ScenarioResult run(Scenario target, Options options) {
+        return target.run(seed, options.withKept(kept));
     }
 
     @Override
@@ -75,13 +79,13 @@ public record SimReplay(
         for (Decision decision : kept) {
             streams.computeIfAbsent(decision.stream(), first -> new TreeSet<>()).add(decision.index());
         }
-        StringBuilder word = new StringBuilder(run);
-        String before = "/";
+        StringBuilder text = new StringBuilder(run);
+        String separator = "/";
         for (Map.Entry<String, Set<Integer>> stream : streams.entrySet()) {
-            word.append(before).append(stream.getKey()).append(':');
-            word.append(stream.getValue().toString().replaceAll("[\\[\\] ]", ""));
-            before = "+";
+            text.append(separator).append(stream.getKey()).append(':');
+            text.append(stream.getValue().toString().replaceAll("[\\[\\] ]", ""));
+            separator = "+";
         }
-        return word.toString();
+        return text.toString();
     }
 }

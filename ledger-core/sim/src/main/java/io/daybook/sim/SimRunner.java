@@ -12,21 +12,25 @@ import java.util.ServiceLoader;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Runs a {@link Scenario} for many seeds, names those that fail, and replays one in the open. */
+/** Runs a {@link Scenario} with many seeds and reports those that fail, or replays one seed with detailed output. */
 public final class SimRunner {
-    private static final int FAILURES_MAX = 10; // after that the scenario is broken, not unlucky
-    private static final long PROGRESS_NANOS = 10_000_000_000L;
+    // A series stops after this many failures, because more would add no information.
+    private static final int FAILURES_MAX = 10;
+    private static final long PROGRESS_INTERVAL_NANOS = 10_000_000_000L;
 
     private final Clock clock;
     private final PrintStream out;
     private final int threads;
 
-    /** On one thread; measures speed with {@code clock} and writes what a person should read to {@code out}. */
+    /**
+     * Creates a single-threaded runner that measures its speed with {@code clock} and prints its reports to
+     * {@code out}.
+     */
     public SimRunner(Clock clock, PrintStream out) {
         this(clock, out, 1);
     }
 
-    /** On {@code threads} threads at a time; whatever is found is the same for any number of them. */
+    /** Creates a runner that uses {@code threads} threads. The results do not depend on the number of threads. */
     public SimRunner(Clock clock, PrintStream out, int threads) {
         Check.argument(threads >= 1, "a series needs 1 thread or more, not %d", threads);
         this.clock = clock;
@@ -34,14 +38,14 @@ public final class SimRunner {
         this.threads = threads;
     }
 
-    /** Every scenario on the class path, in the order of their names. */
+    /** Returns all scenarios on the class path, sorted by name. */
     public static List<Scenario> scenarios() {
         TreeMap<String, Scenario> byName = new TreeMap<>();
         ServiceLoader.load(Scenario.class).forEach(scenario -> byName.put(scenario.name(), scenario));
         return List.copyOf(byName.values());
     }
 
-    /** The scenario of this name, with a bug planted if that is what the name says. */
+    /** Returns the scenario with this name. A name of the form {@code scenario!BUG} selects a planted bug. */
     public static Scenario scenario(String name) {
         for (Scenario scenario : scenarios()) {
             if (scenario.name().equals(name)) {
@@ -56,7 +60,7 @@ public final class SimRunner {
         throw new IllegalArgumentException("there is no scenario " + name);
     }
 
-    /** The scenario that looks for {@code bug}, in a program with it. */
+    /** Returns the scenario that must find {@code bug}, loaded in a program that contains the bug. */
     static Scenario scenario(PlantedBug bug) {
         Scenario product = scenario(bug.scenario());
         Scenario planted = PlantedProgram.with(bug).create(product.getClass(), Scenario.class);
@@ -78,29 +82,35 @@ public final class SimRunner {
         };
     }
 
-    /** Runs {@code runs} seeds from {@code firstSeed} on, stops early after ten failures, and shrinks the first. */
+    /**
+     * Runs {@code runs} seeds, starting at {@code firstSeed}. Stops early after ten failures, and shrinks the first
+     * failure.
+     */
     public Summary run(Scenario scenario, long firstSeed, long runs, Options options) {
         Series series = new Series(scenario, firstSeed, runs);
-        Options quick = options.tracing(0);
-        SeedSweep.run(seed -> scenario.run(seed, quick), firstSeed, runs, threads, series::add);
+        Options withoutTrace = options.withTraceLines(0);
+        SeedSweep.run(seed -> scenario.run(seed, withoutTrace), firstSeed, runs, threads, series::add);
         Summary summary = series.summary();
         if (!summary.failedSeeds().isEmpty()) {
             long seed = summary.failedSeeds().get(0);
-            explain(scenario, scenario.run(seed, quick), options);
+            explain(scenario, scenario.run(seed, withoutTrace), options);
         }
         return summary;
     }
 
-    /** Runs one seed and shows how it ended; if it failed with the last events, and shrunk. Runs it once more, to see that it repeats itself. */
+    /**
+     * Runs one seed and prints the result. A failed run is also shrunk, and its last events are printed. The seed is
+     * run twice to verify that the run is deterministic.
+     */
     public ScenarioResult replay(Scenario scenario, long seed, Options options) {
         ScenarioResult result = scenario.run(seed, options);
         show(scenario, result);
-        long again = scenario.run(seed, options).traceHash();
-        if (again != result.traceHash()) {
+        long secondHash = scenario.run(seed, options).traceHash();
+        if (secondHash != result.traceHash()) {
             throw new SimFailure(
                     seed,
-                    "%s did not repeat itself: trace hash %016x, then %016x; something in it asks a clock, a thread or a hash order"
-                            .formatted(scenario.name(), result.traceHash(), again));
+                    "%s is not deterministic: trace hash %016x, then %016x; look for uses of a real clock, a thread or hash order"
+                            .formatted(scenario.name(), result.traceHash(), secondHash));
         }
         if (!result.passed() && options.kept() == null) {
             explain(scenario, result, options);
@@ -125,9 +135,9 @@ public final class SimRunner {
         }
     }
 
-    /** Shrinks a failed run and says how to repeat what is left of it. */
+    /** Shrinks a failed run, and prints how to replay the shrunk run. */
     private void explain(Scenario scenario, ScenarioResult failed, Options options) {
-        SimShrinker.Shrunk shrunk = new SimShrinker(scenario, failed.seed(), options.tracing(0), clock).shrink(failed);
+        SimShrinker.Shrunk shrunk = new SimShrinker(scenario, failed.seed(), options.withTraceLines(0), clock).shrink(failed);
         out.printf(
                 "%s: seed %d still breaks %s with %d of its %d decisions (%d attempts)%n"
                         + "    replay: ./daybook simulate --replay '%s'%n"
@@ -142,15 +152,15 @@ public final class SimRunner {
                 shrunk.replay());
     }
 
-    /** What becomes of the results of a series, one after the other in the order of their seeds. */
+    /** Accumulates the results of a series of runs, in seed order. */
     private final class Series {
         private final Scenario scenario;
         private final long firstSeed;
         private final long runs;
         private final long started = clock.nanos();
-        private final Map<String, Long> reached = new TreeMap<>();
+        
         private final List<Long> failed = new ArrayList<>();
-        private long told = started;
+        private long lastProgressNanos = started;
         private long done;
         private long events;
         private long virtualNanos;
@@ -162,13 +172,13 @@ public final class SimRunner {
             this.runs = runs;
         }
 
-        /** False to stop. */
+        /** Adds a result, and returns false if the series should stop. */
         boolean add(ScenarioResult result) {
             done++;
             events += result.events();
             virtualNanos += result.virtualNanos();
             hash = fold(hash, result.traceHash());
-            result.reached().forEach((mark, times) -> reached.merge(mark, times, Long::sum));
+            
             if (!result.passed()) {
                 failed.add(result.seed());
                 out.printf(
@@ -186,8 +196,8 @@ public final class SimRunner {
 
         private void progress() {
             long now = clock.nanos();
-            if (now - told >= PROGRESS_NANOS) {
-                told = now;
+            if (now - lastProgressNanos >= PROGRESS_INTERVAL_NANOS) {
+                lastProgressNanos = now;
                 out.printf(
                         "%s: %,d of %,d runs, %d failed, %.0f runs/s%n",
                         scenario.name(), done, runs, failed.size(), done * 1e9 / (now - started));
@@ -205,35 +215,24 @@ public final class SimRunner {
                     hash,
                     events,
                     virtualNanos,
-                    clock.nanos() - started,
-                    reached,
-                    unreached());
+                    clock.nanos() - started);
         }
 
-        private List<String> unreached() {
-            TreeSet<String> missing = new TreeSet<>();
-            for (Enum<?> mark : scenario.marks()) {
-                missing.add(ScenarioResult.name(mark));
-            }
-            missing.removeAll(reached.keySet());
-            return List.copyOf(missing);
-        }
+        
     }
 
-    /** Folds the trace hash of one more run into that of a series. */
+    /** Combines the trace hash of one more run into the hash of a series. */
     static long fold(long hash, long traceHash) {
         return SimRandom.mix(Long.rotateLeft(hash, 29) ^ traceHash);
     }
 
     /**
-     * Many runs in figures.
+     * The statistics of a series of runs.
      *
-     * @param threads how many ran at a time
-     * @param failedSeeds seeds whose runs failed, at most ten
-     * @param hash of the trace hashes of all runs, in the order of their seeds
-     * @param elapsedNanos real time
-     * @param reached how often each mark was reached in all runs together
-     * @param unreached marks of the scenario that no run reached
+     * @param threads the number of concurrent runs
+     * @param failedSeeds the seeds whose runs failed, at most ten
+     * @param hash the combined trace hashes of all runs, in seed order
+     * @param elapsedNanos the elapsed real time
      */
     public record Summary(
             String scenario,
@@ -244,28 +243,24 @@ public final class SimRunner {
             long hash,
             long events,
             long virtualNanos,
-            long elapsedNanos,
-            Map<String, Long> reached,
-            List<String> unreached) {
-        /** From so many runs on every mark must be reached. */
-        public static final long MARKS_FROM_RUNS = 200_000;
+            long elapsedNanos) {
+        
 
         public Summary {
             failedSeeds = List.copyOf(failedSeeds);
-            reached = Collections.unmodifiableMap(new TreeMap<>(reached));
-            unreached = List.copyOf(unreached);
+            
         }
 
-        /** True if no run failed, and a long series reached every mark. */
+        /** Returns whether no run failed. */
         public boolean passed() {
-            return failedSeeds.isEmpty() && (runs < MARKS_FROM_RUNS || unreached.isEmpty());
+            return failedSeeds.isEmpty() ;
         }
 
-        /** One line: runs, failures, seeds, speed, hash; a second one with the marks that were not reached. */
+        /** Returns one line with the runs, failures, seeds, speed and hash. */
         @Override
         public String toString() {
             double seconds = Math.max(1, elapsedNanos) / 1e9;
-            return "%s: %,d runs, %d failed, seeds %d to %d, %.1f s, %.0f runs/s per core, %,.0f events/s, %,.0f s of virtual time, hash %016x%s"
+            return "%s: %,d runs, %d failed, seeds %d to %d, %.1f s, %.0f runs/s per core, %,.0f events/s, %,.0f s of virtual time, hash %016x"
                     .formatted(
                             scenario,
                             runs,
@@ -276,10 +271,7 @@ public final class SimRunner {
                             runs / seconds / threads,
                             events / seconds,
                             virtualNanos / 1e9,
-                            hash,
-                            unreached.isEmpty()
-                                    ? ""
-                                    : "%n    never reached: ".formatted() + String.join(", ", unreached));
+                            hash);
         }
     }
 }

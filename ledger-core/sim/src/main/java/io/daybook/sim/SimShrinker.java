@@ -1,5 +1,6 @@
 package io.daybook.sim;
 
+import org.jspecify.annotations.Nullable;
 import io.daybook.base.time.Clock;
 import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimDecisions.Decision;
@@ -8,12 +9,12 @@ import java.util.LinkedHashSet;
 import java.util.List;
 
 /**
- * Looks for few decisions of a failed run that break the same invariant: delta debugging (Zeller, Hildebrandt: "Simplifying and isolating
- * failure-inducing input", 2002), bounded in attempts and time.
+ * Reduces a failed run to a small set of decisions that still violates the same invariant. It uses delta debugging
+ * (Zeller, Hildebrandt: "Simplifying and isolating failure-inducing input", 2002), with limits on attempts and time.
  */
 final class SimShrinker {
     private static final int ATTEMPTS_MAX = 4_000;
-    private static final long TIME_MAX_NANOS = 300_000_000_000L; // D9
+    private static final long TIME_MAX_NANOS = 300_000_000_000L;
 
     private final Scenario scenario;
     private final long seed;
@@ -21,7 +22,12 @@ final class SimShrinker {
     private final Clock clock;
     private int attempts;
 
-    /** What is left of a run; {@code result} is that of the shrunk one. */
+    /**
+     * The outcome of shrinking.
+     *
+     * @param before the number of decisions of the original run
+     * @param result the result of the shrunk run
+     */
     record Shrunk(SimReplay replay, int before, int attempts, ScenarioResult result) {
         int after() {
             return result.decisions().size();
@@ -35,11 +41,12 @@ final class SimShrinker {
         this.clock = clock;
     }
 
-    /** Shrinks {@code failed}, a run of this scenario and seed. */
+    /** Shrinks {@code failed}, which must be a run of this shrinker's scenario and seed. */
     Shrunk shrink(ScenarioResult failed) {
         long deadline = clock.nanos() + TIME_MAX_NANOS;
         ScenarioResult best = failed;
-        int parts = 1; // the first attempt leaves out everything
+        // The first attempt suppresses all decisions.
+        int parts = 1;
         while (!best.decisions().isEmpty() && attempts < ATTEMPTS_MAX && clock.nanos() < deadline) {
             int size = best.decisions().size();
             ScenarioResult fewer = without(best, failed.invariant(), Math.min(parts, size), deadline);
@@ -47,7 +54,8 @@ final class SimShrinker {
                 best = fewer;
                 parts = Math.max(2, Math.min(parts, best.decisions().size()) - 1);
             } else if (parts >= size) {
-                break; // every single one is needed
+                // No single decision can be removed.
+                break;
             } else {
                 parts = Math.min(size, parts * 2);
             }
@@ -59,11 +67,15 @@ final class SimShrinker {
                 best);
     }
 
-    /** A run that lacks one of {@code parts} parts of the decisions of {@code from} and breaks {@code invariant}, or null. */
-    private @org.jspecify.annotations.Nullable ScenarioResult without(
+    /**
+     * Splits the decisions of {@code from} into {@code parts} parts, and tries to omit each part. Returns the first run
+     * that still violates {@code invariant}, or null if there is none.
+     */
+    private @Nullable ScenarioResult without(
             ScenarioResult from, String invariant, int parts, long deadline) {
         List<Decision> all = from.decisions();
-        for (int part = parts - 1; part >= 0; part--) { // late decisions matter least
+        for (int part = parts - 1; part >= 0; part--) {
+            // Start with the last part, because late decisions are the least likely to matter.
             if (attempts >= ATTEMPTS_MAX || clock.nanos() > deadline) {
                 return null;
             }
@@ -72,7 +84,7 @@ final class SimShrinker {
             List<Decision> kept = new ArrayList<>(all.subList(0, first));
             kept.addAll(all.subList(end, all.size()));
             attempts++;
-            ScenarioResult result = scenario.run(seed, options.keeping(new LinkedHashSet<>(kept)));
+            ScenarioResult result = scenario.run(seed, options.withKept(new LinkedHashSet<>(kept)));
             if (!result.passed() && result.invariant().equals(invariant)) {
                 return result;
             }

@@ -9,11 +9,15 @@ import java.util.List;
 import java.util.spi.ToolProvider;
 
 /**
- * The simulator as a tool of the JDK, so that the command {@code daybook simulate} finds it on its class path without knowing it.
+ * Exposes the simulator as a {@link ToolProvider}, so that {@code daybook simulate} can find it on the class path
+ * without a compile-time dependency.
  *
- * <p>Words: {@code layer scenario threads} and one of {@code run runs firstSeed}, {@code replay WORD}, {@code seed S}, {@code mutants runs
- * firstSeed}; a layer or scenario of {@code all} takes every one. The status is 0 if all is well, 2 if bugs cannot be planted here, 3 if nothing has that name, 7 if a run
- * failed, a long series missed a mark, or too few planted bugs were found.
+ * <p>The arguments are {@code layer scenario threads}, followed by one of {@code run runs firstSeed},
+ * {@code replay STRING}, {@code seed S} and {@code mutants runs firstSeed}. The layer or scenario {@code all} selects
+ * all of them.
+ *
+ * <p>The exit status is 0 on success, 2 if bugs cannot be planted in this installation, 3 for an unknown name, and 7 if
+ * a run failed or too few planted bugs were found.
  */
 public final class SimTool implements ToolProvider {
     private static final int USAGE = 2;
@@ -28,16 +32,16 @@ public final class SimTool implements ToolProvider {
     }
 
     @Override
-    public int run(PrintWriter out, PrintWriter err, String... words) {
-        String layer = words[0];
-        String name = words[1];
-        int threads = Integer.parseInt(words[2]);
+    public int run(PrintWriter out, PrintWriter err, String... args) {
+        String layer = args[0];
+        String name = args[1];
+        int threads = Integer.parseInt(args[2]);
         SimRunner runner = new SimRunner(clock, System.out, threads);
-        if (words[3].equals("mutants")) {
-            return hunt(out, err, layer, threads, Long.parseLong(words[5]), Long.parseLong(words[4]));
+        if (args[3].equals("mutants")) {
+            return findPlantedBugs(out, err, layer, threads, Long.parseLong(args[5]), Long.parseLong(args[4]));
         }
-        if (words[3].equals("replay")) {
-            return replay(runner, err, words[4]);
+        if (args[3].equals("replay")) {
+            return replay(runner, err, args[4]);
         }
         List<Scenario> chosen;
         try {
@@ -48,13 +52,13 @@ public final class SimTool implements ToolProvider {
         }
         boolean passed = true;
         for (Scenario scenario : chosen) {
-            if (words[3].equals("seed")) {
-                passed &= runner.replay(scenario, Long.parseLong(words[4]), Options.USUAL)
+            if (args[3].equals("seed")) {
+                passed &= runner.replay(scenario, Long.parseLong(args[4]), Options.DEFAULT)
                         .passed();
             } else {
-                long asked = Long.parseLong(words[4]);
-                long runs = name.equals("all") ? scenario.runs(asked) : asked;
-                SimRunner.Summary summary = runner.run(scenario, Long.parseLong(words[5]), runs, Options.USUAL);
+                long requested = Long.parseLong(args[4]);
+                long runs = name.equals("all") ? scenario.runs(requested) : requested;
+                SimRunner.Summary summary = runner.run(scenario, Long.parseLong(args[5]), runs, Options.DEFAULT);
                 out.println(summary);
                 out.flush();
                 passed &= summary.passed();
@@ -79,10 +83,10 @@ public final class SimTool implements ToolProvider {
         return chosen;
     }
 
-    private static int replay(SimRunner runner, PrintWriter err, String word) {
+    private static int replay(SimRunner runner, PrintWriter err, String text) {
         try {
-            SimReplay replay = SimReplay.parse(word);
-            Options options = Options.USUAL.keeping(replay.kept());
+            SimReplay replay = SimReplay.parse(text);
+            Options options = Options.DEFAULT.withKept(replay.kept());
             Scenario scenario = SimRunner.scenario(replay.scenario());
             return runner.replay(scenario, replay.seed(), options).passed() ? 0 : PROBLEMS;
         } catch (IllegalArgumentException unknown) {
@@ -91,8 +95,8 @@ public final class SimTool implements ToolProvider {
         }
     }
 
-    private int hunt(PrintWriter out, PrintWriter err, String layer, int threads, long firstSeed, long runs) {
-        if (!PlantedProgram.possible()) {
+    private int findPlantedBugs(PrintWriter out, PrintWriter err, String layer, int threads, long firstSeed, long runs) {
+        if (!PlantedProgram.isSupported()) {
             err.println("bugs are planted in the source: --mutants needs the source tree and a JDK; "
                     + "run './daybook simulate --mutants' there, not the packaged program");
             return USAGE;

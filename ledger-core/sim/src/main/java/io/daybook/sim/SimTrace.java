@@ -7,30 +7,32 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Everything that happened, folded into 64 bits, and the last events in clear. */
+/** The trace of a run: a 64-bit hash of all events, and a ring buffer with the most recent ones. */
 final class SimTrace {
-    private static final int KEPT = 256; // powers of two
-    private static final int KEPT_MORE = 65_536;
+    // Both capacities must be powers of two.
+    private static final int DEFAULT_CAPACITY = 256;
+    private static final int LARGE_CAPACITY = 65_536;
 
-    private int kept = KEPT;
+    private int capacity = DEFAULT_CAPACITY;
 
-    private long[] times = new long[KEPT];
-    private String[] actors = new String[KEPT];
-    private String[] whats = new String[KEPT];
-    private long[] firsts = new long[KEPT];
-    private long[] seconds = new long[KEPT];
+    private long[] times = new long[DEFAULT_CAPACITY];
+    private String[] actors = new String[DEFAULT_CAPACITY];
+    private String[] actions = new String[DEFAULT_CAPACITY];
+    private long[] firstValues = new long[DEFAULT_CAPACITY];
+    private long[] secondValues = new long[DEFAULT_CAPACITY];
     private long events;
     private long hash = 0x6A09E667F3BCC908L;
 
-    void add(long time, String actor, String what, long first, long second) {
-        int place = (int) events++ & (kept - 1);
-        times[place] = time;
-        actors[place] = actor;
-        whats[place] = what;
-        firsts[place] = first;
-        seconds[place] = second;
+    void add(long time, String actor, String action, long first, long second) {
+        int index = (int) events++ & (capacity - 1);
+        times[index] = time;
+        actors[index] = actor;
+        actions[index] = action;
+        firstValues[index] = first;
+        secondValues[index] = second;
         fold(time);
-        fold(((long) actor.hashCode() << 32) ^ what.hashCode()); // a String's hash code is specified, so repeatable
+        // String.hashCode is specified, so it is the same in every JVM.
+        fold(((long) actor.hashCode() << 32) ^ action.hashCode());
         fold(first);
         fold(second);
     }
@@ -47,25 +49,25 @@ final class SimTrace {
         return events;
     }
 
-    /** Keeps more events; before the first of them. */
-    void keepMore() {
-        kept = KEPT_MORE;
-        times = Arrays.copyOf(times, kept);
-        actors = Arrays.copyOf(actors, kept);
-        whats = Arrays.copyOf(whats, kept);
-        firsts = Arrays.copyOf(firsts, kept);
-        seconds = Arrays.copyOf(seconds, kept);
+    /** Enlarges the ring buffer. Call this before the first event. */
+    void enlarge() {
+        capacity = LARGE_CAPACITY;
+        times = Arrays.copyOf(times, capacity);
+        actors = Arrays.copyOf(actors, capacity);
+        actions = Arrays.copyOf(actions, capacity);
+        firstValues = Arrays.copyOf(firstValues, capacity);
+        secondValues = Arrays.copyOf(secondValues, capacity);
     }
 
-    /** The last {@code n} events of each actor, as far as they are kept, oldest first, one per line. */
+    /** Returns one line for each of the last {@code n} buffered events of each actor, oldest first. */
     List<String> last(int n) {
         Map<String, int[]> left = new LinkedHashMap<>();
         List<String> lines = new ArrayList<>();
-        for (long i = events - 1; i >= Math.max(0, events - kept); i--) {
-            int place = (int) i & (kept - 1);
-            if (left.computeIfAbsent(actors[place], first -> new int[] {n})[0]-- > 0) {
+        for (long i = events - 1; i >= Math.max(0, events - capacity); i--) {
+            int index = (int) i & (capacity - 1);
+            if (left.computeIfAbsent(actors[index], first -> new int[] {n})[0]-- > 0) {
                 lines.add("%,15d ns  %-24s %-18s %d %d"
-                        .formatted(times[place], actors[place], whats[place], firsts[place], seconds[place]));
+                        .formatted(times[index], actors[index], actions[index], firstValues[index], secondValues[index]));
             }
         }
         Collections.reverse(lines);

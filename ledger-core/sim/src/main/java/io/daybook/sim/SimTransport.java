@@ -1,5 +1,6 @@
 package io.daybook.sim;
 
+import java.util.Objects;
 import io.daybook.base.error.Check;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
@@ -14,23 +15,23 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Opens connections over the {@link SimNetwork}, for one life of a node. */
+/** The {@link Transport} of one simulated process. It opens connections over the {@link SimNetwork}. */
 public final class SimTransport implements Transport {
     static final int FRAME_SIZE_MAX = 5 << 20;
-    private static final long SYN_AGAIN_NANOS = 1_000_000_000L;
+    private static final long SYN_RETRY_NANOS = 1_000_000_000L;
 
     private final SimWorld world;
     private final SimNode node;
-    private final SimLife life;
+    private final SimProcess process;
     private final int frameSizeMax;
     private final @Nullable Loops accepting;
     private final List<SimListener> listeners = new ArrayList<>();
     private boolean closed;
 
-    SimTransport(SimWorld world, SimNode node, SimLife life, int frameSizeMax, @Nullable Loops accepting) {
+    SimTransport(SimWorld world, SimNode node, SimProcess process, int frameSizeMax, @Nullable Loops accepting) {
         this.world = world;
         this.node = node;
-        this.life = life;
+        this.process = process;
         this.frameSizeMax = frameSizeMax;
         this.accepting = accepting;
     }
@@ -39,7 +40,7 @@ public final class SimTransport implements Transport {
     public Promise<Listener> listen(HostPort at, Acceptor acceptor, Loop loop) {
         Promise<Listener> promise = loop.promise();
         Loops loops = accepting == null ? new Loops(List.of(loop)) : accepting;
-        ((SimLoop) loop).tell(() -> {
+        ((SimLoop) loop).executeIfAlive(() -> {
             SimListener listener = new SimListener(node, this, at, acceptor, loops);
             HostPort bound = closed ? null : world.network().bind(node, at, listener);
             if (bound == null) {
@@ -60,11 +61,11 @@ public final class SimTransport implements Transport {
 
     @Override
     public Promise<Conn> connect(HostPort to, Loop loop, ConnHandler handler, Duration timeout) {
-        Check.argument(!timeout.isNegative(), "a time-out is 0 or more, not %s", timeout);
+        Check.argument(!timeout.isNegative(), "the timeout must not be negative, but is %s", timeout);
         Promise<Conn> promise = loop.promise();
         SimLoop owner = (SimLoop) loop;
         SimNode target = world.network().resolve(to.host(), node);
-        if (closed || !life.alive()) {
+        if (closed || !process.alive()) {
             fail(promise, owner, "cannot connect to %s: the transport is closed".formatted(to));
         } else if (target == null) {
             fail(promise, owner, "cannot connect to %s: there is no host of that name".formatted(to));
@@ -90,8 +91,8 @@ public final class SimTransport implements Transport {
         return node;
     }
 
-    SimLife life() {
-        return life;
+    SimProcess process() {
+        return process;
     }
 
     int frameSizeMax() {
@@ -102,11 +103,14 @@ public final class SimTransport implements Transport {
         return closed;
     }
 
-    private static void fail(Promise<Conn> promise, SimLoop loop, String sentence) {
-        loop.tell(() -> promise.completeExceptionally(new TransportException(sentence, null)));
+    private static void fail(Promise<Conn> promise, SimLoop loop, String message) {
+        loop.executeIfAlive(() -> promise.completeExceptionally(new TransportException(message, null)));
     }
 
-    /** One try to connect: a request over, an answer back, again each second while a link is cut or the machine off. */
+    /**
+     * One connection attempt: a handshake request and its response. The request is retransmitted every second while the
+     * link is cut or the target is powered off.
+     */
     private final class Attempt {
         private final HostPort to;
         private final SimLoop loop;
@@ -114,11 +118,11 @@ public final class SimTransport implements Transport {
         private final SimNode target;
         private final Promise<Conn> promise;
         private final Duration timeout;
-        private final SimLink there;
-        private final SimLink back;
-        private @Nullable SimEvent patience;
-        private boolean over;
-        private @Nullable SimConn made;
+        private final SimLink requestLink;
+        private final SimLink responseLink;
+        private @Nullable SimEvent timeoutEvent;
+        private boolean finished;
+        private @Nullable SimConn connection;
 
         Attempt(
                 HostPort to,
@@ -133,90 +137,90 @@ public final class SimTransport implements Transport {
             this.target = target;
             this.promise = promise;
             this.timeout = timeout;
-            this.there = world.network().link(node.name(), target.name());
-            this.back = world.network().link(target.name(), node.name());
+            this.requestLink = world.network().link(node.name(), target.name());
+            this.responseLink = world.network().link(target.name(), node.name());
         }
 
         void start() {
-            patience = world.after(timeout.toNanos(), true, this::timedOut);
-            world.after(there.delay(), false, this::arrive);
+            timeoutEvent = world.after(timeout.toNanos(), true, this::timedOut);
+            world.after(requestLink.delay(), false, this::arrive);
         }
 
         private void arrive() {
-            if (over || !life.alive()) {
+            if (finished || !process.alive()) {
                 return;
             }
-            if (there.isCut() || target.poweredOff()) {
-                world.after(SYN_AGAIN_NANOS, true, this::arrive);
+            if (requestLink.isCut() || target.poweredOff()) {
+                world.after(SYN_RETRY_NANOS, true, this::arrive);
                 return;
             }
             SimListener listener = world.network().listener(target, to.port());
             if (listener == null || listener.transport().isClosed()) {
-                world.after(back.delay(), false, this::refused);
+                world.after(responseLink.delay(), false, this::refused);
                 return;
             }
-            world.note(there.name(), "connect", to.port(), 0);
-            SimConn here = new SimConn(world, SimTransport.this, loop, to);
-            SimConn other = new SimConn(
+            world.note(requestLink.name(), "connect", to.port(), 0);
+            SimConn clientEnd = new SimConn(world, SimTransport.this, loop, to);
+            SimConn serverEnd = new SimConn(
                     world,
                     listener.transport(),
                     listener.nextLoop(),
                     new HostPort(node.name(), world.network().freshPort()));
-            here.join(other, there);
-            other.join(here, back);
-            made = here;
-            world.network().opened(here);
-            world.network().opened(other);
-            other.accept(listener.acceptor());
-            answer();
+            clientEnd.join(serverEnd, requestLink);
+            serverEnd.join(clientEnd, responseLink);
+            connection = clientEnd;
+            world.network().opened(clientEnd);
+            world.network().opened(serverEnd);
+            serverEnd.accept(listener.acceptor());
+            respond();
         }
 
-        private void answer() {
-            if (back.isCut()) {
-                back.whenUp(this::answer);
+        private void respond() {
+            if (responseLink.isCut()) {
+                responseLink.whenUp(this::respond);
             } else {
-                world.after(back.delay(), false, this::connected);
+                world.after(responseLink.delay(), false, this::connected);
             }
         }
 
         private void connected() {
-            if (over) {
+            if (finished) {
                 return;
             }
-            if (back.isCut()) {
-                back.whenUp(this::answer);
+            if (responseLink.isCut()) {
+                responseLink.whenUp(this::respond);
                 return;
             }
             end();
-            SimConn conn = made;
+            SimConn conn = Objects.requireNonNull(connection);
             if (closed || conn.isClosed()) {
                 conn.died(false);
                 fail(promise, loop, "cannot connect to %s: the connection was closed at once".formatted(to));
                 return;
             }
-            loop.tell(() -> {
+            loop.executeIfAlive(() -> {
                 promise.complete(conn);
                 conn.start(handler);
             });
         }
 
         private void end() {
-            over = true;
-            world.remove(patience);
+            finished = true;
+            world.remove(Objects.requireNonNull(timeoutEvent));
         }
 
         private void refused() {
-            if (!over) {
+            if (!finished) {
                 end();
                 fail(promise, loop, "cannot connect to %s: connection refused".formatted(to));
             }
         }
 
         private void timedOut() {
-            if (!over) {
-                over = true;
-                if (made != null) {
-                    made.died(false);
+            if (!finished) {
+                finished = true;
+                if (connection != null) {
+                    connection.died(false);
                 }
                 fail(promise, loop, "cannot connect to %s: no answer within %s".formatted(to, timeout));
             }

@@ -8,11 +8,11 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The names on a {@link SimDisk}: directories below one root, and which files they lead to. */
+/** The directory tree of a {@link SimDisk}. */
 final class SimTree {
     private final SimDirectory root = new SimDirectory();
 
-    /** A SimInode or a SimDirectory, or null if there is none of that name. */
+    /** Returns the {@link SimInode} or {@link SimDirectory} at {@code path}, or null if there is none. */
     @Nullable
     Object find(Path path) {
         Object at = root;
@@ -25,7 +25,7 @@ final class SimTree {
         return at;
     }
 
-    /** Makes what is missing of {@code directory}. */
+    /** Creates {@code directory} and its missing parents. */
     void makeDirectories(Path directory) throws IOException {
         SimDirectory at = root;
         for (Path step : directory.normalize()) {
@@ -41,7 +41,7 @@ final class SimTree {
         }
     }
 
-    /** The directory that holds {@code file}. */
+    /** Returns the directory that contains {@code file}. */
     SimDirectory parent(Path file) throws IOException {
         Path parent = file.normalize().getParent();
         Object found = parent == null ? root : find(parent);
@@ -55,7 +55,7 @@ final class SimTree {
         return String.valueOf(file.normalize().getFileName());
     }
 
-    /** Every file that is seen or on the medium, each once, in the order of the names. */
+    /** Returns all visible or durable files, without duplicates and in a deterministic order. */
     Set<SimInode> inodes() {
         Set<SimInode> found = new LinkedHashSet<>();
         for (SimDirectory directory : directories()) {
@@ -65,11 +65,14 @@ final class SimTree {
         return found;
     }
 
-    /** Power fails: each directory keeps what {@code outcome} leaves of its changes, and what leads nowhere is gone. */
+    /**
+     * Simulates a power failure. {@code outcome} determines which pending changes each directory keeps. Files that
+     * become unreachable are lost.
+     */
     void crash(SimDisk.CrashOutcome outcome, SimRandom random) {
         Set<SimDirectory> all = directories();
-        all.forEach(directory -> directory.choose(outcome, random));
-        all.forEach(SimDirectory::forget);
+        all.forEach(directory -> directory.crash(outcome, random));
+        all.forEach(SimDirectory::revertToDurable);
     }
 
     private static void collect(Iterable<Object> entries, Set<SimInode> found) {

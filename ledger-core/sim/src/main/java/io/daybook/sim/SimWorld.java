@@ -1,5 +1,6 @@
 package io.daybook.sim;
 
+import java.util.Objects;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.time.Duration;
@@ -17,19 +18,22 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster in one thread: nodes, network, disks and metadata over virtual time, where one seed decides every order and every fault.
+ * A simulated cluster that runs in one thread on virtual time: nodes, network, disks and the metadata service. One seed
+ * determines the order of all events and all faults.
  *
- * <p>{@code new SimWorld(seed)} is calm: orders and delays vary, nothing fails unless the test asks for it. {@link #exploring} also draws
- * a {@link SimMode} and the rates of {@link SimFaults} from the seed. The same seed and the same calls give the same {@link
- * #traceHash}.
+ * <p>{@code new SimWorld(seed)} varies delays and event order, but injects no faults unless the test requests them.
+ * {@link #exploring} also draws a {@link SimMode} and the {@link SimFaults} rates from the seed. The same seed and the
+ * same calls give the same {@link #traceHash}.
  *
- * <p>An exception that leaves a task, or a broken invariant, throws a {@link SimFailure} out of the call that ran the world.
+ * <p>If an exception escapes from a task or an invariant is violated, the method that runs the simulation throws a
+ * {@link SimFailure}.
  */
 public final class SimWorld {
-    /** The name under which the network knows the metadata service. */
+    /** The host name of the metadata service in the simulated network. */
     public static final String METADATA = "metadata";
 
-    private static final Duration AWAIT_MAX = Duration.ofMinutes(30); // of virtual time
+    // The timeout of await, in virtual time.
+    private static final Duration AWAIT_TIMEOUT = Duration.ofMinutes(30);
     private static final int LAG_NANOS = 4_000;
 
     private final long seed;
@@ -37,13 +41,16 @@ public final class SimWorld {
     private final SimFaults faults;
     private final boolean exploring;
     private final SimRandom schedule;
-    private final SimRandom chaos; // apart: a fault more or less leaves the order of things alone
-    private final SimRandom[] strikes = new SimRandom[SimFault.values().length]; // one per fault, for the same reason
+    // Draws the details of faults. It is separate from schedule, so that adding or removing a fault does not shift the
+    // scheduling draws.
+    private final SimRandom chaos;
+    // One generator per kind of fault, so that one kind does not shift the draws of another.
+    private final SimRandom[] faultRandoms = new SimRandom[SimFault.values().length];
     private final SimDecisions decisions = new SimDecisions();
     private final SimQueue queue = new SimQueue();
     private final SimTrace trace = new SimTrace();
     private final Map<String, SimNode> nodes = new LinkedHashMap<>();
-    private final Map<Enum<?>, long[]> reached = new LinkedHashMap<>();
+    
     private final List<Observer> observers = new ArrayList<>();
     private final SimNetwork network;
     private final SimMetadata metadata;
@@ -55,10 +62,11 @@ public final class SimWorld {
     private long nextRankChange;
     private @Nullable SimLoop current;
     private @Nullable Object plan;
-    private @Nullable SimFaults healed; // as they were before
+    // The fault rates before heal() cleared them, for the failure report.
+    private @Nullable SimFaults faultsBeforeHeal;
     private @Nullable SimFailure failure;
 
-    /** A calm world. */
+    /** Creates a world that injects no random faults. */
     public SimWorld(long seed) {
         this(seed, SimMode.UNIFORM, SimFaults.none(), false);
     }
@@ -76,18 +84,21 @@ public final class SimWorld {
         this.schedule = root.split("schedule");
         this.chaos = root.split("chaos");
         for (SimFault fault : SimFault.values()) {
-            strikes[fault.ordinal()] = root.split(fault.stream);
+            faultRandoms[fault.ordinal()] = root.split(fault.stream);
         }
         this.network = new SimNetwork(this);
         this.metadata = new SimMetadata(this);
         this.nextRankChange = schedule.between(50, 2_000);
     }
 
-    /** A world whose mode and fault rates the seed draws; disks fail too if {@code damaging}. */
-    public static SimWorld exploring(long seed, boolean damaging) {
+    /**
+     * Creates a world whose mode and fault rates are drawn from the seed. Disk operations can fail only if
+     * {@code diskFaults} is true.
+     */
+    public static SimWorld exploring(long seed, boolean diskFaults) {
         SimRandom swarm = new SimRandom(seed).split("swarm");
         SimMode mode = SimMode.values()[swarm.below(SimMode.values().length)];
-        return new SimWorld(seed, mode, SimFaults.drawn(swarm, damaging), true);
+        return new SimWorld(seed, mode, SimFaults.drawn(swarm, diskFaults), true);
     }
 
     public long seed() {
@@ -98,12 +109,12 @@ public final class SimWorld {
         return mode;
     }
 
-    /** The rates at which things go wrong by themselves; may be changed at any time. */
+    /** Returns the rates of random faults. The caller may change them at any time. */
     public SimFaults faults() {
         return faults;
     }
 
-    /** The node of this name, which is also its host name; made and started on first use. */
+    /** Returns the node with this name, which is also its host name. The node is created and started on first use. */
     public SimNode node(String name) {
         SimNode node = nodes.get(name);
         if (node == null) {
@@ -113,34 +124,34 @@ public final class SimWorld {
         return node;
     }
 
-    /** All nodes, in the order they were made. */
+    /** Returns all nodes, in creation order. */
     public Collection<SimNode> nodes() {
         return List.copyOf(nodes.values());
     }
 
-    /** The wires between nodes. */
+    /** Returns the network between the nodes. */
     public SimNetwork network() {
         return network;
     }
 
-    /** The metadata service that all nodes share. */
+    /** Returns the metadata service that all nodes share. */
     public SimMetadata metadata() {
         return metadata;
     }
 
-    /** Virtual nanoseconds since the world began. */
+    /** Returns the virtual time since the start of the simulation, in nanoseconds. */
     public long now() {
         return now;
     }
 
-    /** A source for the choices of a scenario. */
+    /** Returns a new random number generator that depends only on the seed and {@code purpose}. */
     public SimRandom random(String purpose) {
         return new SimRandom(seed).split(purpose);
     }
 
     // ---- running
 
-    /** Lets the next event happen; false if there is none. */
+    /** Runs the next event. Returns false if there is none. */
     public boolean step() {
         SimEvent event = queue.first();
         if (event == null) {
@@ -168,8 +179,8 @@ public final class SimWorld {
     }
 
     /**
-     * Runs until nothing is queued, on its way, or being written: only timers are left. Timers that come due before that fire. Fails after
-     * 10 million events.
+     * Runs until no task, message or disk operation is pending and only timers remain. Timers that become due in the
+     * meantime fire. Fails after 10 million events.
      */
     public void runUntilIdle() {
         long limit = steps + 10_000_000;
@@ -181,7 +192,7 @@ public final class SimWorld {
         }
     }
 
-    /** Runs everything, timers included, for {@code time} of virtual time. */
+    /** Runs all events, including timers, for the given virtual time. */
     public void runFor(Duration time) {
         long end = now + time.toNanos();
         for (SimEvent next = queue.first(); next != null && next.at <= end; next = queue.first()) {
@@ -190,12 +201,18 @@ public final class SimWorld {
         now = end;
     }
 
-    /** Lets {@code step} happen in {@code nanos} of virtual time from now, as an event of its own and of no node: trouble from outside. */
+    /**
+     * Schedules {@code step} to run after {@code nanos} of virtual time, outside of any node. Scenarios use this to
+     * inject faults.
+     */
     public void later(long nanos, Runnable step) {
         after(nanos, true, step);
     }
 
-    /** Runs, timers included, until {@code condition} holds; false if {@code limit} of virtual time passes or nothing is left to run. */
+    /**
+     * Runs all events, including timers, until {@code condition} holds. Returns false if {@code limit} of virtual time
+     * passes first, or if no event is left.
+     */
     public boolean runUntil(BooleanSupplier condition, Duration limit) {
         long end = now + limit.toNanos();
         while (!condition.getAsBoolean()) {
@@ -209,29 +226,33 @@ public final class SimWorld {
     }
 
     /**
-     * Runs, timers included, until {@code stage} has completed; returns its value or throws its failure, unwrapped. Fails when
-     * 30 virtual minutes pass without it.
+     * Runs all events, including timers, until {@code stage} completes. Returns its value, or throws its unwrapped
+     * failure. Fails after 30 minutes of virtual time.
      */
     public <T> T await(CompletionStage<T> stage) {
         AtomicReference<Outcome<T>> outcome = new AtomicReference<>();
         stage.whenComplete((value, thrown) -> outcome.set(new Outcome<>(value, thrown)));
-        if (!runUntil(() -> outcome.get() != null, AWAIT_MAX)) {
-            throw failed("waited for a future that did not complete within " + AWAIT_MAX + " of virtual time", null);
+        if (!runUntil(() -> outcome.get() != null, AWAIT_TIMEOUT)) {
+            throw failed("waited for a future that did not complete within " + AWAIT_TIMEOUT + " of virtual time", null);
         }
-        Throwable thrown = outcome.get().thrown;
+        Outcome<T> completed = Objects.requireNonNull(outcome.get());
+        Throwable thrown = completed.thrown;
         while (thrown instanceof CompletionException && thrown.getCause() != null) {
             thrown = thrown.getCause();
         }
         if (thrown != null) {
             SimWorld.<RuntimeException>throwAsIs(thrown);
         }
-        return outcome.get().value;
+        return completed.value;
     }
 
-    /** Ends the chaos: no more faults by themselves, all links up and fast, pauses over, nodes that are down restarted. */
+    /**
+     * Ends all faults: clears the fault rates, restores all links and disks, ends pauses, and restarts the nodes that
+     * are down.
+     */
     public void heal() {
         note("world", "heal", 0, 0);
-        healed = faults.copy();
+        faultsBeforeHeal = faults.copy();
         faults.clear();
         network.healAll();
         metadata.heal();
@@ -240,83 +261,88 @@ public final class SimWorld {
         }
     }
 
-    // ---- watching
+    // ---- observing
 
-    /** Called after each event. */
+    /** A check that runs after each event. */
     public interface Observer {
         void afterEvent(SimWorld world);
     }
 
-    /** Asks {@code observer} after each event; what it throws ends the run. */
+    /** Calls {@code observer} after each event. An exception from the observer fails the run. */
     public void observe(Observer observer) {
         observers.add(observer);
     }
 
-    /** Every event so far, folded into 64 bits: equal for equal runs. */
+    /** Returns a hash of all events so far. Identical runs have the same hash. */
     public long traceHash() {
         return trace.hash();
     }
 
-    /** Where the frames of this world come from, and any buffer of the code under test that should be accounted for. */
+    /**
+     * Returns the allocator of network frames. Pass it to the code under test to detect leaks with {@link #heldBytes}.
+     */
     public ByteBufAllocator allocator() {
         return allocator;
     }
 
-    /** Bytes of {@link #allocator} that nobody has released: 0 at the end of a run without crashes, or something leaks. */
+    /**
+     * Returns the unreleased bytes of {@link #allocator}. After a run without crashes, any value other than 0 is a
+     * leak.
+     */
     public long heldBytes() {
         return allocator.metric().usedHeapMemory() + allocator.metric().usedDirectMemory();
     }
 
-    /** Events so far. */
+    /** Returns the number of traced events. */
     public long events() {
         return trace.events();
     }
 
-    /** The last {@code n} events of each actor, as far as they are kept, oldest first. */
+    /** Returns the last {@code n} buffered events of each actor, oldest first. */
     public List<String> lastEvents(int n) {
         return trace.last(n);
     }
 
-    /** Adds an event of a scenario or an observer to the trace; {@code actor} and {@code what} are constants. */
-    public void note(String actor, String what, long first, long second) {
-        trace.add(now, actor, what, first, second);
+    /**
+     * Adds an event to the trace. {@code actor} and {@code action} must be constants, because they are part of the
+     * trace hash.
+     */
+    public void note(String actor, String action, long first, long second) {
+        trace.add(now, actor, action, first, second);
     }
 
-    /** Returns how often each coverage mark was reached, by its {@link ScenarioResult#name}. */
-    public Map<String, Long> reached() {
-        Map<String, Long> counts = new LinkedHashMap<>();
-        reached.forEach((mark, times) -> counts.put(ScenarioResult.name(mark), times[0]));
-        return Collections.unmodifiableMap(counts);
-    }
+    
 
-    /** Ends the run with a failure, also from inside a task: the call that runs the world throws it. */
-    public void fail(String sentence, @Nullable Throwable cause) {
+    /** Fails the run. This also works inside a task: the method that runs the simulation throws the failure. */
+    public void fail(String message, @Nullable Throwable cause) {
         if (failure == null) {
-            failure = failed(sentence, cause);
+            failure = failed(message, cause);
         }
     }
 
-    /** What the seed chose for this run beside mode and faults, for the report of a failure. */
+    /** Records the scenario's random parameters, which are printed if the run fails. */
     public void plan(Object plan) {
         this.plan = plan;
     }
 
     /**
-     * Asks whether an unusual thing that was drawn may happen; a shrunk run says no to most. Draw everything that belongs to it before
-     * asking, or from a source of its own, so that a no changes no other draw.
+     * Returns whether a fault that the scenario has drawn may take effect. A shrunk run suppresses most faults.
      *
-     * @param stream a constant word of letters and hyphens
+     * <p>Draw all parameters of the fault before this call, or from a separate generator, so that suppressing the fault
+     * does not shift other draws.
+     *
+     * @param stream the name of the decision stream: a constant that consists of letters and hyphens
      */
     public boolean happens(String stream) {
         return decisions.happens(stream);
     }
 
-    // ---- for the twins
+    // ---- for the simulated components
 
-    /** Keeps some ten thousand events in clear, instead of some hundred. */
-    void traceMore() {
+    /** Enlarges the trace buffer from 256 to 65,536 events, unless an event has already been traced. */
+    void enlargeTrace() {
         if (trace.events() == 0) {
-            trace.keepMore();
+            trace.enlarge();
         }
     }
 
@@ -324,22 +350,25 @@ public final class SimWorld {
         return decisions;
     }
 
-    /** Mode, rates, and what the scenario drew. */
+    /** Describes the mode, the fault rates and the scenario's plan. */
     String options() {
         return "mode %s, faults %s%s"
-                .formatted(mode, healed == null ? faults : healed, plan == null ? "" : ", " + plan);
+                .formatted(mode, faultsBeforeHeal == null ? faults : faultsBeforeHeal, plan == null ? "" : ", " + plan);
     }
 
-    /** True {@code rate} times in a million; further draws for the fault come from {@link #chaos}. */
-    boolean strikes(SimFault fault, int rate) {
+    /**
+     * Returns true with a probability of {@code rate} per million. The caller draws the fault's parameters from
+     * {@link #chaos}.
+     */
+    boolean injects(SimFault fault, int rate) {
         if (rate <= 0) {
             return false;
         }
-        long draw = strikes[fault.ordinal()].nextLong();
+        long draw = faultRandoms[fault.ordinal()].nextLong();
         if (((draw >>> 32) * 1_000_000) >>> 32 >= rate) {
             return false;
         }
-        chaos.restart(draw);
+        chaos.reseed(draw);
         return decisions.happens(fault.stream);
     }
 
@@ -368,18 +397,16 @@ public final class SimWorld {
         current = null;
     }
 
-    void mark(Enum<?> mark) {
-        reached.computeIfAbsent(mark, first -> new long[1])[0]++;
-    }
+    
 
-    /** Lets {@code event} happen {@code delay} ns from now. */
+    /** Schedules {@code event} to run after {@code delay} nanoseconds. */
     void add(SimEvent event, long delay) {
         event.at = now + delay;
-        event.tie = schedule.nextLong();
+        event.tieBreaker = schedule.nextLong();
         queue.add(event);
     }
 
-    /** As {@link #add}, for a step that needs no event class of its own. */
+    /** Schedules {@code step} to run after {@code delay} nanoseconds, and returns the event. */
     SimEvent after(long delay, boolean background, Runnable step) {
         SimEvent event = new SimEvent() {
             @Override
@@ -396,22 +423,22 @@ public final class SimWorld {
         queue.remove(event);
     }
 
-    /** Brings the timers of {@code node} forward by {@code nanos}. */
-    void hasten(SimNode node, long nanos) {
+    /** Makes the timers of {@code node} fire {@code nanos} earlier. */
+    void advanceTimers(SimNode node, long nanos) {
         List<SimLoop.SimTimer> timers = new ArrayList<>();
         for (SimEvent event : queue.all()) {
             if (event instanceof SimLoop.SimTimer timer && timer.node() == node) {
                 timers.add(timer);
             }
         }
-        timers.sort(Comparator.<SimEvent>comparingLong(timer -> timer.at).thenComparingLong(timer -> timer.tie));
+        timers.sort(Comparator.<SimEvent>comparingLong(timer -> timer.at).thenComparingLong(timer -> timer.tieBreaker));
         for (SimLoop.SimTimer timer : timers) {
             queue.remove(timer);
             add(timer, Math.max(0, timer.at - now - nanos));
         }
     }
 
-    /** How long a loop's task may wait for its pass, in ns. */
+    /** Draws the maximum delay before a pass of a loop, in nanoseconds. */
     long drawLag(SimNode node) {
         return switch (mode) {
             case UNIFORM -> LAG_NANOS;
@@ -423,9 +450,12 @@ public final class SimWorld {
         };
     }
 
-    /** A collection or a preemption: ns to add to the delay of a pass, mostly 0. */
+    /**
+     * Draws an extra delay for a loop pass, which simulates a garbage collection pause or a preemption. It is usually
+     * 0.
+     */
     long stall() {
-        return strikes(SimFault.LOOP_STALL, faults.loopStall) ? chaos.magnitude(10_000, 10_000_000) : 0;
+        return injects(SimFault.LOOP_STALL, faults.loopStall) ? chaos.magnitude(10_000, 10_000_000) : 0;
     }
 
     private void observe() {
@@ -438,8 +468,8 @@ public final class SimWorld {
         }
     }
 
-    private SimFailure failed(String sentence, @Nullable Throwable cause) {
-        String where = "%s (at %,d ns of virtual time, mode %s, faults %s)".formatted(sentence, now, mode, faults);
+    private SimFailure failed(String message, @Nullable Throwable cause) {
+        String where = "%s (at %,d ns of virtual time, mode %s, faults %s)".formatted(message, now, mode, faults);
         return cause == null ? new SimFailure(seed, where) : new SimFailure(seed, where + ": " + cause, cause);
     }
 

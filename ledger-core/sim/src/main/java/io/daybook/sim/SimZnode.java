@@ -8,19 +8,20 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** One path of the metadata tree with its last few states, so that a read can be stale. */
+/** One path in the metadata tree. It keeps its last few states, so that stale reads can be served. */
 final class SimZnode {
-    private static final int KEPT = 8;
+    private static final int HISTORY_LENGTH = 8;
 
     private final String path;
     private final @Nullable SimZnode parent;
-    private final TreeMap<String, SimZnode> children = new TreeMap<>(); // also the deleted ones, for a while
+    // Also contains recently deleted children.
+    private final TreeMap<String, SimZnode> children = new TreeMap<>();
     private final List<State> states = new ArrayList<>();
     private final Map<SimMetaStore, List<SimMetaStore.Watcher>> watchers = new LinkedHashMap<>();
     private boolean trimmed;
     private int sequence;
 
-    /** What there was from {@code change} on; null if nothing. */
+    /** The node as of {@code change}, or null if it did not exist. */
     private record State(long change, @Nullable Node node) {}
 
     SimZnode(String path, @Nullable SimZnode parent) {
@@ -37,13 +38,13 @@ final class SimZnode {
         return parent;
     }
 
-    /** The present state. */
+    /** Returns the current state, or null if the node does not exist. */
     @Nullable
     Node now() {
         return states.isEmpty() ? null : states.get(states.size() - 1).node;
     }
 
-    /** The state after {@code change}, as far back as states are kept. */
+    /** Returns the state as of {@code change}, or the oldest retained state if the history is too short. */
     @Nullable
     Node at(long change) {
         for (int i = states.size() - 1; i >= 0; i--) {
@@ -54,18 +55,19 @@ final class SimZnode {
         return trimmed ? states.get(0).node : null;
     }
 
-    void become(long change, @Nullable Node node) {
+    void update(long change, @Nullable Node node) {
         states.add(new State(change, node));
         if (node == null) {
-            sequence = 0; // who makes it again begins anew
+            // A node that is created again starts with a new sequence counter.
+            sequence = 0;
         }
-        if (states.size() > KEPT) {
+        if (states.size() > HISTORY_LENGTH) {
             states.remove(0);
             trimmed = true;
         }
     }
 
-    /** Takes back what {@code change} did. */
+    /** Removes the states that {@code change} added. */
     void undo(long change) {
         states.removeIf(state -> state.change == change);
     }
@@ -95,8 +97,11 @@ final class SimZnode {
         return children.computeIfAbsent(name, n -> new SimZnode(path.equals("/") ? "/" + n : path + "/" + n, this));
     }
 
-    /** Drops this object only: it may have been forgotten before, and another one may have its name by now. */
-    void forget(SimZnode child) {
+    /**
+     * Removes {@code child} by identity, because it may already have been removed and replaced by another entry with
+     * the same name.
+     */
+    void removeChild(SimZnode child) {
         children.remove(child.path.substring(child.path.lastIndexOf('/') + 1), child);
     }
 
@@ -119,8 +124,8 @@ final class SimZnode {
         return false;
     }
 
-    /** True if nobody needs this object: nothing there, nothing below, nobody watching. */
-    boolean forgettable() {
+    /** Returns whether this entry can be removed: the node does not exist, and has no children or watchers. */
+    boolean isUnused() {
         return now() == null && children.isEmpty() && watchers.isEmpty();
     }
 
@@ -129,15 +134,15 @@ final class SimZnode {
     }
 
     void unwatch(SimMetaStore.Watcher watcher) {
-        List<SimMetaStore.Watcher> mine = watchers.get(watcher.client());
-        if (mine != null && mine.remove(watcher) && mine.isEmpty()) {
+        List<SimMetaStore.Watcher> ofClient = watchers.get(watcher.client());
+        if (ofClient != null && ofClient.remove(watcher) && ofClient.isEmpty()) {
             watchers.remove(watcher.client());
         }
     }
 
-    void tellWatchers() {
-        for (List<SimMetaStore.Watcher> mine : List.copyOf(watchers.values())) {
-            List.copyOf(mine).forEach(SimMetaStore.Watcher::changed);
+    void notifyWatchers() {
+        for (List<SimMetaStore.Watcher> ofClient : List.copyOf(watchers.values())) {
+            List.copyOf(ofClient).forEach(SimMetaStore.Watcher::changed);
         }
     }
 

@@ -1,12 +1,15 @@
 /**
- * The simulated world: every seam of production with a twin in which a seed decides everything.
+ * A deterministic simulator. It implements every interface to the outside world, and one seed determines all delays and
+ * faults.
  *
- * <p>Read {@link io.daybook.sim.SimWorld} (one thread, virtual time, one queue of events), {@link io.daybook.sim.SimNode} (a machine and the twins
- * it hands out), {@link io.daybook.sim.SimNetwork} and {@link io.daybook.sim.SimTransport}, {@link io.daybook.sim.SimDisk}, {@link
- * io.daybook.sim.SimMetadata} and {@link io.daybook.sim.SimMetaStore}; then {@link io.daybook.sim.Scenario} and {@link
- * io.daybook.sim.SimRunner}. How to use and replay: docs/testing.md.
+ * <p>Start with {@link io.daybook.sim.SimWorld} (the event queue and virtual time) and {@link io.daybook.sim.SimNode}
+ * (one machine). {@link io.daybook.sim.SimNetwork}, {@link io.daybook.sim.SimDisk} and
+ * {@link io.daybook.sim.SimMetadata} inject faults. {@link io.daybook.sim.SimRunner} runs a
+ * {@link io.daybook.sim.Scenario} with many seeds. docs/testing.md explains how to use the simulator and replay a
+ * failure.
  *
- * <p>No test library is used here, because {@code ./daybook simulate} packs these classes. Nothing here knows a ledger.
+ * <p>This package uses no test library, because {@code ./daybook simulate} runs it, and it does not depend on the
+ * ledger code.
  */
 @NullMarked
 package io.daybook.sim;

@@ -19,7 +19,7 @@ final class BookieWitness {
     private boolean fenced; // a fencing request was answered for certain
     private boolean forgetful;
     private boolean garbled;
-    private MemoryDurableLog.@Nullable Platter platter;
+    private MemoryDurableLog.@Nullable DurableRecords platter;
 
     BookieWitness(BookieId id, LedgerWitness witness) {
         this.id = id;
@@ -58,7 +58,7 @@ final class BookieWitness {
         return forgetful;
     }
 
-    void disk(MemoryDurableLog.Platter disk) {
+    void disk(MemoryDurableLog.DurableRecords disk) {
         platter = disk;
     }
 

@@ -50,7 +50,7 @@ final class CoreBookie implements SimBookie {
     private final long syncNanos;
     private final ServerLimits limits;
     private final BookieWitness witness;
-    private final MemoryDurableLog.Platter platter = new MemoryDurableLog.Platter();
+    private final MemoryDurableLog.DurableRecords platter = new MemoryDurableLog.DurableRecords();
 
     private MemoryEntryStore store = new MemoryEntryStore(0); // those of the present life
     private MemoryDurableLog log;
@@ -108,10 +108,10 @@ final class CoreBookie implements SimBookie {
             if (failure != null) {
                 throw new IllegalStateException("replay in memory failed", failure);
             }
-            if (platter.loss()) {
+            if (platter.hasLoss()) {
                 suspect(loops, control, watched, journal);
             } else {
-                platter.settled();
+                platter.clearLoss();
                 serve(loops, control, watched, journal);
             }
         });
@@ -124,7 +124,7 @@ final class CoreBookie implements SimBookie {
             if (failure != null) {
                 control.schedule(RETRY_NANOS, () -> suspect(loops, control, entries, journal));
             } else {
-                platter.settled();
+                platter.clearLoss();
                 serve(loops, control, entries, journal);
             }
         });
@@ -233,7 +233,7 @@ final class CoreBookie implements SimBookie {
 
     @Override
     public void crowded(boolean on) {
-        log.crowded(on);
+        log.overloaded(on);
     }
 
     @Override
@@ -265,7 +265,7 @@ final class CoreBookie implements SimBookie {
     public void repair() {
         readsFail = false;
         gate.readOnly(false);
-        log.crowded(false);
+        log.overloaded(false);
         witness.garbled(false);
         if (node.alive() && log.failed()) {
             crash();

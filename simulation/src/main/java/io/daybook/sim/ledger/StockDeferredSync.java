@@ -2,7 +2,7 @@ package io.daybook.sim.ledger;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.bookie.DurableLog;
-import io.daybook.bookie.memory.OneByOne;
+import io.daybook.bookie.memory.PerEntryOperations;
 import io.netty.buffer.ByteBuf;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -50,7 +50,7 @@ final class StockDeferredSync implements DurableLog {
 
     @Override
     public void appendAll(ByteBuf entries, int count, Loop caller, Completion completion) {
-        OneByOne.appendAll(this, entries, count, caller, completion);
+        PerEntryOperations.appendAll(this, entries, count, caller, completion);
     }
 
     @Override

@@ -95,7 +95,7 @@ final class CorpusTest {
 
     private static ScenarioResult run(SimReplay replay, String name) {
         Scenario scenario = SimRunner.scenario(name);
-        Options options = new Options(QUICK.traceLines(), QUICK.damaging(), replay.kept());
+        Options options = new Options(QUICK.traceLines(), QUICK.diskFaults(), replay.kept());
         return scenario.run(replay.seed(), options);
     }
 

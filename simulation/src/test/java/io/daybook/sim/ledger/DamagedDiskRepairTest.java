@@ -128,7 +128,7 @@ final class DamagedDiskRepairTest {
     /** Damages the first block that the bookie has flushed. */
     private void rot(BookieId bookie) {
         world.runFor(Duration.ofSeconds(10));
-        world.node(bookie.value()).disk().rot(DIRECTORY.resolve("data/entries/entries-000000000001.log"), 60);
+        world.node(bookie.value()).disk().flipBit(DIRECTORY.resolve("data/entries/entries-000000000001.log"), 60);
     }
 
     private CopyAudit.Copies verify(LedgerId ledger) {

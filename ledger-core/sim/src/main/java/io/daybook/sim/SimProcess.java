@@ -1,12 +1,15 @@
 package io.daybook.sim;
 
-/** One life of a node, from its start to its crash: what belongs to it ends with it. */
-final class SimLife {
+/**
+ * One process of a node, from its start until it is killed or crashes. Loops, connections and open files belong to a
+ * process, and stop working when it ends.
+ */
+final class SimProcess {
     private final SimNode node;
     private final int number;
     private boolean alive = true;
 
-    SimLife(SimNode node, int number) {
+    SimProcess(SimNode node, int number) {
         this.node = node;
         this.number = number;
     }

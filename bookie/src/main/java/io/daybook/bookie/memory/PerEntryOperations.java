@@ -15,8 +15,11 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 
-/** Does by single reads and appends what stores and journals can do with many entries at once. Belongs to the ledger's loop. */
-public final class OneByOne {
+/**
+ * Implements the bulk operations of {@link EntryStore} and {@link DurableLog} with one read or append per entry. Call
+ * it on the ledger's loop.
+ */
+public final class PerEntryOperations {
     private final EntryStore store;
     private final long ledgerId;
     private final int stride;
@@ -29,7 +32,7 @@ public final class OneByOne {
     private long next;
     private int count;
 
-    private OneByOne(EntryStore store, long ledgerId, long first, int stride, int countMax, long bytesMax, Loop owner) {
+    private PerEntryOperations(EntryStore store, long ledgerId, long first, int stride, int countMax, long bytesMax, Loop owner) {
         this.store = store;
         this.ledgerId = ledgerId;
         this.next = first;
@@ -40,31 +43,31 @@ public final class OneByOne {
         this.result = owner.promise();
     }
 
-    /** As {@link EntryStore#readRecords}. */
+    /** Implements {@link EntryStore#readRecords} by reading the entries one at a time. */
     public static Promise<StoredRecords> readRecords(
             EntryStore store, long ledgerId, long first, int stride, int countMax, long bytesMax, Loop owner) {
-        OneByOne read = new OneByOne(store, ledgerId, first, stride, countMax, bytesMax, owner);
-        read.resume();
+        PerEntryOperations read = new PerEntryOperations(store, ledgerId, first, stride, countMax, bytesMax, owner);
+        read.readNext();
         return read.result;
     }
 
-    /** As {@link DurableLog#appendAll}. */
+    /** Implements {@link DurableLog#appendAll} by appending each entry separately. */
     public static void appendAll(
             DurableLog log, ByteBuf entries, int count, Loop caller, DurableLog.Completion completion) {
-        EntryGroup walk = new EntryGroup(entries);
+        EntryGroup cursor = new EntryGroup(entries);
         var all = new DurableLog.Completion() {
-            private int open = count;
+            private int pending = count;
             private @Nullable BookieException first;
 
             @Override
             public void done(@Nullable BookieException failure) {
                 first = first == null ? failure : first;
-                if (--open == 0) {
+                if (--pending == 0) {
                     completion.done(first);
                 }
             }
         };
-        while (walk.next()) {
+        while (cursor.next()) {
             log.append(
                     DurableLog.Kind.ENTRY,
                     EntryHeader.ledgerId(entries),
@@ -76,7 +79,7 @@ public final class OneByOne {
         entries.release();
     }
 
-    private void resume() {
+    private void readNext() {
         if (next < 0 || count == countMax || (count > 0 && bytes.readableBytes() >= bytesMax)) {
             finish();
             return;
@@ -94,7 +97,7 @@ public final class OneByOne {
                 }
                 body.release();
                 if (fits) {
-                    resume();
+                    readNext();
                 } else {
                     finish();
                 }
