@@ -10,15 +10,15 @@ import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.session.RecoveryLimits;
 import java.time.Duration;
 
-/** Ledger clients with other limits, for simulations in other packages. */
+/** Gives simulations in other packages access to the package-private recovery limits of the ledger client. */
 public final class ClientAccess {
     private ClientAccess() {}
 
     /**
-     * As {@code LedgerClients.open}, with other limits.
+     * Opens a ledger client with custom recovery limits.
      *
-     * @param hasty whether recoveries wait for no slow bookie
-     * @param entriesAhead that recoveries read at most; 0 for as many as in production
+     * @param skipGracePeriods whether a recovery continues without waiting for slow bookies
+     * @param entriesAhead the maximum number of entries that a recovery reads ahead, or 0 for the default
      */
     public static Promise<LedgerClient> open(
             ClientConfig config,
@@ -27,14 +27,14 @@ public final class ClientAccess {
             Transport transport,
             Loops loops,
             Entropy entropy,
-            boolean hasty,
+            boolean skipGracePeriods,
             int entriesAhead) {
-        RecoveryLimits usual = RecoveryLimits.DEFAULT;
-        Duration hardly = Duration.ofNanos(1);
+        RecoveryLimits defaults = RecoveryLimits.DEFAULT;
+        Duration minimal = Duration.ofNanos(1);
         RecoveryLimits limits = new RecoveryLimits(
-                hasty ? hardly : usual.fenceGrace(),
-                hasty ? hardly : usual.absenceGrace(),
-                entriesAhead == 0 ? usual.windowEntries() : entriesAhead);
+                skipGracePeriods ? minimal : defaults.fenceGrace(),
+                skipGracePeriods ? minimal : defaults.absenceGrace(),
+                entriesAhead == 0 ? defaults.windowEntries() : entriesAhead);
         return LedgerClients.open(config, cluster, store, transport, loops, entropy, limits, () -> {});
     }
 }

@@ -29,10 +29,10 @@ final class BookieDrain {
     private final Runnable whenEmpty;
     private final PeriodicTask polls;
     private @Nullable RepairAccess access;
-    private Drain.@Nullable Remaining left;
+    private Drain.@Nullable Remaining remaining;
     private int emptyPolls;
 
-    /** Starts the drain. {@code whenEmpty} runs once no ledger names the bookie. */
+    /** Starts the drain. {@code whenEmpty} runs once no ledger's metadata lists the bookie. */
     BookieDrain(SimCluster cluster, ClusterBookie bookie, Runnable whenEmpty) {
         this.cluster = cluster;
         this.bookie = bookie;
@@ -50,10 +50,10 @@ final class BookieDrain {
     private Promise<Void> poll() {
         return connect()
                 .thenCompose(opened -> new OperatorCommandStore(opened.store(), cluster.layout())
-                        .update(bookie.id(), orders -> orders.withReadOnly(true), loop)
-                        .thenCompose(ordered -> new Drain(opened, bookie.id()).step(false)))
+                        .update(bookie.id(), commands -> commands.withReadOnly(true), loop)
+                        .thenCompose(updated -> new Drain(opened, bookie.id()).step(false)))
                 .thenAccept(found -> {
-                    left = found;
+                    remaining = found;
                     emptyPolls = found.ledgers() == 0 && found.certain() ? emptyPolls + 1 : 0;
                     if (emptyPolls == EMPTY_POLLS) {
                         polls.close();
@@ -78,6 +78,6 @@ final class BookieDrain {
 
     @Override
     public String toString() {
-        return "the drain of %s has not ended: %s".formatted(bookie.id(), left);
+        return "the drain of %s has not ended: %s".formatted(bookie.id(), remaining);
     }
 }

@@ -8,7 +8,7 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Which stream each name means, according to the acknowledged commands of the {@link Operator}. */
+/** The expected mapping from names to streams, according to the acknowledged commands of the {@link Operator}. */
 final class Catalog {
     static final List<String> NAMES = List.of("a", "b", "c");
 
@@ -26,19 +26,21 @@ final class Catalog {
         return new TreeMap<>(streams);
     }
 
-    /** Notes that a command is in flight that may change the meaning of {@code name}. */
+    /** Records that a command is in flight that may change which stream {@code name} refers to. */
     void beginChange(String name) {
         changing.add(name);
         versions.merge(name, 1L, Long::sum);
     }
 
-    /** Notes the outcome of that command. */
+    /**
+     * Records the outcome of the command: {@code name} now refers to {@code stream}, or to no stream if that is null.
+     */
     void endChange(String name, @Nullable TrackedStream stream) {
         changing.remove(name);
         streams.compute(name, (key, previous) -> stream);
     }
 
-    /** Returns a test for whether {@code name} has had one certain meaning since this call. */
+    /** Returns a condition that holds as long as no command has been in flight for {@code name} since this call. */
     BooleanSupplier unchanged(String name) {
         boolean certain = !changing.contains(name);
         long version = versions.getOrDefault(name, 0L);

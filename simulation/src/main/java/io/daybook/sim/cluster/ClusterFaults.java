@@ -11,8 +11,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Injects faults into servers, clocks and the network. Only one bookie of a run ever loses data, because an ack quorum
- * of two survives no more. Likewise, only one clock of a run is ever wrong.
+ * Injects faults into servers, clocks and the network. At most one bookie per run loses data, because an ack quorum of
+ * two tolerates only one loss. Likewise, at most one clock per run is wrong.
  */
 final class ClusterFaults {
     private static final long SECOND = 1_000_000_000L;
@@ -56,7 +56,7 @@ final class ClusterFaults {
         return drain;
     }
 
-    /** Turns on some of the faults that strike single requests. */
+    /** Enables a random subset of the faults that affect single requests. */
     void startBackgroundFaults() {
         SimFaults faults = world.faults();
         faults.connectionBreak = rate(2_000);
@@ -73,7 +73,7 @@ final class ClusterFaults {
     }
 
     /** Injects one random fault. */
-    void strike() {
+    void injectFault() {
         ClusterBookie bookie =
                 cluster.bookies().get(random.below(cluster.bookies().size()));
         ClusterProxy proxy =
@@ -109,8 +109,8 @@ final class ClusterFaults {
         totalSkew = totalSkew.plus(by);
     }
 
-    private void stop(SimNode node, Runnable how, long nanos) {
-        how.run();
+    private void stop(SimNode node, Runnable stopAction, long nanos) {
+        stopAction.run();
         world.later(nanos, () -> {
             if (!node.alive()) {
                 node.restart();
@@ -134,7 +134,7 @@ final class ClusterFaults {
         }
     }
 
-    /** Finds the auditor: the owner of the oldest vote. */
+    /** Returns the current auditor, which is the bookie that owns the oldest election node. */
     private Optional<ClusterBookie> auditor() {
         String votes = cluster.layout().root() + "/underreplication/auditorelection";
         return world.metadata().children(votes).stream()

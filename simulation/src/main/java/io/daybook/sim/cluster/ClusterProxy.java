@@ -22,7 +22,7 @@ final class ClusterProxy {
     private final SimNode node;
     private final SimRandom random;
     private @Nullable OwnedStreams streams;
-    private int life;
+    private int generation;
 
     ClusterProxy(SimCluster cluster, SimNode node) {
         this.cluster = cluster;
@@ -47,7 +47,7 @@ final class ClusterProxy {
 
     void start() {
         streams = null;
-        int thisLife = ++life;
+        int thisGeneration = ++generation;
         cluster.connect(node).thenAccept(client -> {
             Duration idleRelease = random.below(4) == 0 ? Duration.ofSeconds(1) : Duration.ofDays(1);
             OtherProxies links = new SimProxyLinks(
@@ -55,7 +55,7 @@ final class ClusterProxy {
                     random,
                     address(),
                     address -> cluster.proxy(address).streams(),
-                    () -> node.alive() && life == thisLife);
+                    () -> node.alive() && generation == thisGeneration);
             streams = new OwnedStreams(
                     client.namespace(), Limits.idle(idleRelease), address(), links, node.loop("proxy"));
             startJanitor(client);
@@ -67,8 +67,8 @@ final class ClusterProxy {
         NamespaceLayout layout = NamespaceLayout.of(config.streamRoot(), config.namespace());
         MetaStore store = client.store();
         Loop loop = client.loop();
-        StreamNodes records = new StreamNodes(store, layout, config.recordSegmentsMax());
-        new Janitor(store, layout, records, client.ledgers(), JanitorConfig.of(config.writer()), address(), loop)
+        StreamNodes streamNodes = new StreamNodes(store, layout, config.recordSegmentsMax());
+        new Janitor(store, layout, streamNodes, client.ledgers(), JanitorConfig.of(config.writer()), address(), loop)
                 .start();
     }
 }

@@ -11,8 +11,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of the whole stack. Importers append while an operator changes streams and faults strike. Then the faults
- * end, and the cluster must settle by itself into a state in which every {@link Invariant} holds.
+ * One run of the whole stack. Importers append while an operator changes streams and faults are injected. Then the
+ * faults end, and the cluster must converge without help to a state in which every {@link Invariant} holds.
  */
 final class ClusterRun {
     private static final int STEPS = 14;
@@ -22,7 +22,9 @@ final class ClusterRun {
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
-    /** A bookie keeps one file open for writing, and does not compact that one. */
+    /**
+     * The entry log bytes that may remain on an empty bookie, which does not compact the file that is open for writing.
+     */
     private static final long EMPTY_BOOKIE_BYTES_MAX = 256 << 10;
 
     private final SimWorld world;
@@ -35,7 +37,7 @@ final class ClusterRun {
     private final SortedMap<String, Importer> importers = new TreeMap<>();
     private final StreamChecks streams;
 
-    /** The step before which the metadata is backed up and restored, or -1 if it is not. */
+    /** The step before which the metadata is backed up and restored, or -1 if this run has no restore. */
     private final int restoreStep;
 
     private @Nullable MetadataRestore restored;
@@ -88,7 +90,7 @@ final class ClusterRun {
         if (random.flip()) {
             command(name);
         } else {
-            faults.strike();
+            faults.injectFault();
         }
         importer(random.flip() ? name : anyName()).append((int) random.magnitude(1, 30));
         world.runFor(Duration.ofNanos(random.magnitude(10_000_000, pauseMax.toNanos())));
@@ -154,7 +156,10 @@ final class ClusterRun {
         return Objects.requireNonNull(importers.get(name));
     }
 
-    /** A step of the restore procedure: the backup may name a proxy as the owner of a stream that it has released. */
+    /**
+     * Restarts the proxies, as the restore procedure requires: the backup may list a proxy as the owner of a stream
+     * that the proxy has since released.
+     */
     private void restartProxies() {
         for (ClusterProxy proxy : cluster.proxies()) {
             proxy.node().kill();
@@ -162,7 +167,7 @@ final class ClusterRun {
         }
     }
 
-    /** Checks what must happen without any new append: writers are idle or dead. */
+    /** Checks that the cluster recovers without any new append, that is, while all writers are idle or dead. */
     private void checkRecovery() {
         await(Invariant.PROGRESS, this::busyImporter);
         BookieDrain drain = faults.drain();

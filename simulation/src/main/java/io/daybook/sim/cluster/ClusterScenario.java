@@ -7,7 +7,7 @@ import io.daybook.sim.SimMode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 
-/** The whole stack under faults and housekeeping; see {@link ClusterRun}. */
+/** The {@code cluster} scenario: the whole stack with faults and background maintenance. See {@link ClusterRun}. */
 public final class ClusterScenario implements Scenario {
     @Override
     public String name() {
@@ -20,8 +20,8 @@ public final class ClusterScenario implements Scenario {
     }
 
     @Override
-    public long runs(long asked) {
-        return Math.max(1, asked / 100);
+    public long runs(long requested) {
+        return Math.max(1, requested / 100);
     }
 
     @Override

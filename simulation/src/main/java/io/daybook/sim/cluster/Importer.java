@@ -35,7 +35,10 @@ final class Importer {
     private final String name;
     private final String producer;
 
-    /** When each sequence was first sent without a certain outcome. Such a request may have reached any stream. */
+    /**
+     * The time of the first attempt for each sequence whose outcome is unknown. Such an attempt may have reached any
+     * stream.
+     */
     private final SortedMap<Long, Long> undecidedSince = new TreeMap<>();
 
     private int remaining;
@@ -65,7 +68,7 @@ final class Importer {
         return remaining == 0;
     }
 
-    /** Sends nothing more and ignores all responses. */
+    /** Stops sending, and ignores all further responses. */
     void stop() {
         stopped = true;
     }
@@ -142,7 +145,7 @@ final class Importer {
     private void retry(@Nullable Throwable failure, boolean streamIsCertain) {
         lastFailure = failure;
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            // An internal error ends only its writer, so the simulator would not see it.
+            // An internal error only closes the affected writer, so the simulator would not notice it otherwise.
             if (String.valueOf(cause.getMessage()).contains("internal error")) {
                 world.fail("a writer met an internal error", cause);
             }

@@ -2,11 +2,11 @@ package io.daybook.sim.cluster;
 
 import io.daybook.sim.SimWorld;
 
-/** What must hold in a run of the whole stack. docs/testing.md lists the same codes. */
+/** The invariants of the {@code cluster} scenario. docs/testing.md lists the same codes. */
 enum Invariant {
     /** An acknowledged record is stored once, at its offset, in the stream that the request meant. */
     RECORD_STORED("H1"),
-    /** A stream, or its oldest records, go only when retention or a command permits it. */
+    /** A stream or its oldest records are deleted only when retention or a command permits it. */
     DELETION_PERMITTED("H2"),
     /** A timestamp is close to the true time of its append. */
     TIMESTAMP_TRUE("H3"),
@@ -16,9 +16,9 @@ enum Invariant {
     PROGRESS("H5"),
     /** Once faults end, every entry is on all bookies of its write set. */
     COPIES_RESTORED("H6"),
-    /** Once faults end, expired, truncated and deleted data leaves the bookies. */
+    /** Once faults end, expired, truncated and deleted data is removed from the bookies. */
     SPACE_FREED("H7"),
-    /** After a restore, no ledger id is issued again, and bookies keep what the metadata lacks. */
+    /** After a restore, no ledger id is reused, and bookies keep the ledgers that the restored metadata lacks. */
     RESTORE_SAFE("H8");
 
     private final String code;

@@ -11,9 +11,15 @@ import java.util.SortedMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Backs up the metadata store, restores it later, and checks what the bookies do with the data that it forgot. */
+/**
+ * Backs up the metadata store, restores it later, and checks how the bookies treat the ledgers that are missing from
+ * the backup.
+ */
 final class MetadataRestore {
-    /** Bookies are only certain to notice a restore that loses one of their heartbeats. */
+    /**
+     * The minimum age of a restored backup. Bookies are only guaranteed to detect a restore that loses one of their
+     * heartbeats.
+     */
     static final Duration BACKUP_AGE_MIN = Duration.ofSeconds(6);
 
     private static final Duration OUTAGE = Duration.ofSeconds(6);
@@ -27,7 +33,7 @@ final class MetadataRestore {
     private final Set<Long> openInBackup = new TreeSet<>();
     private final List<Copy> forgottenCopies = new ArrayList<>();
 
-    /** The entries that a bookie had of a ledger that is not in the backup. */
+    /** The number of entries that a bookie held of a ledger that is not in the backup. */
     private record Copy(ClusterBookie bookie, long ledger, int entries, boolean mustStay) {}
 
     /** Takes the backup. */
@@ -46,14 +52,17 @@ final class MetadataRestore {
     }
 
     /**
-     * Returns the ledgers that the backup may have without their stream listing them yet. The janitor keeps those that
-     * got entries afterwards, and leaves the decision to an operator.
+     * Returns the ledgers that may exist in the backup without being listed by their stream yet. If such a ledger
+     * received entries after the backup, the janitor keeps it and leaves the decision to an operator.
      */
     Set<Long> possibleOrphans() {
         return openInBackup;
     }
 
-    /** Returns whether bookies must still have the copies that were moved since the backup. */
+    /**
+     * Returns whether the backup is so recent that bookies cannot yet have deleted the copies that were re-replicated
+     * elsewhere since.
+     */
     boolean isRecent() {
         return world.now() + OUTAGE.toNanos() - backupNanos < SimCluster.ABSENCE_CONFIRMATION.toNanos();
     }
@@ -85,7 +94,7 @@ final class MetadataRestore {
         }
     }
 
-    /** Checks that no new ledger has the id of one whose entries a bookie holds. */
+    /** Checks that no new ledger reuses the id of a ledger whose entries a bookie still holds. */
     void checkIds(@Nullable ClusterBookie wiped) {
         Set<Long> existing = cluster.ledgers().keySet();
         for (Copy copy : forgottenCopies) {
@@ -95,7 +104,7 @@ final class MetadataRestore {
         }
     }
 
-    /** Checks that garbage collection has left the forgotten ledgers alone. */
+    /** Checks that garbage collection has not deleted the ledgers that are missing from the backup. */
     void checkCopies(@Nullable ClusterBookie wiped) {
         for (Copy copy : forgottenCopies) {
             int entries = copy.bookie().flushedEntries(copy.ledger()).length;

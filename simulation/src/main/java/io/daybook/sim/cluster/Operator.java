@@ -127,7 +127,7 @@ final class Operator {
         duplicateLater(() -> handle.truncate(StartPosition.offset(before)));
     }
 
-    /** Gives a stream without a retention limit one. Its segments may then be much larger than the limit. */
+    /** Sets a retention limit on a stream that has none. The existing segments may be much larger than the limit. */
     void limitRetention(String name) {
         TrackedStream stream = catalog.find(name);
         if (stream == null || stream.retention().limited()) {
@@ -150,7 +150,7 @@ final class Operator {
                                 .thenAccept(LedgerReader::close)));
     }
 
-    /** Lets the bookies delete what restored metadata lacks, as {@code cluster resume-gc} does. */
+    /** Allows the bookies to delete the ledgers that the restored metadata lacks, as {@code cluster resume-gc} does. */
     void resumeGarbageCollection() {
         RestoreReports reports = new RestoreReports(client.store(), layout);
         List<Versioned<RestoreReport>> reviewed = world.await(reports.list(client.loop()));
@@ -170,7 +170,9 @@ final class Operator {
         }
     }
 
-    /** Accepts that an earlier attempt, whose response was lost, has already removed the name. */
+    /**
+     * Treats a missing stream as success, because an earlier attempt whose response was lost may have removed the name.
+     */
     private static CompletableFuture<Boolean> ignoreMissing(CompletableFuture<?> command) {
         return command.thenApply(done -> true).exceptionallyCompose(failure -> {
             Throwable cause = Futures.cause(failure);

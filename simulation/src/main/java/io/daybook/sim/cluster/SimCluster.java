@@ -32,11 +32,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** Five bookies and two proxies on simulated nodes, with delays short enough for a run to see all housekeeping. */
+/**
+ * Five bookies and two proxies on simulated nodes. The intervals are short enough for all background maintenance to
+ * happen within a run.
+ */
 final class SimCluster {
     static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
 
-    /** How long a bookie keeps a ledger that the metadata lacks, or that no longer names the bookie. */
+    /** How long a bookie keeps a ledger whose metadata is missing or no longer lists the bookie. */
     static final Duration ABSENCE_CONFIRMATION = Duration.ofSeconds(60);
 
     private static final int BOOKIES = 5;
@@ -80,7 +83,7 @@ final class SimCluster {
         world.runFor(Duration.ofSeconds(2));
     }
 
-    /** Creates a node whose clock is right. The simulator's random offsets would make most clocks wrong. */
+    /** Creates a node with a correct wall clock. By default, the simulator gives each clock a random offset. */
     SimNode newNode(String name) {
         SimNode node = world.node(name);
         long trueMillis = SimClock.EPOCH_MILLIS + world.now() / 1_000_000;
@@ -162,7 +165,8 @@ final class SimCluster {
                         failure -> loop.schedule(CONNECT_BACKOFF.toNanos(), () -> connect(node, connected)));
     }
 
-    @SuppressWarnings("deprecation") // only this overload accepts the allocator of the simulation
+    // Only the deprecated overload accepts the simulator's allocator.
+    @SuppressWarnings("deprecation")
     private CompletableFuture<Namespace> openNamespace(
             SimNode node, MetaStore store, LedgerClient ledgers, Loops loops) {
         return Namespaces.open(

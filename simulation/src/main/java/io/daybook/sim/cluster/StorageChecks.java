@@ -53,7 +53,7 @@ final class StorageChecks {
                 .orElse(-1);
     }
 
-    /** Finds a ledger with entries on a bookie although it is not one of {@code needed}. */
+    /** Finds a ledger that has entries on a bookie but is not in {@code needed}. */
     @Nullable
     String garbage(Set<Long> needed) {
         for (ClusterBookie bookie : cluster.bookies()) {

@@ -40,7 +40,7 @@ final class StreamChecks {
         this.originMillis = SimClock.EPOCH_MILLIS;
     }
 
-    /** Checks the head of every stream in the background. A request that a fault makes fail checks nothing. */
+    /** Checks the head offset of every stream in the background. Failed requests are ignored. */
     void sampleHeads() {
         catalog.streams()
                 .forEach((name, stream) -> namespace.describe(name).thenAccept(info -> {

@@ -11,8 +11,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients were told about one stream, and what they permitted to be deleted. All times are the true time of the
- * simulation, which no process can read.
+ * The expected state of one stream: the appends that were acknowledged, and the deletions that were requested. All
+ * times are the simulator's true time, which no simulated process can read.
  */
 final class TrackedStream {
     /** An upper bound for the bytes that headers and control records add to one record. */
@@ -31,8 +31,8 @@ final class TrackedStream {
     /**
      * The response to one append.
      *
-     * @param offset -1 for a duplicate whose offset the stream no longer knows
-     * @param sentNanos when the first request was sent that can have stored the record
+     * @param offset the record's offset, or -1 for a duplicate whose offset the stream no longer knows
+     * @param sentNanos the send time of the first request that may have stored the record
      */
     record Acknowledgement(String producer, long sequence, long offset, long sentNanos, long receivedNanos) {}
 
@@ -78,12 +78,12 @@ final class TrackedStream {
                 + 1;
     }
 
-    /** Forgets the acknowledgements that a backup from {@code nanos} cannot contain. */
+    /** Removes the acknowledgements that a backup taken at {@code nanos} cannot contain. */
     void rollBack(long nanos) {
         acknowledged.values().forEach(list -> list.removeIf(each -> each.receivedNanos() >= nanos));
     }
 
-    /** Notes that a stream without a limit is about to get one. */
+    /** Records the retention limit that is about to be set on a stream that had none. */
     void limit(Retention next) {
         retention = next;
     }
@@ -100,12 +100,12 @@ final class TrackedStream {
         return deletionRequested;
     }
 
-    /** Returns whether no ledger with records of this stream may have been deleted. */
+    /** Returns whether all ledgers with records of this stream must still exist. */
     boolean isComplete() {
         return !deletionRequested && truncatedBefore == 0 && !retention.limited();
     }
 
-    /** Returns why the stream must not have the head in {@code info} at this time, or null if it may. */
+    /** Returns why the head offset in {@code info} is too high for this time, or null if it is allowed. */
     @Nullable
     String whyHeadIsForbidden(StreamInfo info, long nowNanos) {
         if (info.head() <= truncatedBefore || sizePermits(info) || agePermits(info.head(), nowNanos)) {

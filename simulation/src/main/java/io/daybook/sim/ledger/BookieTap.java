@@ -22,58 +22,67 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Listens in on the connections of a bookie. */
+/**
+ * Intercepts the connections of a bookie, and reports the requests and responses to its {@link BookieChecker}. It can
+ * also corrupt the entries in read responses.
+ */
 final class BookieTap implements Transport.Acceptor {
     private static final int V2_FIRST_BYTE_MAX = 7;
 
-    private final Transport.Acceptor inside;
-    private final BookieWitness witness;
-    private final @Nullable StockDeferredSync deferring;
+    private final Transport.Acceptor delegate;
+    private final BookieChecker checker;
+    private final @Nullable StockDeferredSync deferredSync;
 
-    /** @param deferring told of the adds that arrive, if the bookie has one */
-    BookieTap(Transport.Acceptor inside, BookieWitness witness, @Nullable StockDeferredSync deferring) {
-        this.deferring = deferring;
-        this.inside = inside;
-        this.witness = witness;
+    /**
+     * Creates a tap in front of {@code delegate}.
+     *
+     * @param deferredSync is notified of each add request, or null if the bookie does not emulate deferred sync
+     */
+    BookieTap(Transport.Acceptor delegate, BookieChecker checker, @Nullable StockDeferredSync deferredSync) {
+        this.deferredSync = deferredSync;
+        this.delegate = delegate;
+        this.checker = checker;
     }
 
     @Override
     public ConnHandler accept(Conn conn) {
-        return new Tapped(conn);
+        return new TappedConnection(conn);
     }
 
     /**
-     * A request on its way; what it held is released.
+     * A request in flight. Its buffers have been released.
      *
-     * @param held of a read: whether the bookie had acknowledged that entry before
-     * @param entries of a group: the ids in it
+     * @param wasAcknowledged for a read, whether the bookie had acknowledged the entry before the request arrived
+     * @param entries for a group add, the ids of its entries
+     * @param unanswered for a group add, the number of entries that have no response yet
      */
-    private record Asked(Request request, boolean held, List<Ids> entries, AtomicInteger open) {
-        Asked(Request request, boolean held) {
-            this(request, held, List.of(), new AtomicInteger());
+    private record PendingRequest(Request request, boolean wasAcknowledged, List<Ids> entries, AtomicInteger unanswered) {
+        PendingRequest(Request request, boolean wasAcknowledged) {
+            this(request, wasAcknowledged, List.of(), new AtomicInteger());
         }
     }
 
-    /** An entry of a group. */
+    /** The ids of one entry in a group add. */
     private record Ids(long ledgerId, long entryId) {}
 
-    private final class Tapped implements Conn, ConnHandler {
+    private final class TappedConnection implements Conn, ConnHandler {
         private final Conn conn;
         private final RequestDecoder decoder = new RequestDecoder();
-        private final List<Asked> asked = new ArrayList<>(); // adds and reads that are not answered yet
+        // The adds and reads that have no response yet.
+        private final List<PendingRequest> inFlight = new ArrayList<>();
         private final ConnHandler handler;
 
-        Tapped(Conn conn) {
+        TappedConnection(Conn conn) {
             this.conn = conn;
-            this.handler = inside.accept(this);
+            this.handler = delegate.accept(this);
         }
 
-        // ---- in
+        // ---- requests
 
         @Override
         public void onFrame(Conn from, ByteBuf frame) {
             Request request = decoder.decode(frame.retainedDuplicate());
-            arrived(request);
+            onRequest(request);
             request.release();
             handler.onFrame(this, frame);
         }
@@ -88,70 +97,70 @@ final class BookieTap implements Transport.Acceptor {
             handler.onClosed(this, cause);
         }
 
-        private void arrived(Request request) {
+        private void onRequest(Request request) {
             String client = conn.peer().host();
             if (request instanceof Request.Add add) {
-                if (deferring != null) {
-                    deferring.arrived(add.ledgerId(), add.entryId(), add.deferredSync() && !add.recovery());
+                if (deferredSync != null) {
+                    deferredSync.arrived(add.ledgerId(), add.entryId(), add.deferredSync() && !add.recovery());
                 }
                 if (add.recovery()) {
-                    witness.recoveryAdd(add.ledgerId(), add.entryId());
+                    checker.onRecoveryAdd(add.ledgerId(), add.entryId());
                 }
-                if (witness.watches(add.ledgerId())) {
-                    witness.moment(add.recovery() ? Moment.WRITE_BACK_ARRIVES : Moment.ADD_ARRIVES, client);
+                if (checker.watches(add.ledgerId())) {
+                    checker.onStep(add.recovery() ? ProtocolStep.WRITE_BACK_ARRIVES : ProtocolStep.ADD_ARRIVES, client);
                 }
-                asked.add(new Asked(request, false));
+                inFlight.add(new PendingRequest(request, false));
             } else if (request instanceof Request.GroupAdd group) {
                 List<Ids> entries = ids(group);
                 if (watched(entries)) {
-                    witness.moment(Moment.ADD_ARRIVES, client);
+                    checker.onStep(ProtocolStep.ADD_ARRIVES, client);
                 }
-                asked.add(new Asked(group, false, entries, new AtomicInteger(group.count())));
+                inFlight.add(new PendingRequest(group, false, entries, new AtomicInteger(group.count())));
             } else if (request instanceof Request.Read read) {
                 if (read.fence()) {
-                    witness.moment(read.entryId() < 0 ? Moment.FENCE_ARRIVES : Moment.FENCING_READ_ARRIVES, client);
+                    checker.onStep(read.entryId() < 0 ? ProtocolStep.FENCE_ARRIVES : ProtocolStep.FENCING_READ_ARRIVES, client);
                 }
-                asked.add(new Asked(request, witness.acknowledged(read.ledgerId(), read.entryId())));
+                inFlight.add(new PendingRequest(request, checker.acknowledged(read.ledgerId(), read.entryId())));
             } else if (request instanceof Request.StridedRead read) {
-                asked.add(new Asked(request, witness.acknowledged(read.ledgerId(), read.firstEntry())));
+                inFlight.add(new PendingRequest(request, checker.acknowledged(read.ledgerId(), read.firstEntry())));
             } else if (request instanceof Request.WriteLac lac) {
-                witness.explicitLac(lac.ledgerId(), lac.lac());
+                checker.onExplicitLac(lac.ledgerId(), lac.lac());
             }
         }
 
         private boolean watched(List<Ids> entries) {
-            return entries.stream().anyMatch(entry -> witness.watches(entry.ledgerId()));
+            return entries.stream().anyMatch(entry -> checker.watches(entry.ledgerId()));
         }
 
         private static List<Ids> ids(Request.GroupAdd group) {
             List<Ids> ids = new ArrayList<>();
-            EntryGroup walk = new EntryGroup(group.entries());
-            while (walk.next()) {
+            EntryGroup cursor = new EntryGroup(group.entries());
+            while (cursor.next()) {
                 ids.add(new Ids(EntryHeader.ledgerId(group.entries()), EntryHeader.entryId(group.entries())));
             }
-            walk.rewind();
+            cursor.rewind();
             return ids;
         }
 
-        // ---- out
+        // ---- responses
 
         @Override
         public void send(ByteBuf frame) {
-            if (!asked.isEmpty()) {
-                leaving(frame.retainedDuplicate());
+            if (!inFlight.isEmpty()) {
+                onResponse(frame.retainedDuplicate());
             }
             conn.send(frame);
         }
 
         @Override
         public void send(ByteBuf head, ByteBuf body) {
-            if (!asked.isEmpty()) {
-                leaving(Unpooled.wrappedBuffer(head.retainedDuplicate(), body.retainedDuplicate()));
+            if (!inFlight.isEmpty()) {
+                onResponse(Unpooled.wrappedBuffer(head.retainedDuplicate(), body.retainedDuplicate()));
             }
-            conn.send(head, witness.garbled() && body.isReadable() ? spoilt(body) : body);
+            conn.send(head, checker.corruptResponses() && body.isReadable() ? corrupt(body) : body);
         }
 
-        private static ByteBuf spoilt(ByteBuf body) {
+        private static ByteBuf corrupt(ByteBuf body) {
             ByteBuf copy = UnpooledByteBufAllocator.DEFAULT.buffer(body.readableBytes());
             copy.writeBytes(body);
             body.release();
@@ -159,14 +168,14 @@ final class BookieTap implements Transport.Acceptor {
             return copy;
         }
 
-        private void leaving(ByteBuf frame) {
+        private void onResponse(ByteBuf frame) {
             boolean v2 = frame.getUnsignedByte(frame.readerIndex()) <= V2_FIRST_BYTE_MAX;
             Response response = v2 ? WireV2.decodeResponse(frame) : WireV3.decodeResponse(frame);
-            for (int i = 0; i < asked.size(); i++) {
-                if (answers(response, asked.get(i).request)) {
-                    answered(asked.get(i), response);
-                    if (asked.get(i).open.get() == 0) {
-                        asked.remove(i);
+            for (int i = 0; i < inFlight.size(); i++) {
+                if (isResponseTo(response, inFlight.get(i).request)) {
+                    reportResponse(inFlight.get(i), response);
+                    if (inFlight.get(i).unanswered.get() == 0) {
+                        inFlight.remove(i);
                     }
                     break;
                 }
@@ -174,7 +183,7 @@ final class BookieTap implements Transport.Acceptor {
             response.release();
         }
 
-        private static boolean answers(Response response, Request request) {
+        private static boolean isResponseTo(Response response, Request request) {
             if (request.tag().v3() != response.tag().v3()) {
                 return false;
             }
@@ -196,47 +205,48 @@ final class BookieTap implements Transport.Acceptor {
                     && request.tag().txnId() == response.tag().txnId();
         }
 
-        private void answered(Asked question, Response response) {
-            Request request = question.request;
+        private void reportResponse(PendingRequest pending, Response response) {
+            Request request = pending.request;
             String client = conn.peer().host();
-            if (request instanceof Request.Add add && response instanceof Response.Add answer) {
-                if (!add.deferredSync()) { // else it promises nothing before it is forced
-                    witness.answersAdd(add.ledgerId(), add.entryId(), answer.status());
+            if (request instanceof Request.Add add && response instanceof Response.Add result) {
+                if (!add.deferredSync()) {
+                    // The response to an add with deferred sync does not promise durability.
+                    checker.onAddResponse(add.ledgerId(), add.entryId(), result.status());
                 }
-                if (witness.watches(add.ledgerId())) {
-                    witness.moment(add.recovery() ? Moment.WRITE_BACK_ANSWERED : Moment.ADD_ANSWERED, client);
+                if (checker.watches(add.ledgerId())) {
+                    checker.onStep(add.recovery() ? ProtocolStep.WRITE_BACK_ANSWERED : ProtocolStep.ADD_ANSWERED, client);
                 }
-            } else if (request instanceof Request.GroupAdd && response instanceof Response.GroupAdd answer) {
-                answered(question, answer.outcomes());
-                if (watched(question.entries)) {
-                    witness.moment(Moment.ADD_ANSWERED, client);
+            } else if (request instanceof Request.GroupAdd && response instanceof Response.GroupAdd result) {
+                reportResponse(pending, result.outcomes());
+                if (watched(pending.entries)) {
+                    checker.onStep(ProtocolStep.ADD_ANSWERED, client);
                 }
-            } else if (request instanceof Request.Read read && response instanceof Response.Read answer) {
-                boolean fencing = read.fence() || witness.scans(client, read.ledgerId(), read.entryId());
-                witness.answersRead(read.ledgerId(), read.entryId(), fencing, question.held, answer.status());
+            } else if (request instanceof Request.Read read && response instanceof Response.Read result) {
+                boolean fencing = read.fence() || checker.isRecoveryRead(client, read.ledgerId(), read.entryId());
+                checker.onReadResponse(read.ledgerId(), read.entryId(), fencing, pending.wasAcknowledged, result.status());
                 if (read.fence()) {
-                    witness.moment(read.entryId() < 0 ? Moment.FENCE_ANSWERED : Moment.FENCING_READ_ANSWERED, client);
+                    checker.onStep(read.entryId() < 0 ? ProtocolStep.FENCE_ANSWERED : ProtocolStep.FENCING_READ_ANSWERED, client);
                 }
-            } else if (request instanceof Request.StridedRead read && response instanceof Response.StridedRead answer) {
-                witness.answersRead(read.ledgerId(), read.firstEntry(), false, question.held, answer.status());
+            } else if (request instanceof Request.StridedRead read && response instanceof Response.StridedRead result) {
+                checker.onReadResponse(read.ledgerId(), read.firstEntry(), false, pending.wasAcknowledged, result.status());
             }
         }
 
-        private void answered(Asked group, AddOutcomes outcomes) {
+        private void reportResponse(PendingRequest group, AddOutcomes outcomes) {
             int at = 0;
             for (int run = 0; run < outcomes.runs(); run++) {
                 Status status = outcomes.status(run);
                 for (; at < outcomes.end(run); at++) {
                     if (status != null) {
                         Ids entry = group.entries.get(at);
-                        witness.answersAdd(entry.ledgerId(), entry.entryId(), status);
-                        group.open.decrementAndGet();
+                        checker.onAddResponse(entry.ledgerId(), entry.entryId(), status);
+                        group.unanswered.decrementAndGet();
                     }
                 }
             }
         }
 
-        // ---- as it is
+        // ---- plain delegation
 
         @Override
         public Loop loop() {

@@ -15,7 +15,7 @@ import io.daybook.sim.SimNode;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A machine that works with ledgers; in its first life only. */
+/** A simulated machine that runs a ledger client. The client is not started again after a crash. */
 final class ClientNode {
     static final MetadataUri CLUSTER = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
 
@@ -25,25 +25,25 @@ final class ClientNode {
     private final ClientConfig config;
     private final MetaStore metaStore;
     private final LedgerPlan plan;
-    private final LedgerWitness witness;
-    private boolean alive = true;
+    private final LedgerChecker checker;
+    private boolean firstProcess = true;
 
-    ClientNode(SimNode node, ClientConfig config, LedgerPlan plan, LedgerWitness witness) {
+    ClientNode(SimNode node, ClientConfig config, LedgerPlan plan, LedgerChecker checker) {
         this.node = node;
         this.config = config;
         this.loops = node.loops("db", 1);
         this.loop = loops.all().get(0);
-        this.witness = witness;
+        this.checker = checker;
         this.plan = plan;
         this.metaStore = watched(node.metaStore());
-        node.program(secondLife -> alive = false);
+        node.program(restarted -> firstProcess = false);
     }
 
     private MetaStore watched(MetaStore store) {
         return new ForwardingMetaStore(store) {
             @Override
             public Promise<Integer> cas(String path, byte[] data, int expectedVersion, Loop caller) {
-                witness.proposed(name(), path, data);
+                checker.proposed(name(), path, data);
                 return super.cas(path, data, expectedVersion, caller);
             }
         };
@@ -53,57 +53,57 @@ final class ClientNode {
         return node.name();
     }
 
-    /** Whether its process runs. */
-    boolean up() {
+    /** Returns whether the node's process is running. */
+    boolean isRunning() {
         return node.alive();
     }
 
-    /** Whether it is still in its first life. */
-    boolean alive() {
-        return alive;
+    /** Returns whether the node has never been restarted. */
+    boolean isFirstProcess() {
+        return firstProcess;
     }
 
     Loop loop() {
         return loop;
     }
 
-    LedgerWitness witness() {
-        return witness;
+    LedgerChecker checker() {
+        return checker;
     }
 
     Promise<LedgerClient> open() {
         return ClientAccess.open(
-                config, CLUSTER, metaStore, node.transport(), loops, node.entropy(), plan.hasty(), plan.fewAhead());
+                config, CLUSTER, metaStore, node.transport(), loops, node.entropy(), plan.skipGracePeriods(), plan.recoveryReadAhead());
     }
 
-    /** Opens until it works, then goes on with {@code next} on the loop. */
-    void opened(long retryNanos, Consumer<LedgerClient> next) {
+    /** Opens a ledger client, retrying until that succeeds, and passes it to {@code next} on the loop. */
+    void openWithRetries(long retryNanos, Consumer<LedgerClient> next) {
         Futures.whenDone(open(), loop, (client, failure) -> {
             if (client == null) {
-                expected(failure);
-                loop.schedule(retryNanos, () -> opened(retryNanos, next));
+                checkExpected(failure);
+                loop.schedule(retryNanos, () -> openWithRetries(retryNanos, next));
             } else {
                 next.accept(client);
             }
         });
     }
 
-    /** Ends the run if {@code failure} is one that no fault of this simulation may cause. */
-    void expected(@Nullable Throwable failure) {
+    /** Fails the run unless {@code failure} is one that the injected faults may cause. */
+    void checkExpected(@Nullable Throwable failure) {
         if (failure instanceof LedgerException.DataLost) {
-            told("I1", failure);
+            reportViolation("I1", failure);
         } else if (failure instanceof LedgerException.ProtocolBroken) {
-            told("R96", failure);
+            reportViolation("R96", failure);
         } else if (!(failure instanceof LedgerException)
                 || failure instanceof LedgerException.Unauthorized
                 || failure instanceof LedgerException.NoSuchLedger) {
-            witness.failed("%s was told: %s".formatted(name(), failure), failure);
+            checker.failed("%s got an unexpected failure: %s".formatted(name(), failure), failure);
         }
     }
 
-    private void told(String broken, Throwable failure) {
-        AssertionError violation = LedgerWitness.violation(broken, "%s was told: %s", name(), failure);
+    private void reportViolation(String invariant, Throwable failure) {
+        AssertionError violation = LedgerChecker.violation(invariant, "%s got the failure %s", name(), failure);
         violation.addSuppressed(failure);
-        witness.failed(violation.getMessage(), violation);
+        checker.failed(String.valueOf(violation.getMessage()), violation);
     }
 }

@@ -35,13 +35,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol core of a bookie on a simulated node: production classes from the connection to the ledger's state, a store and a journal
- * in memory below. A crash leaves what was synced.
+ * A simulated bookie that runs the production request handling on top of an in-memory journal and entry store. Only
+ * synced records survive a crash.
  */
 final class CoreBookie implements SimBookie {
     static final int PORT = 3181;
-    private static final Duration SESSION = Duration.ofSeconds(10);
-    private static final long RETRY_NANOS = 200_000_000L;
+    private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
+    private static final long RETRY_BACKOFF_NANOS = 200_000_000L;
 
     private final SimNode node;
     private final BookieId id;
@@ -49,10 +49,11 @@ final class CoreBookie implements SimBookie {
     private final LedgerPlan plan;
     private final long syncNanos;
     private final ServerLimits limits;
-    private final BookieWitness witness;
-    private final MemoryDurableLog.DurableRecords platter = new MemoryDurableLog.DurableRecords();
+    private final BookieChecker checker;
+    private final MemoryDurableLog.DurableRecords durableRecords = new MemoryDurableLog.DurableRecords();
 
-    private MemoryEntryStore store = new MemoryEntryStore(0); // those of the present life
+    // The store, the journal and the write gate are replaced on every start.
+    private MemoryEntryStore store = new MemoryEntryStore(0);
     private MemoryDurableLog log;
     private WriteGate gate = new WriteGate();
     private Runnable retire = () -> {};
@@ -60,7 +61,7 @@ final class CoreBookie implements SimBookie {
     private String labels = "";
     private int incarnation = 1;
 
-    CoreBookie(SimNode node, ClusterLayout layout, LedgerPlan plan, long syncNanos, LedgerWitness witness) {
+    CoreBookie(SimNode node, ClusterLayout layout, LedgerPlan plan, long syncNanos, LedgerChecker checker) {
         this.node = node;
         this.id = new BookieId(node.name());
         this.layout = layout;
@@ -73,13 +74,13 @@ final class CoreBookie implements SimBookie {
                 10_000,
                 1_000,
                 plan.residentLedgers());
-        this.witness = witness.bookie(id);
-        this.witness.disk(platter);
-        this.log = new MemoryDurableLog(platter, node.loop("journal"), 0);
-        node.program(life -> start());
+        this.checker = checker.bookie(id);
+        this.checker.disk(durableRecords);
+        this.log = new MemoryDurableLog(durableRecords, node.loop("journal"), 0);
+        node.program(restarted -> start());
     }
 
-    /** Says from the next start on where it stands, as in {@code rack=r1}. */
+    /** Sets the location labels, such as {@code rack=r1}, that the bookie registers from its next start on. */
     void labels(String where) {
         labels = where;
     }
@@ -99,32 +100,35 @@ final class CoreBookie implements SimBookie {
         readsFail = false;
         gate = new WriteGate();
         store = new MemoryEntryStore(64 << 20);
-        log = new MemoryDurableLog(platter, node.loop("journal"), 10_000, syncNanos);
+        log = new MemoryDurableLog(durableRecords, node.loop("journal"), 10_000, syncNanos);
         Loops loops = node.loops("db", plan.bookieLoops());
         Loop control = node.loop("control");
         EntryStore watched = new WatchedStore(store);
         DurableLog journal = log;
-        Futures.whenDone(MemoryReplay.into(watched, platter, control), control, (replayed, failure) -> {
+        Futures.whenDone(MemoryReplay.into(watched, durableRecords, control), control, (replayed, failure) -> {
             if (failure != null) {
-                throw new IllegalStateException("replay in memory failed", failure);
+                throw new IllegalStateException("cannot replay the in-memory journal", failure);
             }
-            if (platter.hasLoss()) {
-                suspect(loops, control, watched, journal);
+            if (durableRecords.hasLoss()) {
+                markSuspectLedgers(loops, control, watched, journal);
             } else {
-                platter.clearLoss();
+                durableRecords.clearLoss();
                 serve(loops, control, watched, journal);
             }
         });
     }
 
-    /** What production does after a loss, but for the incarnation: suspect ledgers first, then connections (R80). */
-    private void suspect(Loops loops, Loop control, EntryStore entries, DurableLog journal) {
+    /**
+     * Marks the affected ledgers as suspect after a data loss, and only then accepts connections, as a real bookie does
+     * (R80).
+     */
+    private void markSuspectLedgers(Loops loops, Loop control, EntryStore entries, DurableLog journal) {
         LedgerMetadataStore ledgers = new LedgerMetadataStore(node.metaStore(), layout, node.entropy());
         Futures.whenDone(SuspectScan.run(ledgers, id, entries, journal, loops, control), control, (marked, failure) -> {
             if (failure != null) {
-                control.schedule(RETRY_NANOS, () -> suspect(loops, control, entries, journal));
+                control.schedule(RETRY_BACKOFF_NANOS, () -> markSuspectLedgers(loops, control, entries, journal));
             } else {
-                platter.clearLoss();
+                durableRecords.clearLoss();
                 serve(loops, control, entries, journal);
             }
         });
@@ -134,20 +138,20 @@ final class CoreBookie implements SimBookie {
         LedgerLookup lookup = plan.firstTouch()
                 ? LedgerLookup.in(new LedgerMetadataStore(node.metaStore(), layout, node.entropy()), id)
                 : LedgerLookup.OFF;
-        StockDeferredSync deferring = plan.deferred() ? new StockDeferredSync(journal) : null;
+        StockDeferredSync deferredSync = plan.deferredSync() ? new StockDeferredSync(journal) : null;
         RequestDispatcher dispatcher = new RequestDispatcher(
                 loops,
-                new LedgerServices(entries, deferring == null ? journal : deferring, lookup, gate),
+                new LedgerServices(entries, deferredSync == null ? journal : deferredSync, lookup, gate),
                 limits,
                 CoreBookie::space,
                 node.world().allocator());
         HostPort address = new HostPort(node.name(), PORT);
         Futures.whenDone(
-                node.transport(1 << 20, loops).listen(address, new BookieTap(dispatcher, witness, deferring), control),
+                node.transport(1 << 20, loops).listen(address, new BookieTap(dispatcher, checker, deferredSync), control),
                 control,
                 (listener, failure) -> {
                     if (failure != null) {
-                        throw new IllegalStateException("a simulated port cannot be taken", failure);
+                        throw new IllegalStateException("cannot listen on the simulated port", failure);
                     }
                     register(address, control);
                 });
@@ -161,12 +165,12 @@ final class CoreBookie implements SimBookie {
                         false,
                         new BookieRegistry(node.metaStore(), layout),
                         node.metaStore(),
-                        SESSION,
+                        SESSION_TIMEOUT,
                         control),
                 control,
                 (registered, failure) -> {
                     if (registered == null) {
-                        control.schedule(RETRY_NANOS, () -> register(address, control));
+                        control.schedule(RETRY_BACKOFF_NANOS, () -> register(address, control));
                     } else {
                         retire = () -> control.execute(() -> registered.readOnly(true));
                     }
@@ -178,7 +182,7 @@ final class CoreBookie implements SimBookie {
         if (plan.durableFences()) {
             features.add(BookieServiceInfo.DURABLE_FENCE);
         }
-        if (plan.takesGroups(id)) {
+        if (plan.supportsGroupAdds(id)) {
             features.add(BookieServiceInfo.GROUP_ADD);
         }
         if (plan.stridedReads()) {
@@ -195,12 +199,12 @@ final class CoreBookie implements SimBookie {
     }
 
     private static Promise<Disk.Space> space(Loop caller) {
-        Promise<Disk.Space> room = caller.promise();
-        room.complete(new Disk.Space(1L << 40, 1L << 40));
-        return room;
+        Promise<Disk.Space> result = caller.promise();
+        result.complete(new Disk.Space(1L << 40, 1L << 40));
+        return result;
     }
 
-    // ---- trouble
+    // ---- faults
 
     @Override
     public void crash() {
@@ -208,16 +212,17 @@ final class CoreBookie implements SimBookie {
     }
 
     @Override
-    public void forget(int some) {
+    public void loseData(int extent) {
         node.crash();
         incarnation++;
-        platter.lose(some == 0 ? Integer.MAX_VALUE : some);
-        witness.forgot();
+        durableRecords.lose(extent == 0 ? Integer.MAX_VALUE : extent);
+        checker.onDataLoss();
     }
 
     @Override
     public void kill() {
-        node.kill(); // what was not synced was in the memory of the process
+        // Unsynced records exist only in the process's memory, so they are lost as in a crash.
+        node.kill();
     }
 
     @Override
@@ -225,20 +230,20 @@ final class CoreBookie implements SimBookie {
         gate.readOnly(on);
     }
 
-    /** Refuses new entries and registers as read-only until the next start, as a bookie does that is being drained. */
+    /** Rejects new entries and registers as read-only until the next start, like a bookie that is being drained. */
     void retire() {
         gate.readOnly(true);
         retire.run();
     }
 
     @Override
-    public void crowded(boolean on) {
+    public void overloaded(boolean on) {
         log.overloaded(on);
     }
 
     @Override
-    public void garbled(boolean on) {
-        witness.garbled(on);
+    public void corruptResponses(boolean on) {
+        checker.corruptResponses(on);
     }
 
     @Override
@@ -246,12 +251,12 @@ final class CoreBookie implements SimBookie {
         readsFail = on;
     }
 
-    /** It has an entry, until the next start. */
+    /** Adds a dummy entry to the store, where it stays until the next start. */
     void put(LedgerId ledger, long entry) {
         store.put(ledger.value(), entry, Unpooled.wrappedBuffer(new byte[32]), node.loop("main"));
     }
 
-    /** One entry cannot be read until the next start. */
+    /** Makes one entry unreadable until the next start. */
     void damage(LedgerId ledger, long entry) {
         store.damage(ledger.value(), entry, "a sector cannot be read");
     }
@@ -262,24 +267,24 @@ final class CoreBookie implements SimBookie {
     }
 
     @Override
-    public void repair() {
+    public void clearFaults() {
         readsFail = false;
         gate.readOnly(false);
         log.overloaded(false);
-        witness.garbled(false);
+        checker.corruptResponses(false);
         if (node.alive() && log.failed()) {
             crash();
         }
     }
 
-    // ---- for observers
+    // ---- for checks
 
     @Override
     public Map<Long, byte[]> bodies(long ledgerId) {
         return store.bodies(ledgerId);
     }
 
-    /** Tells the witness what becomes visible, and fails reads on demand. */
+    /** An entry store that reports each stored entry to the checker, and fails reads on demand. */
     private final class WatchedStore extends ForwardingStore {
         WatchedStore(EntryStore store) {
             super(store);
@@ -289,7 +294,7 @@ final class CoreBookie implements SimBookie {
         public boolean put(long ledgerId, long entryId, io.netty.buffer.ByteBuf body, Loop owner) {
             boolean done = super.put(ledgerId, entryId, body, owner);
             if (done) {
-                witness.puts(ledgerId, entryId, io.daybook.ledger.digest.EntryHeader.lastAddConfirmed(body));
+                checker.onEntryStored(ledgerId, entryId, io.daybook.ledger.digest.EntryHeader.lastAddConfirmed(body));
             }
             return done;
         }

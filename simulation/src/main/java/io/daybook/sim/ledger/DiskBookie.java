@@ -25,38 +25,40 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The whole bookie on a simulated node: journal, entry logs and index on the simulated disk. */
+/** A complete bookie on a simulated node, with its journal, entry logs and index on the simulated disk. */
 final class DiskBookie implements SimBookie {
-    private static final long RETRY_NANOS = 500_000_000L;
+    private static final long RESTART_BACKOFF_NANOS = 500_000_000L;
 
-    private static final Path FOLDER = Path.of("/bookie");
+    private static final Path DIRECTORY = Path.of("/bookie");
 
     private final SimNode node;
     private final BookieId id;
     private final LedgerPlan plan;
     private final BookieConfig config;
-    private final BookieWitness witness;
-    private final List<Path> data = new ArrayList<>(); // one per disk
-    private final List<Path> journals = new ArrayList<>(); // one per disk
+    private final BookieChecker checker;
+    // One directory per data disk.
+    private final List<Path> data = new ArrayList<>();
+    // One directory per journal disk.
+    private final List<Path> journals = new ArrayList<>();
     private boolean journalFailed;
 
-    DiskBookie(SimNode node, LedgerPlan plan, LedgerWitness witness) {
+    DiskBookie(SimNode node, LedgerPlan plan, LedgerChecker checker) {
         this.node = node;
         this.plan = plan;
         this.id = new BookieId(node.name() + ":" + CoreBookie.PORT);
-        this.witness = witness.bookie(id);
-        Path folder = FOLDER;
-        journals.add(folder.resolve("journal"));
+        this.checker = checker.bookie(id);
+        Path directory = DIRECTORY;
+        journals.add(directory.resolve("journal"));
         if (plan.bookieLoops() > 1
                 && node.world().random("journals of " + node.name()).flip()) {
-            journals.add(folder.resolve("journal-1"));
+            journals.add(directory.resolve("journal-1"));
         }
         JournalConfig journal = new JournalConfig(
-                        folder, DataSize.kibibytes(64), DataSize.kibibytes(16), DataSize.mebibytes(2), true)
+                        directory, DataSize.kibibytes(64), DataSize.kibibytes(16), DataSize.mebibytes(2), true)
                 .with(journals);
         int disks = Math.max(1, node.world().random("disks of " + node.name()).below(4));
         for (int i = 0; i < disks; i++) {
-            data.add(folder.resolve(i == 0 ? "data" : "data-" + i));
+            data.add(directory.resolve(i == 0 ? "data" : "data-" + i));
         }
         StorageConfig storage = new StorageConfig(
                 data,
@@ -66,7 +68,7 @@ final class DiskBookie implements SimBookie {
                 DataSize.mebibytes(1),
                 DataSize.kibibytes(64),
                 Duration.ofNanos(plan.spanNanos() / 3));
-        BookieConfig base = BookieConfig.in(folder, ClientNode.CLUSTER, CoreBookie.PORT);
+        BookieConfig base = BookieConfig.in(directory, ClientNode.CLUSTER, CoreBookie.PORT);
         config = new BookieConfig(
                 new HostPort(node.name(), CoreBookie.PORT),
                 node.name(),
@@ -84,7 +86,7 @@ final class DiskBookie implements SimBookie {
                 base.labels(),
                 new GcConfig(Duration.ofNanos(plan.spanNanos() / 4), Duration.ofNanos(plan.spanNanos() / 8)),
                 base.repair());
-        node.program(life -> start());
+        node.program(restarted -> start());
     }
 
     @Override
@@ -115,12 +117,13 @@ final class DiskBookie implements SimBookie {
                 node.world().allocator());
         Futures.whenDone(BookieServer.start(config, seams), control, (server, refused) -> {
             if (refused != null) {
-                control.schedule(RETRY_NANOS, this::start); // as whoever supervises processes does
+                // Retry, as a process supervisor would.
+                control.schedule(RESTART_BACKOFF_NANOS, this::start);
             }
         });
     }
 
-    /** One per journal. */
+    /** Creates one loop per journal. */
     private Loops loops(String name) {
         List<Loop> loops = new ArrayList<>(List.of(node.loop(name)));
         for (int i = 1; i < journals.size(); i++) {
@@ -135,23 +138,24 @@ final class DiskBookie implements SimBookie {
     }
 
     @Override
-    public void forget(int some) {
-        Path journal = journals.get(some / 2 % journals.size());
-        if (journals.size() > 1 && some > 3) { // under the running bookie
-            node.disk().fail(journal, some == 6);
+    public void loseData(int extent) {
+        Path journal = journals.get(extent / 2 % journals.size());
+        if (journals.size() > 1 && extent > 3) {
+            // The journal's disk fails while the bookie is running.
+            node.disk().fail(journal, extent == 6);
             journalFailed = true;
-            witness.forgot();
+            checker.onDataLoss();
             return;
         }
-        Path disk = data.get(some % data.size());
-        if (data.size() > 1 && some > 2) {
-            node.disk().fail(disk, some == 6);
-            witness.forgot();
+        Path disk = data.get(extent % data.size());
+        if (data.size() > 1 && extent > 2) {
+            node.disk().fail(disk, extent == 6);
+            checker.onDataLoss();
             return;
         }
         node.crash();
-        node.disk().wipe(some == 0 ? FOLDER : some % 2 == 0 ? journal : disk);
-        witness.forgot();
+        node.disk().wipe(extent == 0 ? DIRECTORY : extent % 2 == 0 ? journal : disk);
+        checker.onDataLoss();
     }
 
     @Override
@@ -172,21 +176,24 @@ final class DiskBookie implements SimBookie {
     }
 
     @Override
-    public void readOnly(boolean on) {} // its own disk watch decides
+    // Not injected: this bookie's own disk monitor decides when it is read-only.
+    public void readOnly(boolean on) {}
 
     @Override
-    public void crowded(boolean on) {} // its journal is not ours to fill
+    // Not injected: the real journal has no way to simulate a full queue.
+    public void overloaded(boolean on) {}
 
     @Override
-    public void garbled(boolean on) {
-        witness.garbled(on);
+    public void corruptResponses(boolean on) {
+        checker.corruptResponses(on);
     }
 
     @Override
-    public void repair() {
-        witness.garbled(false);
+    public void clearFaults() {
+        checker.corruptResponses(false);
         if (journalFailed && node.alive()) {
-            node.kill(); // as whoever replaces the disk restarts the bookie
+            // An operator who replaces the journal disk also restarts the bookie.
+            node.kill();
         }
     }
 
@@ -195,7 +202,7 @@ final class DiskBookie implements SimBookie {
         return null;
     }
 
-    /** A transport whose accepted connections the witness listens in on. */
+    /** A transport that wraps every accepted connection in a {@link BookieTap}. */
     private final class TappedTransport implements Transport {
         private final Transport transport;
 
@@ -205,7 +212,7 @@ final class DiskBookie implements SimBookie {
 
         @Override
         public Promise<Listener> listen(HostPort at, Acceptor acceptor, Loop loop) {
-            return transport.listen(at, new BookieTap(acceptor, witness, null), loop);
+            return transport.listen(at, new BookieTap(acceptor, checker, null), loop);
         }
 
         @Override

@@ -10,7 +10,7 @@ import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A store that does what another does; subclasses change some of it. */
+/** An entry store that delegates every call. Subclasses override single methods. */
 class ForwardingStore implements EntryStore {
     private final EntryStore store;
 

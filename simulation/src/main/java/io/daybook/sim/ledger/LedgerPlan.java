@@ -13,34 +13,36 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the seed has chosen for one run: shape of the ledger, settings of its clients, and the scale of time on which things go wrong.
+ * The random parameters of one run: the ledger's replication, the settings of bookies and clients, and the number and
+ * timing of faults.
  *
- * <p>Seven of eight runs are small, with a handful of entries: most bugs need few of them, and many short stories find more than a long one
- * in the same time.
+ * <p>Seven of eight runs are small, with only a few entries. Most bugs need few entries, and many short runs find more
+ * bugs than one long run in the same time.
  *
- * @param bookies registered bookies, 2 to 6
- * @param bookieLoops loops that own ledgers on each bookie
- * @param residentLedgers ledgers that each bookie keeps in memory before it forgets idle ones
- * @param firstTouch whether bookies look a ledger up in metadata before they keep anything of it
- * @param durableFences whether bookies announce that their fences are on disk before any answer, as ours do and stock ones do not
- * @param groups which bookies announce that they take groups of adds: 0 none, 1 some, 2 all
- * @param stridedReads whether bookies announce that they answer strided reads, as ours do and stock ones do not
- * @param syncNanos how long each bookie in memory takes to sync: what a crash can lose
- * @param hasty whether recoveries wait for nobody once enough bookies have answered
- * @param fewAhead how many entries recoveries read ahead; 0 for as many as in production
- * @param entries how many entries the writer has
- * @param paceNanos pause of the writer between two bursts; 0 to write as fast as the window allows
- * @param burst most entries handed in at once
- * @param neighbours further ledgers that the same client writes, in the same passes of its loop
- * @param closes whether the writer seals the ledger itself when it is done
- * @param announces whether the writer tells the last confirmed id without an entry now and then
- * @param deferred whether appends complete from memory, as stock bookies answer them, and are forced now and then (R106)
- * @param explicit whether the writer chooses its entry ids, every second pair the wrong way round (R40)
- * @param spanNanos length of the time in which things go wrong
- * @param troubles how many things go wrong in that time at moments of their own, beside the faults that happen by rate
- * @param ambushes how many things go wrong right when something happens
- * @param takeovers how many clients take the ledger over in that time, 0 to 3
- * @param restartAtEnd whether all bookies lose power once more when all is said and done
+ * @param bookies the number of registered bookies, 1 to 6
+ * @param bookieLoops the number of loops that serve ledgers on each bookie
+ * @param residentLedgers the number of ledgers that each bookie keeps in memory before it evicts idle ones
+ * @param firstTouch whether a bookie looks up a ledger's metadata before it stores anything for the ledger
+ * @param durableFences whether bookies advertise that a fence is durable before they respond, which BookKeeper's
+ *     bookies do not
+ * @param groups which bookies advertise group adds: 0 none, 1 some, 2 all
+ * @param stridedReads whether bookies advertise strided reads, which BookKeeper's bookies do not
+ * @param syncNanos the sync latency of each in-memory bookie, which determines how much a crash can lose
+ * @param skipGracePeriods whether a recovery continues as soon as enough bookies have responded
+ * @param recoveryReadAhead the number of entries that a recovery reads ahead, or 0 for the default
+ * @param entries the number of entries to write
+ * @param paceNanos the writer's average pause between two bursts, or 0 to write as fast as the window allows
+ * @param burst the maximum number of entries in one burst
+ * @param extraLedgers the number of additional ledgers that the same client writes in the same loop passes
+ * @param closes whether the writer closes the ledger after its last entry
+ * @param sendsExplicitLac whether the writer occasionally sends its LAC without an entry
+ * @param deferredSync whether appends are acknowledged before they are synced, and forced occasionally (R106)
+ * @param explicitIds whether the writer chooses the entry ids, and appends each pair in reverse order (R40)
+ * @param spanNanos the duration of the fault phase
+ * @param timedFaults the number of faults injected at random times, in addition to those that occur at a rate
+ * @param triggeredFaults the number of faults that are triggered by a {@link ProtocolStep}
+ * @param takeovers the number of clients that recover the ledger during the fault phase, 0 to 3
+ * @param restartAtEnd whether all bookies lose power once more after the ledger is closed
  */
 record LedgerPlan(
         int bookies,
@@ -55,19 +57,19 @@ record LedgerPlan(
         DigestType digest,
         Password password,
         ClientConfig config,
-        boolean hasty,
-        int fewAhead,
+        boolean skipGracePeriods,
+        int recoveryReadAhead,
         int entries,
         long paceNanos,
         int burst,
-        int neighbours,
+        int extraLedgers,
         boolean closes,
-        boolean announces,
-        boolean deferred,
-        boolean explicit,
+        boolean sendsExplicitLac,
+        boolean deferredSync,
+        boolean explicitIds,
         long spanNanos,
-        int troubles,
-        int ambushes,
+        int timedFaults,
+        int triggeredFaults,
         int takeovers,
         boolean restartAtEnd) {
     private static final long MILLI = 1_000_000L;
@@ -76,8 +78,8 @@ record LedgerPlan(
         syncNanos = List.copyOf(syncNanos);
     }
 
-    /** Whether {@code bookie} announces that it takes groups of adds. */
-    boolean takesGroups(BookieId bookie) {
+    /** Returns whether {@code bookie} advertises support for group adds. */
+    boolean supportsGroupAdds(BookieId bookie) {
         return groups == 2 || groups == 1 && bookie.toString().hashCode() % 2 == 0;
     }
 
@@ -86,7 +88,8 @@ record LedgerPlan(
         Replication replication = replication(random);
         int spare = random.below(8);
         int bookies = replication.ensemble() + (spare == 0 ? 0 : spare < 5 ? 1 : 2);
-        SimRandom kind = random.split("kind of writer"); // of its own, so that older seeds tell their stories on
+        // A separate generator, so that these draws do not change the runs of recorded seeds.
+        SimRandom kind = random.split("kind of writer");
         long span = random.magnitude(2 * MILLI, (small ? 300 : 3_000) * MILLI);
         return new LedgerPlan(
                 bookies,
@@ -123,7 +126,7 @@ record LedgerPlan(
         return draw == 0 ? 0 : draw < 5 ? 1 : draw < 9 ? 2 : 3;
     }
 
-    /** The usual shapes most of the time, else any; more bookies than copies included. */
+    /** Draws a common replication most of the time, and otherwise an arbitrary one. Both may be striped. */
     private static Replication replication(SimRandom random) {
         if (random.below(4) != 0) {
             return Replication.parse(
@@ -140,7 +143,7 @@ record LedgerPlan(
         return new Replication(ensemble, writeQuorum, (int) random.between(1, writeQuorum));
     }
 
-    /** All disks alike, or each with its own speed. */
+    /** Draws the sync latencies, either one for all bookies or one per bookie. */
     private static List<Long> syncs(SimRandom random, int bookies, long span) {
         boolean alike = random.below(3) != 0;
         long longest = Math.max(50_000, span / 4);
@@ -169,7 +172,9 @@ record LedgerPlan(
                 random.flip() ? ClientConfig.Wire.V3 : ClientConfig.Wire.V2);
     }
 
-    /** Rates of what goes wrong by itself; about half of the kinds are off in a run. Disks are those of the bookies in memory. */
+    /**
+     * Draws the rates of random faults, and turns about half of the kinds off. Disks are only delayed, and never fail.
+     */
     static void drawFaults(SimRandom random, SimFaults faults) {
         faults.connectionBreak = rate(random, 60_000);
         faults.halfOpen = rate(random, 500_000);

@@ -7,7 +7,10 @@ import io.daybook.sim.SimMode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 
-/** Writer, recoverers, readers and the protocol core of the bookies, over stores in memory: {@link LedgerStory}. */
+/**
+ * The {@code takeover} scenario: a writer, recovering clients and a reader, on bookies with in-memory storage. See
+ * {@link LedgerRun}.
+ */
 public final class LedgerScenario implements Scenario {
     @Override
     public String name() {
@@ -20,6 +23,6 @@ public final class LedgerScenario implements Scenario {
         SimMode mode = SimMode.values()[random.below(SimMode.values().length)];
         LedgerPlan plan = LedgerPlan.drawn(random);
         SimWorld world = new SimWorld(seed, mode, SimFaults.none());
-        return ScenarioResult.of(world, options, () -> new LedgerStory(world, plan, false).tell());
+        return ScenarioResult.of(world, options, () -> new LedgerRun(world, plan, false).run());
     }
 }

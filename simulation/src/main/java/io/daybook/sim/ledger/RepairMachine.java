@@ -11,24 +11,24 @@ import io.daybook.sim.ForwardingMetaStore;
 import io.daybook.sim.SimNode;
 import java.util.List;
 
-/** A machine that repairs, in each of its lives. */
+/** A simulated machine that runs auto-recovery, and starts it again after each restart. */
 final class RepairMachine {
     private final SimNode node;
     private final RepairConfig config;
-    private final LedgerWitness witness;
+    private final LedgerChecker checker;
 
-    RepairMachine(SimNode node, RepairConfig config, LedgerWitness witness) {
+    RepairMachine(SimNode node, RepairConfig config, LedgerChecker checker) {
         this.node = node;
         this.config = config;
-        this.witness = witness;
-        node.program(life -> start());
+        this.checker = checker;
+        node.program(restarted -> start());
     }
 
     SimNode node() {
         return node;
     }
 
-    /** Begins; the first life only. */
+    /** Starts auto-recovery. Call this once; restarts of the node call it automatically. */
     void start() {
         AutoRecovery.start(
                 config,
@@ -45,7 +45,7 @@ final class RepairMachine {
         return new ForwardingMetaStore(store) {
             @Override
             public Promise<Integer> cas(String path, byte[] data, int expectedVersion, Loop caller) {
-                witness.proposed(node.name(), path, data);
+                checker.proposed(node.name(), path, data);
                 return super.cas(path, data, expectedVersion, caller);
             }
 
@@ -53,7 +53,7 @@ final class RepairMachine {
             public Promise<Void> multi(List<Op> operations, Loop caller) {
                 for (Op each : operations) {
                     if (each instanceof Op.Set set) {
-                        witness.proposed(node.name(), set.path(), set.data());
+                        checker.proposed(node.name(), set.path(), set.data());
                     }
                 }
                 return super.multi(operations, caller);

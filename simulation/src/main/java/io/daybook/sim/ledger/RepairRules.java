@@ -8,55 +8,59 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeSet;
 
-/** What a repair may change in a ledger's record: bookies of sealed fragments or parts of them, and only for such as have every entry on disk (R70, R73, I17). */
+/**
+ * Checks a metadata change made by a repair. A repair may only replace bookies in sealed fragments or parts of them,
+ * and only with bookies that have all the entries on disk (R70, R73, I17).
+ */
 final class RepairRules {
-    private static final int FRAGMENTS_MAX = 64; // of a record that is split around entries that cannot be read
+    // The limit on fragments when a repair splits them around unreadable entries.
+    private static final int FRAGMENTS_MAX = 64;
 
     private final LedgerMetadata before;
     private final LedgerMetadata next;
-    private final LedgerWitness witness;
+    private final LedgerChecker checker;
 
-    RepairRules(LedgerMetadata before, LedgerMetadata next, LedgerWitness witness) {
+    RepairRules(LedgerMetadata before, LedgerMetadata next, LedgerChecker checker) {
         this.before = before;
         this.next = next;
-        this.witness = witness;
+        this.checker = checker;
     }
 
     void check() {
         if (before.lastEntry() != next.lastEntry()
                 || before.length() != next.length()
                 || next.fragments().size() > Math.max(before.fragments().size(), FRAGMENTS_MAX)) {
-            throw LedgerWitness.violation("I3", "a repair made %s of %s", next, before);
+            throw LedgerChecker.violation("I3", "a repair wrote the metadata %s over %s", next, before);
         }
         if (!before.closed() && !before.lastFragment().equals(next.lastFragment())) {
-            throw LedgerWitness.violation(
+            throw LedgerChecker.violation(
                     "R70",
-                    "a repair changed the fragment that is written to: %s became %s",
+                    "a repair changed the open fragment: %s became %s",
                     before.lastFragment(),
                     next.lastFragment());
         }
         for (Fragment old : before.fragments()) {
             if (next.fragmentOf(old.firstEntry()).firstEntry() != old.firstEntry()) {
-                throw LedgerWitness.violation("I7", "a repair joined %s with others", old);
+                throw LedgerChecker.violation("I7", "a repair merged the fragment %s with another", old);
             }
         }
         for (int i = 0; i < next.fragments().size(); i++) {
             Fragment now = next.fragments().get(i);
             Fragment old = before.fragmentOf(now.firstEntry());
             if (new TreeSet<>(now.bookies()).size() < now.bookies().size()) {
-                throw LedgerWitness.violation("I7", "a repair made %s of %s", now, old);
+                throw LedgerChecker.violation("I7", "a repair wrote the fragment %s, which repeats a bookie, over %s", now, old);
             }
             boolean last = i == next.fragments().size() - 1;
             long end = last ? next.lastEntry() : next.fragments().get(i + 1).firstEntry() - 1;
             for (int slot = 0; slot < now.bookies().size(); slot++) {
                 if (!now.bookies().get(slot).equals(old.bookies().get(slot))) {
-                    copies(now.firstEntry(), end, slot, now.bookies().get(slot));
+                    checkCopies(now.firstEntry(), end, slot, now.bookies().get(slot));
                 }
             }
         }
     }
 
-    private void copies(long first, long last, int slot, BookieId bookie) {
+    private void checkCopies(long first, long last, int slot, BookieId bookie) {
         SortedMap<Long, Long> damage = DamagedEntries.of(next);
         for (long entry = first; entry <= last; entry++) {
             Map.Entry<Long, Long> range = damage.headMap(entry + 1).isEmpty()
@@ -67,9 +71,9 @@ final class RepairRules {
             boolean damaged = range != null && range.getValue() >= entry;
             if (next.replication().holds(slot, entry)
                     && !damaged
-                    && !witness.bookie(bookie).durable(witness.ledgerId(), entry)) {
-                throw LedgerWitness.violation(
-                        "I17", "a repair names %s for entry %d, which is not on its disk", bookie, entry);
+                    && !checker.bookie(bookie).durable(checker.ledgerId(), entry)) {
+                throw LedgerChecker.violation(
+                        "I17", "a repair listed %s for entry %d, which is not on its disk", bookie, entry);
             }
         }
     }

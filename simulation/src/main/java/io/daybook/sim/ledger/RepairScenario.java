@@ -7,7 +7,9 @@ import io.daybook.sim.SimMode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 
-/** Bookies that get lost, and auto-recovery that makes them good: {@link RepairStory}. */
+/**
+ * The {@code repair} scenario: bookies are lost, and auto-recovery re-replicates their entries. See {@link RepairRun}.
+ */
 public final class RepairScenario implements Scenario {
     @Override
     public String name() {
@@ -15,8 +17,8 @@ public final class RepairScenario implements Scenario {
     }
 
     @Override
-    public long runs(long asked) {
-        return Math.max(1, asked / 10);
+    public long runs(long requested) {
+        return Math.max(1, requested / 10);
     }
 
     @Override
@@ -24,14 +26,15 @@ public final class RepairScenario implements Scenario {
         SimRandom random = new SimRandom(seed).split("repair plan");
         SimMode mode = SimMode.values()[random.below(SimMode.values().length)];
         LedgerPlan drawn = LedgerPlan.drawn(random);
-        while (drawn.deferred()
-                || drawn.explicit()
+        while (drawn.deferredSync()
+                || drawn.explicitIds()
                 || !drawn.durableFences()
-                || drawn.replication().writeQuorum() == 1) { // of which there is nothing to repair
+                || drawn.replication().writeQuorum() == 1) {
+                    // Draw again. For example, a write quorum of 1 leaves no copy to repair from.
             drawn = LedgerPlan.drawn(random);
         }
         LedgerPlan plan = drawn;
         SimWorld world = new SimWorld(seed, mode, SimFaults.none());
-        return ScenarioResult.of(world, options, () -> new RepairStory(world, plan).tell());
+        return ScenarioResult.of(world, options, () -> new RepairRun(world, plan).run());
     }
 }

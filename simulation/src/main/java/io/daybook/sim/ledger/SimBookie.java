@@ -5,43 +5,47 @@ import io.daybook.sim.SimNode;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A bookie in a {@link LedgerStory}; it starts with its node's program, in each new life. */
+/** A bookie in a {@link LedgerRun}, with methods to inject faults. It starts again whenever its node restarts. */
 interface SimBookie {
     SimNode node();
 
     BookieId id();
 
-    /** Serves as soon as it can; the first life only. */
+    /** Starts the bookie asynchronously. Call this once; restarts of the node call it automatically. */
     void start();
 
-    /** The node loses power. */
+    /** Cuts the node's power. */
     void crash();
 
-    /** The process dies, the machine lives on: peers are told at once. */
+    /** Kills the process. The machine keeps running, so peers notice immediately. */
     void kill();
 
-    /** The node loses power, and of what was synced {@code some}, or everything if that is 0. The bookie notices when it starts again. */
-    void forget(int some);
+    /**
+     * Loses synced data, usually together with a power failure. The bookie detects the loss when it starts again.
+     *
+     * @param extent 0 to lose everything; other values select a part, in a way that depends on the implementation
+     */
+    void loseData(int extent);
 
-    /** Reads from the store fail, or work again. */
+    /** Sets whether reads from the entry store fail. */
     void readsFail(boolean on);
 
-    /** The bookie takes no writes, as with a full disk, or takes them again. */
+    /** Sets whether the bookie rejects writes, as it does when its disk is full. */
     void readOnly(boolean on);
 
-    /** The journal has no room for anything more, or has room again. */
-    void crowded(boolean on);
+    /** Sets whether the journal rejects appends as if its queue were full. */
+    void overloaded(boolean on);
 
-    /** What it sends of entries arrives with a wrong bit, or as it is again. */
-    void garbled(boolean on);
+    /** Sets whether the entries in responses arrive with a flipped bit. */
+    void corruptResponses(boolean on);
 
-    /** The next sync fails, and the bookie with it (R32). */
+    /** Fails the next sync, which stops the bookie (R32). */
     void failSync();
 
-    /** Before everything heals: ends what would not end by itself. */
-    void repair();
+    /** Ends the faults that {@code SimWorld.heal} does not end. Call this first. */
+    void clearFaults();
 
-    /** The packaged entries that are here now, or null if only reading them can tell. */
+    /** Returns the encoded entries of a ledger by id, or null if they can only be obtained with read requests. */
     @Nullable
     Map<Long, byte[]> bodies(long ledgerId);
 }

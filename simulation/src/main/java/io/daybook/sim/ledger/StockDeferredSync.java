@@ -11,20 +11,24 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a bookie behave as stock ones do: adds whose client forces later are answered from memory (R106). Right only while each append of a
- * living journal succeeds, as those of a simulation do.
+ * A journal wrapper that emulates the deferred sync of BookKeeper's bookies: an add with that flag is acknowledged
+ * before it is synced (R106). This is only correct if a running journal accepts every append, which the scenarios
+ * ensure.
  */
 final class StockDeferredSync implements DurableLog {
     private final DurableLog log;
-    private final Map<String, Boolean> deferred = new HashMap<>(); // by entry: whether all its adds were
+    // For each entry, whether all of its add requests had the deferred sync flag.
+    private final Map<String, Boolean> deferred = new HashMap<>();
+    // The ledgers whose master key is not durable yet. Their entries are useless without the key, so they are not
+    // acknowledged early.
     private final Set<Long> withoutKey =
-            new HashSet<>(); // ledgers whose key is on its way to the disk: their entries are worth nothing before
+            new HashSet<>();
 
     StockDeferredSync(DurableLog log) {
         this.log = log;
     }
 
-    /** An add arrived. */
+    /** Records the flag of an add request that has arrived. */
     void arrived(long ledgerId, long entryId, boolean deferredSync) {
         deferred.merge(ledgerId + "/" + entryId, deferredSync, Boolean::logicalAnd);
     }

@@ -7,7 +7,10 @@ import io.daybook.sim.SimMode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 
-/** As {@link LedgerScenario}, with whole bookies: journal, entry logs and index on simulated disks. */
+/**
+ * The {@code takeover-on-disk} scenario. It is the {@link LedgerScenario} with complete bookies, whose journal, entry
+ * logs and index are on simulated disks.
+ */
 public final class StorageScenario implements Scenario {
     @Override
     public String name() {
@@ -15,8 +18,8 @@ public final class StorageScenario implements Scenario {
     }
 
     @Override
-    public long runs(long asked) {
-        return Math.max(1, asked / 40);
+    public long runs(long requested) {
+        return Math.max(1, requested / 40);
     }
 
     @Override
@@ -25,6 +28,6 @@ public final class StorageScenario implements Scenario {
         SimMode mode = SimMode.values()[random.below(SimMode.values().length)];
         LedgerPlan plan = LedgerPlan.drawn(random);
         SimWorld world = new SimWorld(seed, mode, SimFaults.none());
-        return ScenarioResult.of(world, options, () -> new LedgerStory(world, plan, true).tell());
+        return ScenarioResult.of(world, options, () -> new LedgerRun(world, plan, true).run());
     }
 }

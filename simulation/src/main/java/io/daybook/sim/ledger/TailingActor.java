@@ -8,25 +8,29 @@ import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
 import java.time.Duration;
 
-/** Follows a ledger that is being written, and reads each entry as soon as it may (I6, I18). */
+/** Tails a ledger that is being written, and reads each entry as soon as it is confirmed (I6, I18). */
 final class TailingActor {
-    private final ClientNode home;
+    private final ClientNode node;
     private final LedgerId ledger;
     private final OpenOptions options;
-    private final long patience;
+    private final long pollNanos;
     private long next;
     private boolean stopped;
 
-    /** @param patience of one poll, and the pause after a failure, in ns */
-    TailingActor(ClientNode home, LedgerId ledger, OpenOptions options, long patience) {
-        this.home = home;
+    /**
+     * Creates a tailing reader.
+     *
+     * @param pollNanos the timeout of one long poll, and also the backoff after a failure
+     */
+    TailingActor(ClientNode node, LedgerId ledger, OpenOptions options, long pollNanos) {
+        this.node = node;
         this.ledger = ledger;
         this.options = options;
-        this.patience = patience;
+        this.pollNanos = pollNanos;
     }
 
     void start() {
-        home.opened(patience, this::open);
+        node.openWithRetries(pollNanos, this::open);
     }
 
     void stop() {
@@ -37,10 +41,10 @@ final class TailingActor {
         if (stopped) {
             return;
         }
-        Futures.whenDone(client.open(ledger, options), home.loop(), (reader, failure) -> {
+        Futures.whenDone(client.open(ledger, options), node.loop(), (reader, failure) -> {
             if (reader == null) {
-                home.expected(failure);
-                home.loop().schedule(patience, () -> open(client));
+                node.checkExpected(failure);
+                node.loop().schedule(pollNanos, () -> open(client));
             } else {
                 poll(reader);
             }
@@ -51,7 +55,7 @@ final class TailingActor {
         if (stopped) {
             return;
         }
-        home.witness().confirmed(reader.lastAddConfirmed(), home.name());
+        node.checker().confirmed(reader.lastAddConfirmed(), node.name());
         if (reader.lastAddConfirmed() >= next) {
             read(reader);
             return;
@@ -59,22 +63,22 @@ final class TailingActor {
         if (reader.closed()) {
             return;
         }
-        Futures.whenDone(reader.poll(next, Duration.ofNanos(patience)), reader.loop(), (poll, failure) -> {
+        Futures.whenDone(reader.poll(next, Duration.ofNanos(pollNanos)), reader.loop(), (poll, failure) -> {
             if (poll == null) {
-                home.expected(failure);
-                pause(reader);
+                node.checkExpected(failure);
+                pollLater(reader);
                 return;
             }
-            home.witness().confirmed(poll.lastAddConfirmed(), home.name());
+            node.checker().confirmed(poll.lastAddConfirmed(), node.name());
             LedgerEntry entry = poll.entry();
             if (entry != null) {
-                home.witness().read(entry.entryId(), entry.bytes(), home.name());
+                node.checker().read(entry.entryId(), entry.bytes(), node.name());
                 entry.close();
             }
             if (poll.lastAddConfirmed() >= next || poll.closed()) {
                 poll(reader);
             } else {
-                pause(reader);
+                pollLater(reader);
             }
         });
     }
@@ -83,15 +87,15 @@ final class TailingActor {
         long last = reader.lastAddConfirmed();
         Futures.whenDone(reader.read(next, last), reader.loop(), (entries, failure) -> {
             if (entries == null) {
-                home.expected(failure);
-                pause(reader);
+                node.checkExpected(failure);
+                pollLater(reader);
                 return;
             }
             for (LedgerEntry entry : entries) {
                 if (entry.entryId() != next) {
-                    home.witness().broken("I4", "%s asked for entry %d and got %d", home.name(), next, entry.entryId());
+                    node.checker().failInvariant("I4", "%s asked for entry %d and got %d", node.name(), next, entry.entryId());
                 }
-                home.witness().read(next, entry.bytes(), home.name());
+                node.checker().read(next, entry.bytes(), node.name());
                 next++;
             }
             entries.close();
@@ -99,7 +103,7 @@ final class TailingActor {
         });
     }
 
-    private void pause(LedgerReader reader) {
-        home.loop().schedule(patience, () -> poll(reader));
+    private void pollLater(LedgerReader reader) {
+        node.loop().schedule(pollNanos, () -> poll(reader));
     }
 }

@@ -8,9 +8,9 @@ import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
 import org.jspecify.annotations.Nullable;
 
-/** Takes a ledger over, again and again until it works. */
+/** A client that fences and recovers a ledger, retrying until it succeeds. */
 final class TakeoverActor {
-    private final ClientNode home;
+    private final ClientNode node;
     private final LedgerId ledger;
     private final OpenOptions options;
     private final long retryNanos;
@@ -19,50 +19,50 @@ final class TakeoverActor {
     private @Nullable LedgerReader reader;
     private @Nullable Throwable lastFailure;
 
-    TakeoverActor(ClientNode home, LedgerId ledger, OpenOptions options, long retryNanos) {
-        this.home = home;
+    TakeoverActor(ClientNode node, LedgerId ledger, OpenOptions options, long retryNanos) {
+        this.node = node;
         this.ledger = ledger;
         this.options = options;
         this.retryNanos = retryNanos;
     }
 
-    /** The node it runs on. */
+    /** Returns the name of the client's node. */
     String name() {
-        return home.name();
+        return node.name();
     }
 
     void start() {
         started = true;
-        home.opened(retryNanos, this::recover);
+        node.openWithRetries(retryNanos, this::recover);
     }
 
-    /** Starts unless it has been, or its machine is down; whether it did. */
+    /** Starts the client, unless it has already started or its node is down. Returns whether this call started it. */
     boolean startOnce() {
-        if (started || !home.up()) {
+        if (started || !node.isRunning()) {
             return false;
         }
         start();
         return true;
     }
 
-    /** No further attempt. */
+    /** Stops retrying. */
     void stop() {
         stopped = true;
     }
 
-    /** The ledger as this client sees it once it is sealed, else null. */
+    /** Returns a reader of the recovered ledger, or null if the recovery has not finished. */
     @Nullable
     LedgerReader reader() {
         return reader;
     }
 
-    /** Why the latest attempt failed. */
+    /** Returns the failure of the last failed attempt, or null if there is none. */
     @Nullable
     Throwable lastFailure() {
         return lastFailure;
     }
 
-    /** What this client was told must be what the record says (I11). */
+    /** Checks that this client's view of the closed ledger matches the stored metadata (I11). */
     void check(LedgerMetadata end) {
         LedgerReader opened = reader;
         if (opened == null) {
@@ -70,11 +70,11 @@ final class TakeoverActor {
         }
         LedgerMetadata seen = opened.metadata();
         if (!opened.closed() || seen.lastEntry() != end.lastEntry() || seen.length() != end.length()) {
-            home.witness()
-                    .broken(
+            node.checker()
+                    .failInvariant(
                             "I11",
-                            "%s was told that the ledger ended as %s, the record says %s",
-                            home.name(),
+                            "%s recovered the ledger as %s, but the stored metadata is %s",
+                            node.name(),
                             seen,
                             end);
         }
@@ -84,13 +84,13 @@ final class TakeoverActor {
         if (stopped) {
             return;
         }
-        Futures.whenDone(client.openAndRecover(ledger, options), home.loop(), (opened, failure) -> {
+        Futures.whenDone(client.openAndRecover(ledger, options), node.loop(), (opened, failure) -> {
             if (opened == null) {
                 lastFailure = failure;
-                home.expected(failure);
-                home.loop().schedule(retryNanos, () -> recover(client));
+                node.checkExpected(failure);
+                node.loop().schedule(retryNanos, () -> recover(client));
             } else {
-                home.witness().confirmed(opened.lastAddConfirmed(), home.name());
+                node.checker().confirmed(opened.lastAddConfirmed(), node.name());
                 reader = opened;
             }
         });

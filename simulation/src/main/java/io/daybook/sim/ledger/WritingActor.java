@@ -18,201 +18,212 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Writes entries that can be told apart, and holds what it is told against what happens. */
+/**
+ * Appends distinguishable entries to the watched ledger, and checks the results of the appends against the ledger's
+ * final state.
+ */
 final class WritingActor {
-    private final ClientNode home;
-    private final LedgerWitness witness;
+    private final ClientNode node;
+    private final LedgerChecker checker;
     private final LedgerWriter writer;
     private final LedgerPlan plan;
     private final SimRandom random;
-    private final List<NeighbourActor> neighbours;
+    private final List<ExtraLedgerWriter> extraWriters;
     private final Map<Long, Outcome> failed = new LinkedHashMap<>();
 
-    private final List<byte[]> made = new ArrayList<>(); // payloads by id, if ids are chosen here
-    private long accepted = -1; // highest id acknowledged
+    // The payloads by entry id. Only used with explicit entry ids.
+    private final List<byte[]> payloads = new ArrayList<>();
+    // The highest acknowledged entry id.
+    private long lastAcknowledged = -1;
 
-    private byte @Nullable [] refused; // by a full window: to be given again
-    private long given;
+    // A payload that was rejected because the window was full, and must be appended again.
+    private byte @Nullable [] rejectedPayload;
+    private long appendedCount;
     private boolean ended;
     private boolean closing;
-    private @Nullable LedgerMetadata sealed;
+    private @Nullable LedgerMetadata closedMetadata;
 
-    /** @param neighbours append whenever this one does */
+    /**
+     * Creates the actor.
+     *
+     * @param extraWriters the writers of other ledgers, which append whenever this one does
+     */
     WritingActor(
-            ClientNode home, LedgerWriter writer, LedgerPlan plan, SimRandom random, List<NeighbourActor> neighbours) {
-        this.home = home;
-        this.witness = home.witness();
+            ClientNode node, LedgerWriter writer, LedgerPlan plan, SimRandom random, List<ExtraLedgerWriter> extraWriters) {
+        this.node = node;
+        this.checker = node.checker();
         this.writer = writer;
         this.plan = plan;
         this.random = random;
-        this.neighbours = List.copyOf(neighbours);
+        this.extraWriters = List.copyOf(extraWriters);
     }
 
     void start() {
-        writer.onWritable(this::go);
+        writer.onWritable(this::appendBurst);
         Futures.whenDone(writer.ended(), writer.loop(), (reason, failure) -> {
             ended = true;
             if (reason != null) {
-                home.expected(reason);
+                node.checkExpected(reason);
             }
         });
-        go();
+        appendBurst();
     }
 
-    private void go() {
-        neighbours.forEach(neighbour -> neighbour.burst(plan.burst()));
+    private void appendBurst() {
+        extraWriters.forEach(extraWriter -> extraWriter.burst(plan.burst()));
         int burst = 1 + random.below(plan.burst());
-        while (burst-- > 0 && given < plan.entries() && writer.writable() && !ended) {
+        while (burst-- > 0 && appendedCount < plan.entries() && writer.writable() && !ended) {
             if (!append()) {
-                return; // the window tells when to go on
+                // The onWritable callback resumes the appends.
+                return;
             }
         }
         if (ended) {
             return;
         }
-        if (given < plan.entries()) {
+        if (appendedCount < plan.entries()) {
             if (writer.writable()) {
-                pause();
+                scheduleNextBurst();
             }
         } else if (plan.closes() && !closing) {
             close();
         }
-        if (plan.deferred() && random.below(3) == 0) {
+        if (plan.deferredSync() && random.below(3) == 0) {
             force();
         }
-        if (plan.announces() && random.below(4) == 0) {
+        if (plan.sendsExplicitLac() && random.below(4) == 0) {
             writer.advanceLastAddConfirmed();
         }
     }
 
-    private void pause() {
+    private void scheduleNextBurst() {
         Loop loop = writer.loop();
         if (plan.paceNanos() == 0) {
-            loop.execute(this::go);
+            loop.execute(this::appendBurst);
         } else {
-            loop.schedule(random.between(1, 2 * plan.paceNanos()), this::go);
+            loop.schedule(random.between(1, 2 * plan.paceNanos()), this::appendBurst);
         }
     }
 
     private boolean append() {
         long expected = nextId();
-        byte[] bytes = refused != null ? refused : plan.explicit() ? made(expected) : payload(expected);
+        byte[] bytes = rejectedPayload != null ? rejectedPayload : plan.explicitIds() ? payloadFor(expected) : payload(expected);
         ByteBuf payload = UnpooledByteBufAllocator.DEFAULT.buffer(bytes.length).writeBytes(bytes);
-        CompletableFuture<Long> stored = plan.explicit() ? writer.append(expected, payload) : writer.append(payload);
+        CompletableFuture<Long> stored = plan.explicitIds() ? writer.append(expected, payload) : writer.append(payload);
         boolean[] full = {false};
         boolean[] counted = {false};
         Futures.whenDone(stored, writer.loop(), (id, failure) -> {
             if (id != null) {
                 if (!counted[0] || id != expected) {
-                    witness.broken("I10", "the append of entry %d was told that it is entry %d", expected, id);
+                    checker.failInvariant("I10", "the append of entry %d returned the id %d", expected, id);
                 }
                 acknowledged(id);
                 if (!failed.isEmpty()) {
-                    witness.broken("I10", "entry %d was acknowledged after %s failed", id, failed);
+                    checker.failInvariant("I10", "entry %d was acknowledged after %s failed", id, failed);
                 }
             } else if (failure instanceof LedgerException.WindowFull) {
                 full[0] = true;
             } else if (failure instanceof LedgerException problem) {
-                home.expected(problem);
+                node.checkExpected(problem);
                 failed.put(expected, problem.outcome());
             } else {
-                home.expected(failure);
+                node.checkExpected(failure);
             }
         });
         if (full[0]) {
-            refused = bytes;
+            rejectedPayload = bytes;
             return false;
         }
         counted[0] = true;
-        refused = null;
-        given++;
-        if (!plan.explicit()) {
-            witness.appended(bytes);
+        rejectedPayload = null;
+        appendedCount++;
+        if (!plan.explicitIds()) {
+            checker.appended(bytes);
         }
         return true;
     }
 
-    /** The id of the next append: call order, or each pair the wrong way round. */
+    /** Returns the id of the next append. With explicit ids, each pair of entries is appended in reverse order. */
     private long nextId() {
-        long other = given ^ 1;
-        return plan.explicit() && Math.max(given, other) < plan.entries() ? other : given;
+        long other = appendedCount ^ 1;
+        return plan.explicitIds() && Math.max(appendedCount, other) < plan.entries() ? other : appendedCount;
     }
 
-    private byte[] made(long id) {
-        while (made.size() <= id) {
-            byte[] bytes = payload(made.size());
-            made.add(bytes);
-            witness.appended(bytes);
+    private byte[] payloadFor(long id) {
+        while (payloads.size() <= id) {
+            byte[] bytes = payload(payloads.size());
+            payloads.add(bytes);
+            checker.appended(bytes);
         }
-        return made.get((int) id);
+        return payloads.get((int) id);
     }
 
     private void acknowledged(long id) {
-        if (id != accepted + 1) {
-            witness.broken("I10", "entry %d was acknowledged after entry %d", id, accepted);
+        if (id != lastAcknowledged + 1) {
+            checker.failInvariant("I10", "entry %d was acknowledged after entry %d", id, lastAcknowledged);
         }
-        accepted = id;
-        if (plan.deferred()) {
-            witness.catchUp();
+        lastAcknowledged = id;
+        if (plan.deferredSync()) {
+            checker.catchUp();
         } else {
-            witness.acknowledged(id);
+            checker.acknowledged(id);
         }
     }
 
     private void force() {
-        long wanted = accepted;
+        long wanted = lastAcknowledged;
         Futures.whenDone(writer.force(), writer.loop(), (confirmed, failure) -> {
-            witness.catchUp();
+            checker.catchUp();
             if (confirmed == null) {
-                home.expected(failure);
-            } else if (confirmed < wanted || witness.acked() < wanted) {
-                witness.broken("R108", "a force of entry %d confirmed only %d", wanted, confirmed);
+                node.checkExpected(failure);
+            } else if (confirmed < wanted || checker.acked() < wanted) {
+                checker.failInvariant("R108", "a force of entry %d confirmed only %d", wanted, confirmed);
             }
         });
     }
 
     private void close() {
         closing = true;
-        Futures.whenDone(writer.close(), writer.loop(), (record, failure) -> {
-            if (record != null) {
-                sealed = record;
+        Futures.whenDone(writer.close(), writer.loop(), (metadata, failure) -> {
+            if (metadata != null) {
+                closedMetadata = metadata;
             } else {
-                home.expected(failure);
+                node.checkExpected(failure);
             }
         });
     }
 
-    /** One more append, when the ledger has long been closed: must fail. */
+    /** Appends one more entry long after the ledger was closed, and checks that it is not acknowledged. */
     void appendAfterTheEnd() {
         ByteBuf payload = UnpooledByteBufAllocator.DEFAULT.buffer(3).writeBytes(new byte[] {1, 2, 3});
         Futures.whenDone(
-                plan.explicit() ? writer.append(plan.entries(), payload) : writer.append(payload),
+                plan.explicitIds() ? writer.append(plan.entries(), payload) : writer.append(payload),
                 writer.loop(),
                 (id, failure) -> {
                     if (id != null) {
-                        witness.broken("I12", "entry %d was acknowledged long after the ledger was closed", id);
+                        checker.failInvariant("I12", "entry %d was acknowledged long after the ledger was closed", id);
                     }
                 });
     }
 
-    /** Compares what the writer was told with how the ledger ended (R57, R58). */
+    /** Checks the results that the writer received against the final metadata (R57, R58). */
     void check(LedgerMetadata end) {
-        LedgerMetadata own = sealed;
+        LedgerMetadata own = closedMetadata;
         if (own != null && (own.lastEntry() != end.lastEntry() || own.length() != end.length())) {
-            witness.broken(
-                    "I11", "the writer closed the ledger at %d, the record says %d", own.lastEntry(), end.lastEntry());
+            checker.failInvariant(
+                    "I11", "the writer closed the ledger at %d, but the metadata says %d", own.lastEntry(), end.lastEntry());
         }
-        if (own != null && own.lastEntry() < accepted) {
-            witness.broken("R110", "the writer closed the ledger at %d, below entry %d", own.lastEntry(), accepted);
+        if (own != null && own.lastEntry() < lastAcknowledged) {
+            checker.failInvariant("R110", "the writer closed the ledger at %d, below entry %d", own.lastEntry(), lastAcknowledged);
         }
         failed.forEach((id, outcome) -> {
             if (outcome == Outcome.NOT_APPLIED && id <= end.lastEntry()) {
-                witness.broken(
-                        "R58", "entry %d was said not to be applied, but the ledger ends at %d", id, end.lastEntry());
+                checker.failInvariant(
+                        "R58", "entry %d was reported as not applied, but the ledger ends at %d", id, end.lastEntry());
             }
             if (outcome == Outcome.APPLIED && id > end.lastEntry()) {
-                witness.broken(
-                        "R58", "entry %d was said to be applied, but the ledger ends at %d", id, end.lastEntry());
+                checker.failInvariant(
+                        "R58", "entry %d was reported as applied, but the ledger ends at %d", id, end.lastEntry());
             }
         });
     }
@@ -225,8 +236,8 @@ final class WritingActor {
         };
         byte[] bytes = new byte[size];
         Arrays.fill(bytes, (byte) random.nextLong());
-        byte[] mark = ("entry " + id).getBytes(StandardCharsets.US_ASCII);
-        System.arraycopy(mark, 0, bytes, 0, Math.min(mark.length, size));
+        byte[] prefix = ("entry " + id).getBytes(StandardCharsets.US_ASCII);
+        System.arraycopy(prefix, 0, bytes, 0, Math.min(prefix.length, size));
         return bytes;
     }
 }

@@ -1,9 +1,8 @@
 /**
- * The ledger layer in simulation: {@link io.daybook.sim.ledger.LedgerScenario} lets a writer, clients that take over, a reader and bookies live
- * through what their seed holds, and {@link io.daybook.sim.ledger.LedgerWitness} holds the invariants of docs/protocol.md against it. The bugs that must be found
- * this way stand in {@code planted-bugs.txt}.
- *
- * <p>Also twins of what a bookie stands on: a store and a journal in memory that forget at a crash exactly what was never synced.
+ * Simulation scenarios for the ledger layer. {@link io.daybook.sim.ledger.LedgerScenario} runs a writer, recovering
+ * clients, a reader and bookies under random faults, and {@code LedgerChecker} checks the invariants of
+ * docs/protocol.md. {@link io.daybook.sim.ledger.RepairScenario} adds auto-recovery. The bugs that these scenarios must
+ * find are in the simulator's {@code planted-bugs} resources.
  */
 @NullMarked
 package io.daybook.sim.ledger;

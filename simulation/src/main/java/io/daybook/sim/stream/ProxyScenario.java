@@ -7,7 +7,10 @@ import io.daybook.sim.SimMode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 
-/** Proxies that hand a stream to each other, and clients who append through them: {@link ProxyStory}. */
+/**
+ * The {@code proxies} scenario: proxies transfer a stream between each other while clients append through them. See
+ * {@link ProxyRun}.
+ */
 public final class ProxyScenario implements Scenario {
     @Override
     public String name() {
@@ -24,6 +27,6 @@ public final class ProxyScenario implements Scenario {
         SimRandom random = new SimRandom(seed).split("proxy mode");
         SimMode mode = SimMode.values()[random.below(SimMode.values().length)];
         SimWorld world = new SimWorld(seed, mode, SimFaults.none());
-        return ScenarioResult.of(world, options, () -> new ProxyStory(world).tell());
+        return ScenarioResult.of(world, options, () -> new ProxyRun(world).run());
     }
 }

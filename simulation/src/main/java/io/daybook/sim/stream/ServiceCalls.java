@@ -10,12 +10,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 
-/** What goes between processes and the ledger service in memory: everything takes its time, and nothing reaches a process that is gone. */
+/**
+ * Carries the calls between simulated processes and the in-memory ledger service. Every message has a random delay, and
+ * messages to a dead process are dropped.
+ */
 final class ServiceCalls {
     private final SimWorld world;
     private final SimRandom random;
     private final Loop service;
-    private int asked;
+    private int requestCount;
 
     ServiceCalls(SimWorld world) {
         this.world = world;
@@ -23,9 +26,9 @@ final class ServiceCalls {
         this.service = world.node("storage").loop("ledgers");
     }
 
-    /** How many questions there were so far. */
-    int asked() {
-        return asked;
+    /** Returns the number of requests so far. */
+    int requestCount() {
+        return requestCount;
     }
 
     SimRandom random() {
@@ -36,36 +39,39 @@ final class ServiceCalls {
         return random.between(20_000, 2_000_000);
     }
 
-    /** Does something at the service after a delay. */
-    void there(Runnable task) {
+    /** Runs {@code task} at the service after a random delay. */
+    void runAtService(Runnable task) {
         service.schedule(delay(), task);
     }
 
-    /** Does something at the service when {@code wait} has passed. */
-    void thereAfter(Duration wait, Runnable task) {
+    /** Runs {@code task} at the service after {@code wait}. */
+    void runAtServiceAfter(Duration wait, Runnable task) {
         service.schedule(wait.toNanos(), task);
     }
 
-    /** Asks the service and brings the answer back, each way with a delay. */
-    <T> CompletableFuture<T> ask(Loop caller, Supplier<T> question) {
-        Promise<T> answer = caller.promise();
+    /**
+     * Runs {@code request} at the service and completes the result on {@code caller}, with a random delay in each
+     * direction.
+     */
+    <T> CompletableFuture<T> call(Loop caller, Supplier<T> request) {
+        Promise<T> response = caller.promise();
         if (!alive(caller)) {
-            return answer;
+            return response;
         }
-        asked++;
-        there(() -> {
+        requestCount++;
+        runAtService(() -> {
             try {
-                T value = question.get();
-                back(caller, () -> answer.complete(value));
+                T value = request.get();
+                runAtClient(caller, () -> response.complete(value));
             } catch (LedgerException refused) {
-                back(caller, () -> answer.completeExceptionally(refused));
+                runAtClient(caller, () -> response.completeExceptionally(refused));
             }
         });
-        return answer;
+        return response;
     }
 
-    /** Does something at a process after a delay, unless it is gone. */
-    void back(Loop loop, Runnable task) {
+    /** Runs {@code task} on a process's loop after a random delay, unless the process is dead. */
+    void runAtClient(Loop loop, Runnable task) {
         try {
             loop.schedule(delay(), task);
         } catch (RejectedExecutionException gone) {
@@ -73,7 +79,10 @@ final class ServiceCalls {
         }
     }
 
-    /** A process that was stopped in the middle of a task asks nothing any more. */
+    /**
+     * Returns whether the loop's process is running. A process that was killed in the middle of a task must not send
+     * further requests.
+     */
     static boolean alive(Loop loop) {
         try {
             loop.execute(() -> {});

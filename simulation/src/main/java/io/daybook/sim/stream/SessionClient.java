@@ -22,12 +22,13 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends without numbers, several at a time, in one session after the other. What is behind a failure must not be in the stream (SI10): it is told to {@link StreamHistory} as refused. Sometimes the client
- * cannot reach the owner, and has another proxy hand on what it sends.
+ * A client that pipelines appends without producer sequences, in one session after another. The appends that follow a
+ * failed one must not be stored (SI10), so they are recorded in the {@link StreamHistory} as rejected. Sometimes the
+ * client treats the owner as unreachable, and lets another proxy forward its appends.
  */
 final class SessionClient {
-    private static final int UNDER_WAY_MAX = 6;
-    private static final int QUESTIONS_MAX = 50;
+    private static final int IN_FLIGHT_MAX = 6;
+    private static final int RESOLVE_ATTEMPTS_MAX = 50;
 
     private final SimWorld sim;
     private final SimRandom random;
@@ -37,10 +38,12 @@ final class SessionClient {
     private final BiFunction<String, Target, SimSession> connect;
     private final IntSupplier counter;
     private String unreachable = "";
-    private int left; // of this session
-    private int underWay;
-    private boolean doubtful; // an append of this session may be in
-    private boolean over;
+    // The number of appends still to send in the current session.
+    private int remaining;
+    private int inFlight;
+    // True if an append of the current session has an unknown outcome.
+    private boolean hasUnknownOutcome;
+    private boolean stopped;
 
     SessionClient(
             SimWorld sim,
@@ -60,21 +63,21 @@ final class SessionClient {
     }
 
     void begin() {
-        if (over) {
+        if (stopped) {
             return;
         }
-        left = 1 + random.below(20);
-        doubtful = false;
+        remaining = 1 + random.below(20);
+        hasUnknownOutcome = false;
         String proxy = proxies.get(random.below(proxies.size()));
         SimSession session = connect.apply(
                 proxy, new Target("s", 0, unreachable).presumingAlive().withCaller("sessions"));
-        more(session);
+        fillWindow(session);
     }
 
-    private void more(SimSession session) {
-        while (left > 0 && underWay < UNDER_WAY_MAX) {
-            left--;
-            underWay++;
+    private void fillWindow(SimSession session) {
+        while (remaining > 0 && inFlight < IN_FLIGHT_MAX) {
+            remaining--;
+            inFlight++;
             send(session);
         }
     }
@@ -87,61 +90,65 @@ final class SessionClient {
         Append append = history.append(payloads, sim.now(), null, 0);
         append.sent();
         List<LogRecord> records = payloads.stream().map(LogRecord::of).toList();
-        // an offset that is sometimes wrong, so that one is refused with others behind it
+        // The expected offset is usually wrong, so that an append is rejected while later ones are in flight.
         AppendOptions options = random.below(20) == 0
                 ? AppendOptions.DEFAULT.withExpectedOffset(random.below(300))
                 : AppendOptions.DEFAULT;
         session.append(random.flip() ? EncodedRecords.encode(records, Codec.NONE) : records, options)
                 .whenComplete((result, failure) -> {
-                    underWay--;
+                    inFlight--;
                     if (result != null) {
                         append.acknowledged(sim.now(), result.firstOffset(), 0);
-                        more(session);
+                        fillWindow(session);
                     } else {
-                        refused(append, Futures.cause(failure));
+                        onFailure(append, Futures.cause(failure));
                     }
-                    if (underWay == 0) {
+                    if (inFlight == 0) {
                         session.close();
                         sim.later(random.magnitude(5_000_000, 1_000_000_000), this::begin);
                     }
                 });
     }
 
-    private void refused(Append append, Throwable failure) {
-        left = 0;
+    private void onFailure(Append append, Throwable failure) {
+        remaining = 0;
         append.failed(failure instanceof StreamException known && known.outcome() == Outcome.NOT_APPLIED);
         AppendAttempt attempt = failure instanceof StreamException known ? known.attempt() : null;
-        if (attempt != null && !doubtful) { // the failure is that of the first; those behind it have no other
-            doubtful = true;
-            resolve(append, attempt, QUESTIONS_MAX);
+        if (attempt != null && !hasUnknownOutcome) {
+            // Only the first failed append is resolved, because the later ones report the same failure.
+            hasUnknownOutcome = true;
+            resolve(append, attempt, RESOLVE_ATTEMPTS_MAX);
         }
         StreamOwner owner = failure instanceof StreamException.Owned owned ? owned.owner() : null;
         unreachable = owner != null && random.flip() ? owner.address() : "";
     }
 
-    /** Asks one proxy after the other whether {@code append} is in, as the owner alone can tell. */
-    private void resolve(Append append, AppendAttempt attempt, int questions) {
-        OwnedStreams asked = running.apply(proxies.get(random.below(proxies.size())));
-        Runnable again = () -> sim.later(200_000_000, () -> resolve(append, attempt, questions - 1));
-        if (asked == null && questions > 0) {
-            again.run();
-        } else if (asked != null) {
-            asked.resolve(Target.named("s"), attempt).whenComplete((stored, failure) -> {
+    /**
+     * Asks random proxies whether {@code append} was stored, until the request reaches the owner, which alone can
+     * decide that.
+     */
+    private void resolve(Append append, AppendAttempt attempt, int attemptsLeft) {
+        OwnedStreams target = running.apply(proxies.get(random.below(proxies.size())));
+        Runnable retry = () -> sim.later(200_000_000, () -> resolve(append, attempt, attemptsLeft - 1));
+        if (target == null && attemptsLeft > 0) {
+            retry.run();
+        } else if (target != null) {
+            target.resolve(Target.named("s"), attempt).whenComplete((stored, failure) -> {
                 if (stored != null) {
                     append.resolved(stored.isPresent(), attempt.firstOffset());
-                } else if (questions > 0) {
-                    again.run();
+                } else if (attemptsLeft > 0) {
+                    retry.run();
                 }
             });
         }
     }
 
-    /** Begins no more sessions. */
+    /** Starts no further sessions. */
     void end() {
-        over = true;
+        stopped = true;
     }
 
     boolean isIdle() {
-        return underWay == 0;
+        return inFlight == 0;
     }
 }

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** One ledger of {@link SimLedgers}, as it is stored, and its readers. */
+/** The stored state of one ledger of {@link SimLedgers}, and its readers. */
 final class SimLedger {
     private final ServiceCalls calls;
     private final AtomicInteger openReaders;
@@ -31,7 +31,8 @@ final class SimLedger {
     final Set<Long> lost = new HashSet<>();
     private final List<Runnable> waiters = new ArrayList<>();
     LedgerState state = LedgerState.OPEN;
-    private long confirmed = -1; // as far as the writer said
+    // The highest LAC that the writer has sent.
+    private long confirmed = -1;
     private boolean deleted;
     boolean throwsOnRead;
 
@@ -77,7 +78,7 @@ final class SimLedger {
         wake();
     }
 
-    /** Nothing arrives any more. */
+    /** Closes the ledger, so that later appends are rejected. */
     void close() {
         state = LedgerState.CLOSED;
         wake();
@@ -115,7 +116,7 @@ final class SimLedger {
         private final Loop loop;
         private long confirmed;
         private boolean closed;
-        private boolean givenUp;
+        private boolean released;
 
         Reader(Loop loop) {
             openReaders.incrementAndGet();
@@ -124,7 +125,7 @@ final class SimLedger {
             this.closed = state == LedgerState.CLOSED;
         }
 
-        private void learn(long lastConfirmed, boolean nowClosed) {
+        private void update(long lastConfirmed, boolean nowClosed) {
             confirmed = Math.max(confirmed, lastConfirmed);
             closed |= nowClosed;
         }
@@ -156,8 +157,8 @@ final class SimLedger {
 
         @Override
         public CompletableFuture<Long> readLastAddConfirmed() {
-            return calls.ask(loop, SimLedger.this::lastReadable).thenApply(found -> {
-                learn(found, false);
+            return calls.call(loop, SimLedger.this::lastReadable).thenApply(found -> {
+                update(found, false);
                 return found;
             });
         }
@@ -186,7 +187,7 @@ final class SimLedger {
 
         @Override
         public CompletableFuture<LedgerEntries> readUnconfirmed(long first, long last) {
-            return calls.ask(loop, () -> {
+            return calls.call(loop, () -> {
                 if (deleted) {
                     throw new LedgerException.NoSuchLedger("ledger " + id + " is gone");
                 }
@@ -195,7 +196,7 @@ final class SimLedger {
                 }
                 List<LedgerEntry> found = new ArrayList<>();
                 for (long i = first; i <= last; i++) {
-                    // as with striped ledgers, nothing is told of the others then
+                    // One lost entry fails the whole read, as it does for a striped ledger.
                     if (lost.contains(i)) {
                         throw new LedgerException.DataLost("entry " + i + " is lost");
                     }
@@ -207,9 +208,9 @@ final class SimLedger {
 
         @Override
         public CompletableFuture<Poll> poll(long entry, Duration timeout) {
-            Promise<Poll> answer = loop.promise();
+            Promise<Poll> response = loop.promise();
             boolean[] done = {false};
-            Runnable look = new Runnable() {
+            Runnable check = new Runnable() {
                 @Override
                 public void run() {
                     if (done[0]) {
@@ -226,31 +227,31 @@ final class SimLedger {
                     done[0] = true;
                     long readable = lastReadable();
                     boolean nowClosed = state == LedgerState.CLOSED;
-                    boolean along = readable >= entry && calls.random().below(2) == 0;
-                    calls.back(loop, () -> {
-                        learn(readable, nowClosed);
-                        answer.complete(new Poll(readable, nowClosed, along ? SimLedger.this.entry(entry) : null));
+                    boolean includeEntry = readable >= entry && calls.random().below(2) == 0;
+                    calls.runAtClient(loop, () -> {
+                        update(readable, nowClosed);
+                        response.complete(new Poll(readable, nowClosed, includeEntry ? SimLedger.this.entry(entry) : null));
                     });
                 }
             };
-            calls.there(look);
-            calls.thereAfter(timeout, () -> {
+            calls.runAtService(check);
+            calls.runAtServiceAfter(timeout, () -> {
                 if (!done[0]) {
                     done[0] = true;
                     long readable = lastReadable();
-                    calls.back(loop, () -> {
-                        learn(readable, false);
-                        answer.complete(new Poll(readable, false, null));
+                    calls.runAtClient(loop, () -> {
+                        update(readable, false);
+                        response.complete(new Poll(readable, false, null));
                     });
                 }
             });
-            return answer;
+            return response;
         }
 
         @Override
         public void close() {
-            if (!givenUp) {
-                givenUp = true;
+            if (!released) {
+                released = true;
                 openReaders.decrementAndGet();
             }
         }

@@ -1,5 +1,6 @@
 package io.daybook.sim.stream;
 
+import java.util.Objects;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
@@ -30,15 +31,19 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ledger service in memory, with delays and faults from the seed: what LS1 to LS12 promise, and nothing more. An entry is acknowledged once it has
- * arrived here; what is still on its way when the ledger is fenced is lost, what arrived without its acknowledgement is found by recovery.
+ * An in-memory ledger service with random delays and faults. It provides the guarantees LS1 to LS12 of
+ * docs/protocol.md, and no others.
+ *
+ * <p>An entry is acknowledged after it has arrived at the service. An entry that is still in flight when the ledger is
+ * fenced is lost. An entry that has arrived is found by recovery, even if it was never acknowledged.
  */
 final class SimLedgers {
     static final int PAYLOAD_BYTES_MAX = 5_242_624;
 
     private final ServiceCalls calls;
     private final TreeMap<Long, SimLedger> ledgers = new TreeMap<>();
-    private final TreeMap<Long, Handle> handles = new TreeMap<>(); // of those that were not deleted
+    // The writers of the ledgers that have not been deleted.
+    private final TreeMap<Long, Handle> handles = new TreeMap<>();
     private final AtomicInteger openReaders = new AtomicInteger();
     private long nextId = 1;
     private int createsToFail;
@@ -58,7 +63,7 @@ final class SimLedgers {
         return client(loops, () -> {});
     }
 
-    /** A client that calls {@code afterWrite} each time something that changes a ledger has left it. */
+    /** Returns a client that calls {@code afterWrite} each time it has sent a request that changes a ledger. */
     LedgerClient client(Loops loops, Runnable afterWrite) {
         return new Client(loops, afterWrite);
     }
@@ -67,74 +72,84 @@ final class SimLedgers {
         createsToFail = n;
     }
 
-    /** The handle of the ledger with the highest id breaks: its appends fail, some arrived, some not. */
+    /**
+     * Fails the writer of the newest ledger, along with its pending appends.
+     *
+     * @param arrived whether the appends in flight are still stored
+     */
     void breakNewestHandle(boolean arrived) {
         if (!ledgers.isEmpty()) {
             breakHandle(ledgers.lastKey(), arrived);
         }
     }
 
-    /** As {@link #breakNewestHandle}, for {@code ledger}; nothing happens if its process is gone. */
+    /** Fails the writer of {@code ledger}, unless its process is dead. See {@link #breakNewestHandle}. */
     void breakHandle(long ledger, boolean arrived) {
         Handle handle = handles.get(ledger);
         if (handle != null && ServiceCalls.alive(handle.loop)) {
-            handle.breakIt(arrived);
+            handle.injectFailure(arrived);
         }
     }
 
-    /** As {@link #breakNewestHandle}, for every handle of a process that lives. */
+    /** Fails the writers of all live processes. See {@link #breakNewestHandle}. */
     void breakHandles(boolean arrived) {
         handles.keySet().forEach(ledger -> breakHandle(ledger, arrived));
     }
 
-    /** The next append to {@code ledger} is acknowledged with a wrong entry id, which breaks an invariant. */
+    /** Makes the next append to {@code ledger} return a wrong entry id, which violates an invariant. */
     void skipEntryId(long ledger) {
-        handles.get(ledger).pushed++;
+        existingHandle(ledger).pushed++;
     }
 
-    /** Reading {@code ledger} throws an unexpected exception. */
+    /** Makes reads of {@code ledger} throw an unexpected exception. */
     void throwOnRead(long ledger) {
-        ledgers.get(ledger).throwsOnRead = true;
+        existingLedger(ledger).throwsOnRead = true;
     }
 
-    /** The writer of {@code ledger} advises to continue in a new ledger. */
+    /** Makes the writer of {@code ledger} advise a roll to a new ledger. */
     void adviseRoll(long ledger) {
-        handles.get(ledger).rollAdvised.complete(null);
+        existingHandle(ledger).rollAdvised.complete(null);
     }
 
-    /** Each append breaks its handle with this likelihood. */
+    /** Sets the probability, per thousand, that an append fails its writer. */
     void appendFailurePerMille(int n) {
         appendFailurePerMille = n;
     }
 
-    /** From now on bookies take less, or more. */
+    /** Sets the maximum payload size that the bookies accept. */
     void payloadBytesMax(int max) {
         payloadBytesMax = max;
     }
 
-    /** From now on writers take only so much before it is acknowledged, but always one entry. */
+    /** Limits the unacknowledged bytes of each writer. One entry is always accepted. */
     void windowBytes(long max) {
         windowBytes = max;
     }
 
-    /** Whoever deletes a ledger deletes its fence, too: what still comes for it is taken, as by bookies that keep no tombstones. */
+    /**
+     * Makes deleting a ledger remove its fence as well, so that late appends are accepted, as by bookies that keep no
+     * tombstones.
+     */
     void forgetFences() {
         fencesForgotten = true;
     }
 
-    /** Whether too few bookies answer for a recovery. */
+    /** Sets whether recoveries fail because too few bookies respond. */
     void recoveriesFail(boolean on) {
         recoveriesFail = on;
     }
 
-    /** From now on a handle breaks when it is closed. */
+    /** Makes every later close of a writer fail. */
     void failCloses() {
         closesFail = true;
     }
 
-    /** The batch at {@code index} of a ledger gets a body of zeros and checksums that fit it, as from a faulty encoder. */
-    void garble(long ledger, int index) {
-        byte[] bytes = ledgers.get(ledger).entries.get(index);
+    /**
+     * Overwrites the body of the batch at {@code index} with zeros and updates its checksums, as a faulty encoder
+     * might.
+     */
+    void corruptBatch(long ledger, int index) {
+        byte[] bytes = existingLedger(ledger).entries.get(index);
         ByteBuffer batch = ByteBuffer.wrap(bytes);
         int header = batch.getShort(6);
         Arrays.fill(bytes, header, batch.limit(), (byte) 0);
@@ -148,17 +163,17 @@ final class SimLedgers {
         return (int) crc.getValue();
     }
 
-    /** The entry at {@code index} of a ledger becomes nonsense, on all bookies. */
+    /** Replaces the entry at {@code index} with invalid bytes on all bookies. */
     void damage(long ledger, int index) {
-        ledgers.get(ledger).entries.set(index, new byte[] {1, 2, 3});
+        existingLedger(ledger).entries.set(index, new byte[] {1, 2, 3});
     }
 
-    /** No bookie has the entry at {@code index} of a ledger any more. */
+    /** Removes the entry at {@code index} from all bookies. */
     void lose(long ledger, long index) {
-        ledgers.get(ledger).lost.add(index);
+        existingLedger(ledger).lost.add(index);
     }
 
-    /** Appends arrive, their acknowledgements do not. */
+    /** Sets whether acknowledgements are held back. Appends are still stored. */
     void holdAcks(boolean on) {
         acksHeld = on;
         if (!on) {
@@ -166,18 +181,26 @@ final class SimLedgers {
         }
     }
 
-    /** Requests that were not about writing: opened ledgers, reads, questions for the last confirmed entry. */
-    int questions() {
-        return calls.asked();
+    /** Returns the number of requests so far, not counting appends, LAC updates, closes and long polls. */
+    int requestCount() {
+        return calls.requestCount();
     }
 
-    /** Handles to read with that were opened and not closed. */
+    /** Returns the number of readers that have been opened and not closed. */
     int openReaders() {
         return openReaders.get();
     }
 
     List<Long> ids() {
         return List.copyOf(ledgers.keySet());
+    }
+
+    private SimLedger existingLedger(long id) {
+        return Objects.requireNonNull(ledgers.get(id), () -> "there is no ledger " + id);
+    }
+
+    private Handle existingHandle(long id) {
+        return Objects.requireNonNull(handles.get(id), () -> "there is no writer of ledger " + id);
     }
 
     private SimLedger find(LedgerId id, Password password) {
@@ -200,11 +223,11 @@ final class SimLedgers {
             this.afterWrite = afterWrite;
         }
 
-        /** As {@link ServiceCalls#ask}, for what changes a ledger. */
-        private <T> CompletableFuture<T> change(Loop caller, Supplier<T> question) {
-            CompletableFuture<T> answer = calls.ask(caller, question);
+        /** Sends a request that changes a ledger, and then calls {@code afterWrite}. */
+        private <T> CompletableFuture<T> change(Loop caller, Supplier<T> request) {
+            CompletableFuture<T> response = calls.call(caller, request);
             afterWrite.run();
-            return answer;
+            return response;
         }
 
         private Loop loop(@Nullable Loop wanted, long id) {
@@ -230,7 +253,7 @@ final class SimLedgers {
         @Override
         public CompletableFuture<LedgerReader> open(LedgerId id, OpenOptions options) {
             Loop loop = loop(options.loop(), id.value());
-            return calls.ask(loop, () -> find(id, options.password()).reader(loop));
+            return calls.call(loop, () -> find(id, options.password()).reader(loop));
         }
 
         @Override
@@ -265,7 +288,7 @@ final class SimLedgers {
 
         @Override
         public CompletableFuture<LedgerMetadata> metadata(LedgerId id) {
-            return calls.ask(loops.of(id.value()), () -> {
+            return calls.call(loops.of(id.value()), () -> {
                 SimLedger stored = ledgers.get(id.value());
                 if (stored == null) {
                     throw new LedgerException.NoSuchLedger("there is no ledger " + id);
@@ -281,7 +304,7 @@ final class SimLedgers {
 
         @Override
         public CompletableFuture<List<LedgerId>> list() {
-            return calls.ask(
+            return calls.call(
                     loops.of(0),
                     () -> ledgers.keySet().stream().map(LedgerId::new).toList());
         }
@@ -304,8 +327,8 @@ final class SimLedgers {
         private final SimLedger stored;
         private final Loop loop;
         private final Runnable afterWrite;
-        private final ArrayDeque<Sent> underWay = new ArrayDeque<>();
-        private final ArrayDeque<Sent> answered = new ArrayDeque<>();
+        private final ArrayDeque<Sent> inFlight = new ArrayDeque<>();
+        private final ArrayDeque<Sent> acksInFlight = new ArrayDeque<>();
         private final ArrayDeque<Sent> held = new ArrayDeque<>();
         private final CompletableFuture<@Nullable LedgerException> ended = new CompletableFuture<>();
         private final CompletableFuture<Void> rollAdvised = new CompletableFuture<>();
@@ -315,7 +338,7 @@ final class SimLedgers {
         private @Nullable LedgerException failure;
         private @Nullable CompletableFuture<LedgerMetadata> closing;
         private int open;
-        private long openBytes;
+        private long unacknowledgedBytes;
 
         Handle(SimLedger stored, Loop loop, Runnable afterWrite) {
             this.stored = stored;
@@ -323,56 +346,56 @@ final class SimLedgers {
             this.afterWrite = afterWrite;
         }
 
-        private record Sent(long entry, byte[] bytes, long confirmed, Promise<Long> answer) {}
+        private record Sent(long entry, byte[] bytes, long confirmed, Promise<Long> response) {}
 
         @Override
         public CompletableFuture<Long> append(ByteBuf payload) {
             byte[] bytes = new byte[payload.readableBytes()];
             payload.readBytes(bytes);
             payload.release();
-            Promise<Long> answer = loop.promise();
+            Promise<Long> response = loop.promise();
             if (!ServiceCalls.alive(loop)) {
-                return answer;
+                return response;
             }
             if (bytes.length > payloadBytesMax) {
-                answer.completeExceptionally(new LedgerException.TooLarge("too large"));
-                return answer;
+                response.completeExceptionally(new LedgerException.TooLarge("too large"));
+                return response;
             }
             if (failure != null || closing != null) {
-                LedgerException why = failure != null
+                LedgerException cause = failure != null
                         ? failure
                         : new LedgerException.HandleClosed(Outcome.NOT_APPLIED, "the handle was closed");
-                loop.execute(() -> answer.completeExceptionally(why));
-                return answer;
+                loop.execute(() -> response.completeExceptionally(cause));
+                return response;
             }
-            if (open > 0 && openBytes + bytes.length > windowBytes) {
-                answer.completeExceptionally(new LedgerException.WindowFull("the window is full"));
-                return answer;
+            if (open > 0 && unacknowledgedBytes + bytes.length > windowBytes) {
+                response.completeExceptionally(new LedgerException.WindowFull("the window is full"));
+                return response;
             }
-            underWay.add(new Sent(++pushed, bytes, confirmed, answer));
+            inFlight.add(new Sent(++pushed, bytes, confirmed, response));
             open++;
-            openBytes += bytes.length;
+            unacknowledgedBytes += bytes.length;
             length += bytes.length;
             if (calls.random().below(1000) < appendFailurePerMille) {
                 boolean arrived = calls.random().below(2) == 0;
-                calls.back(loop, () -> breakIt(arrived));
+                calls.runAtClient(loop, () -> injectFailure(arrived));
             }
-            calls.there(this::arrive);
+            calls.runAtService(this::arrive);
             afterWrite.run();
-            return answer;
+            return response;
         }
 
         private void arrive() {
-            Sent sent = underWay.poll();
+            Sent sent = inFlight.poll();
             if (sent == null) {
                 return;
             }
             if (stored.state == LedgerState.CLOSED && !(fencesForgotten && stored.deleted())) {
                 LedgerException fenced =
                         new LedgerException.Fenced(Outcome.UNKNOWN, "ledger %s was fenced".formatted(stored.id));
-                calls.back(loop, () -> {
+                calls.runAtClient(loop, () -> {
                     fail(fenced);
-                    sent.answer.completeExceptionally(fenced);
+                    sent.response.completeExceptionally(fenced);
                 });
                 return;
             }
@@ -386,20 +409,24 @@ final class SimLedgers {
         }
 
         private void acknowledge(Sent sent) {
-            answered.add(sent);
-            calls.back(loop, () -> {
-                Sent oldest = answered.poll();
-                if (oldest != null && failure == null) {
+            acksInFlight.add(sent);
+            calls.runAtClient(loop, () -> {
+                Sent oldest = acksInFlight.poll();
+                if (oldest == null) {
+                    return;
+                }
+                if (failure == null) {
                     confirmed = oldest.entry;
                     open--;
-                    openBytes -= oldest.bytes.length;
-                    oldest.answer.complete(oldest.entry);
-                    if (open == 0) { // nothing left that would carry it to the readers
+                    unacknowledgedBytes -= oldest.bytes.length;
+                    oldest.response.complete(oldest.entry);
+                    if (open == 0) {
+                        // No further append is in flight that would carry the LAC to the readers.
                         advanceLastAddConfirmed();
                     }
                     finishClose();
-                } else if (oldest != null) {
-                    oldest.answer.completeExceptionally(failure);
+                } else {
+                    oldest.response.completeExceptionally(failure);
                 }
             });
         }
@@ -410,10 +437,10 @@ final class SimLedgers {
             }
         }
 
-        void breakIt(boolean arrived) {
+        void injectFailure(boolean arrived) {
             if (!arrived) {
-                underWay.forEach(sent -> sent.answer.completeExceptionally(timedOut(sent)));
-                underWay.clear();
+                inFlight.forEach(sent -> sent.response.completeExceptionally(timedOut(sent)));
+                inFlight.clear();
             }
             fail(new LedgerException.TimedOut(Outcome.UNKNOWN, "ledger %s does not answer".formatted(stored.id)));
         }
@@ -422,19 +449,19 @@ final class SimLedgers {
             return new LedgerException.TimedOut(Outcome.UNKNOWN, "entry %d was not answered".formatted(sent.entry));
         }
 
-        private void fail(LedgerException why) {
+        private void fail(LedgerException cause) {
             if (failure != null) {
                 return;
             }
-            failure = why;
+            failure = cause;
             loop.run(() -> {
-                for (ArrayDeque<Sent> queue : List.of(answered, held)) {
-                    queue.forEach(sent -> sent.answer.completeExceptionally(why));
+                for (ArrayDeque<Sent> queue : List.of(acksInFlight, held)) {
+                    queue.forEach(sent -> sent.response.completeExceptionally(cause));
                 }
-                List.copyOf(underWay).forEach(sent -> sent.answer.completeExceptionally(why));
-                ended.complete(why);
+                List.copyOf(inFlight).forEach(sent -> sent.response.completeExceptionally(cause));
+                ended.complete(cause);
                 if (closing != null) {
-                    closing.completeExceptionally(why);
+                    closing.completeExceptionally(cause);
                 }
             });
         }
@@ -483,7 +510,7 @@ final class SimLedgers {
             if (!ServiceCalls.alive(loop)) {
                 return;
             }
-            calls.there(() -> stored.confirm(now));
+            calls.runAtService(() -> stored.confirm(now));
         }
 
         @Override
@@ -497,7 +524,7 @@ final class SimLedgers {
                 if (failure != null) {
                     done.completeExceptionally(failure);
                 } else if (closesFail) {
-                    breakIt(true);
+                    injectFailure(true);
                 } else {
                     finishClose();
                 }
@@ -507,7 +534,7 @@ final class SimLedgers {
 
         @Override
         public CompletableFuture<LedgerMetadata> closeNow() {
-            throw new UnsupportedOperationException("streams let their appends finish");
+            throw new UnsupportedOperationException("streams never close a ledger with appends in flight");
         }
 
         private void finishClose() {
@@ -515,14 +542,14 @@ final class SimLedgers {
             if (done == null || open > 0 || !ServiceCalls.alive(loop)) {
                 return;
             }
-            long ours = confirmed;
-            calls.there(() -> {
-                boolean elsewhere = stored.state == LedgerState.CLOSED && stored.entries.size() - 1 != ours;
+            long lastConfirmed = confirmed;
+            calls.runAtService(() -> {
+                boolean closedByOther = stored.state == LedgerState.CLOSED && stored.entries.size() - 1 != lastConfirmed;
                 stored.close();
                 LedgerMetadata metadata = stored.metadata();
-                calls.back(loop, () -> {
+                calls.runAtClient(loop, () -> {
                     ended.complete(null);
-                    if (elsewhere) {
+                    if (closedByOther) {
                         done.completeExceptionally(new LedgerException.SealedByOther(
                                 Outcome.UNKNOWN, "ledger %s was sealed elsewhere".formatted(stored.id)));
                     } else {
@@ -549,8 +576,8 @@ final class SimLedgers {
         }
     }
 
-    /** For tests that look at what is stored. */
+    /** Returns the custom metadata of a ledger. */
     Map<String, byte[]> custom(long ledger) {
-        return ledgers.get(ledger).options.custom();
+        return existingLedger(ledger).options.custom();
     }
 }

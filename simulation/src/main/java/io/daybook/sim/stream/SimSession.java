@@ -17,23 +17,33 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A session with a proxy as the wire has it: messages keep their order and are late, the first failure ends it, and what a killed proxy had is never answered. */
+/**
+ * A simulated append session with a proxy. Messages are delayed but stay in order, the first failure ends the session,
+ * and a killed proxy never responds to the requests that it had received.
+ */
 final class SimSession implements Appends {
-    private static final long SILENCE_NANOS = 7_000_000_000L; // until a caller gives a proxy up
+    // How long the caller waits before it considers a proxy dead.
+    private static final long TIMEOUT_NANOS = 7_000_000_000L;
 
     private final SimWorld sim;
     private final SimRandom random;
     private final Supplier<@Nullable OwnedStreams> proxy;
     private final Target target;
     private final int hops;
-    private final ArrayDeque<CompletableFuture<AppendResult>> answers = new ArrayDeque<>();
-    private @Nullable OwnedStreams asked;
-    private @Nullable Appends appends; // at the proxy
+    private final ArrayDeque<CompletableFuture<AppendResult>> responses = new ArrayDeque<>();
+    private @Nullable OwnedStreams connectedProxy;
+    // The proxy's end of the session.
+    private @Nullable Appends appends;
     private @Nullable StreamException ended;
-    private long thereNanos; // when the last message arrives there
-    private long backNanos;
+    // The arrival time of the last request at the proxy.
+    private long lastRequestNanos;
+    private long lastResponseNanos;
 
-    /** @param proxy the one at an address, or null while none runs there */
+    /**
+     * Creates a session.
+     *
+     * @param proxy returns the proxy at the target address, or null while none runs there
+     */
     SimSession(SimWorld sim, SimRandom random, Supplier<@Nullable OwnedStreams> proxy, Target target, int hops) {
         this.sim = sim;
         this.random = random;
@@ -48,28 +58,31 @@ final class SimSession implements Appends {
 
     @Override
     public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
-        CompletableFuture<AppendResult> answer = new CompletableFuture<>();
+        CompletableFuture<AppendResult> response = new CompletableFuture<>();
         if (ended != null) {
-            answer.completeExceptionally(ended);
-            return answer;
+            response.completeExceptionally(ended);
+            return response;
         }
-        answers.add(answer);
-        thereNanos = delay(thereNanos);
-        sim.later(thereNanos - sim.now(), () -> arrive(records, options));
-        listen(answer);
-        return answer;
+        responses.add(response);
+        lastRequestNanos = delay(lastRequestNanos);
+        sim.later(lastRequestNanos - sim.now(), () -> arrive(records, options));
+        watchForTimeout(response);
+        return response;
     }
 
-    /** Until there is an answer, or nobody who could give it. */
-    private void listen(CompletableFuture<AppendResult> answer) {
-        sim.later(SILENCE_NANOS, () -> {
-            if (answer.isDone()) {
+    /**
+     * Checks periodically that the proxy is still alive until {@code response} completes, and fails the session if it
+     * is not.
+     */
+    private void watchForTimeout(CompletableFuture<AppendResult> response) {
+        sim.later(TIMEOUT_NANOS, () -> {
+            if (response.isDone()) {
                 return;
             }
-            if (asked == null || proxy.get() != asked) {
-                end(new StreamException.Unavailable(Outcome.UNKNOWN, "the proxy has fallen silent", null));
+            if (connectedProxy == null || proxy.get() != connectedProxy) {
+                end(new StreamException.Unavailable(Outcome.UNKNOWN, "the proxy stopped responding", null));
             } else {
-                listen(answer);
+                watchForTimeout(response);
             }
         });
     }
@@ -78,27 +91,28 @@ final class SimSession implements Appends {
         OwnedStreams present = proxy.get();
         if (appends == null && ended == null) {
             if (present == null) {
-                end(new StreamException.Unavailable(Outcome.NOT_APPLIED, "nobody listens there", null));
+                end(new StreamException.Unavailable(Outcome.NOT_APPLIED, "no proxy is listening at that address", null));
                 return;
             }
-            asked = present;
+            connectedProxy = present;
             appends = present.openSession(target, hops);
         }
-        if (appends == null || present != asked) {
-            return; // a later life knows nothing of this session
+        if (appends == null || present != connectedProxy) {
+            // A restarted proxy does not know this session.
+            return;
         }
         appends.append(records, options).whenComplete((result, failure) -> {
-            backNanos = delay(backNanos);
-            sim.later(backNanos - sim.now(), () -> answered(result, failure));
+            lastResponseNanos = delay(lastResponseNanos);
+            sim.later(lastResponseNanos - sim.now(), () -> onResponse(result, failure));
         });
     }
 
-    private void answered(@Nullable AppendResult result, @Nullable Throwable failure) {
+    private void onResponse(@Nullable AppendResult result, @Nullable Throwable failure) {
         if (ended != null) {
             return;
         }
         if (result != null) {
-            answers.remove().complete(result);
+            responses.remove().complete(result);
         } else if (failure != null && Futures.cause(failure) instanceof StreamException known) {
             end(known);
         }
@@ -107,18 +121,18 @@ final class SimSession implements Appends {
     private void end(StreamException failure) {
         if (ended == null) {
             ended = failure;
-            List<CompletableFuture<AppendResult>> left = List.copyOf(answers);
-            answers.clear();
-            left.forEach(answer -> answer.completeExceptionally(failure));
+            List<CompletableFuture<AppendResult>> pending = List.copyOf(responses);
+            responses.clear();
+            pending.forEach(response -> response.completeExceptionally(failure));
         }
     }
 
     @Override
     public void close() {
-        thereNanos = delay(thereNanos);
-        sim.later(thereNanos - sim.now(), () -> {
+        lastRequestNanos = delay(lastRequestNanos);
+        sim.later(lastRequestNanos - sim.now(), () -> {
             Appends last = appends;
-            if (last != null && proxy.get() == asked) {
+            if (last != null && proxy.get() == connectedProxy) {
                 last.close();
             }
         });

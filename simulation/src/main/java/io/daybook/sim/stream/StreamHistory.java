@@ -1,5 +1,6 @@
 package io.daybook.sim.stream;
 
+import java.util.Objects;
 import io.daybook.stream.Gap;
 import io.daybook.stream.ReadRecord;
 import java.util.ArrayList;
@@ -10,28 +11,34 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the users of one stream did and saw, and whether a stream can have done that: {@link #check} compares it with a full read at the end. The numbers are those of
- * docs/protocol.md, "Streams". One thread.
+ * Records the operations of all clients of one stream and their results. At the end of a run, {@link #check} compares
+ * this history with a full read of the stream. The invariant numbers refer to "Streams" in docs/protocol.md.
+ *
+ * <p>This class is not thread-safe.
  */
 final class StreamHistory {
     private final List<Append> appends = new ArrayList<>();
     private final List<Reading> readings = new ArrayList<>();
     private final List<Long> heads = new ArrayList<>();
 
-    /** One append request; a numbered one may be handed in several times. */
+    /** One append request. An append with a producer sequence may be sent several times. */
     static final class Append {
         private final List<String> payloads;
         private final long invoked;
         private final @Nullable String producer;
         private final long sequence;
 
-        private long returned = Long.MAX_VALUE; // with success
+        // The time of the first successful response.
+        private long returned = Long.MAX_VALUE;
         private long offset = -1;
         private long epoch;
-        private boolean refusedOnly = true; // whoever failed it said that it is not in
-        private int open;
-        private @Nullable Boolean resolved; // what a later writer said
-        private long doubtful; // where it is, if it is in
+        // True as long as every failure has reported that the append was not stored.
+        private boolean alwaysRejected = true;
+        private int inFlight;
+        // Whether a later writer reported the append as stored, or null if none was asked.
+        private @Nullable Boolean resolved;
+        // The offset that an append with an unknown outcome has if it was stored.
+        private long offsetIfStored;
 
         private Append(List<String> payloads, long invoked, @Nullable String producer, long sequence) {
             this.payloads = List.copyOf(payloads);
@@ -48,14 +55,14 @@ final class StreamHistory {
             return returned != Long.MAX_VALUE;
         }
 
-        /** It is handed to a writer. */
+        /** Records that the append was passed to a writer. */
         void sent() {
-            open++;
+            inFlight++;
         }
 
-        /** Its writer says that it is at {@code first}, or nothing about where if that is −1. */
+        /** Records an acknowledgement with the offset {@code first}, which is -1 if the writer did not report one. */
         void acknowledged(long now, long first, long writerEpoch) {
-            open--;
+            inFlight--;
             if (!acknowledged()) {
                 returned = now;
                 epoch = writerEpoch;
@@ -66,32 +73,32 @@ final class StreamHistory {
             }
         }
 
-        void failed(boolean certainlyNotIn) {
-            open--;
-            refusedOnly &= certainlyNotIn;
+        void failed(boolean certainlyNotStored) {
+            inFlight--;
+            alwaysRejected &= certainlyNotStored;
         }
 
-        /** A later writer says whether it is in, at {@code place} if so. */
-        void resolved(boolean in, long place) {
-            resolved = in;
-            doubtful = place;
+        /** Records a later writer's verdict on whether the append was stored at {@code attemptOffset}. */
+        void resolved(boolean stored, long attemptOffset) {
+            resolved = stored;
+            offsetIfStored = attemptOffset;
         }
 
         private boolean truncatedBefore(long head) {
-            return doubtful < head;
+            return offsetIfStored < head;
         }
 
-        /** It was handed to a process that is gone. */
+        /** Records that the process that had the append died, so the outcome is unknown. */
         void abandoned() {
-            refusedOnly = false;
+            alwaysRejected = false;
         }
 
-        private boolean certainlyNotIn() {
-            return !acknowledged() && refusedOnly && open == 0;
+        private boolean certainlyNotStored() {
+            return !acknowledged() && alwaysRejected && inFlight == 0;
         }
     }
 
-    /** What one reader was given, from one start on. */
+    /** The records that one reader received. */
     static final class Reading {
         private final List<ReadRecord> records = new ArrayList<>();
         private long next;
@@ -102,14 +109,14 @@ final class StreamHistory {
 
         void gaps(List<Gap> gaps) {
             for (Gap gap : gaps) {
-                require(gap.from() == next, "SI3", "a gap begins at offset %d, behind %d", gap.from(), next);
+                require(gap.from() == next, "SI3", "a gap begins at offset %d instead of %d", gap.from(), next);
                 require(gap.reason() == Gap.Reason.TRUNCATED, "SI1", "records are missing: %s", gap);
                 next = gap.to();
             }
         }
 
         void record(ReadRecord record) {
-            require(record.offset() == next, "SI3", "offset %d was read where %d was due", record.offset(), next);
+            require(record.offset() == next, "SI3", "offset %d was read where %d was expected", record.offset(), next);
             next++;
             records.add(record);
         }
@@ -127,7 +134,7 @@ final class StreamHistory {
         return reading;
     }
 
-    /** The head as somebody saw it. */
+    /** Records an observed head offset, and checks that the head never moves backwards. */
     void head(long offset) {
         require(
                 heads.isEmpty() || offset >= heads.get(heads.size() - 1),
@@ -138,38 +145,41 @@ final class StreamHistory {
         heads.add(offset);
     }
 
-    // ---- the end
+    // ---- final checks
 
-    /** Compares everything with {@code truth}, which is all that can be read in the end. */
-    void check(List<ReadRecord> truth) {
+    /** Checks the whole history against {@code finalRecords}, the result of a full read at the end of the run. */
+    void check(List<ReadRecord> finalRecords) {
         Map<Long, ReadRecord> known = new HashMap<>();
-        readings.forEach(reading -> agree(known, reading.records));
-        agree(known, truth);
-        long end = truth.isEmpty() ? 0 : truth.get(truth.size() - 1).offset() + 1;
-        long head = truth.isEmpty() ? 0 : truth.get(0).offset();
-        Map<String, Long> places = new TreeMap<>(); // payloads are long, and differ at their beginning
+        readings.forEach(reading -> checkAgreement(known, reading.records));
+        checkAgreement(known, finalRecords);
+        long end = finalRecords.isEmpty() ? 0 : finalRecords.get(finalRecords.size() - 1).offset() + 1;
+        long head = finalRecords.isEmpty() ? 0 : finalRecords.get(0).offset();
+        // A TreeMap is faster than hashing here, because the payloads are long and differ in their first characters.
+        Map<String, Long> offsets = new TreeMap<>();
         known.forEach((offset, record) -> {
             require(offset < end, "SI5", "offset %d was read, but the stream ends at %d", offset, end);
-            Long other = places.put(record.text(), offset);
+            Long other = offsets.put(record.text(), offset);
             require(other == null, "SI8", "%s is at offset %d and at %s", name(record.text()), offset, other);
         });
-        ascending(truth);
+        checkAscending(finalRecords);
         Map<String, Append> owners = new TreeMap<>();
         appends.forEach(append -> append.payloads.forEach(payload -> owners.put(payload, append)));
-        places.forEach((payload, offset) -> {
+        offsets.forEach((payload, offset) -> {
             Append append = owners.get(payload);
-            require(append != null, "SI2", "nobody appended %s at offset %d", name(payload), offset);
-            require(!append.certainlyNotIn(), "SI9", "%s was refused and is at offset %d", name(payload), offset);
+            if (append == null) {
+ throw violation("SI2", "no client appended %s, which is at offset %d", name(payload), offset);
+ }
+            require(!append.certainlyNotStored(), "SI9", "%s was rejected but is at offset %d", name(payload), offset);
         });
         for (Append append : appends) {
-            check(append, places, head);
+            check(append, offsets, head);
         }
-        order(places);
-        times();
+        checkProducerOrder(offsets);
+        checkRealTimeOrder();
     }
 
-    /** SI2, SI5: whoever reads an offset reads the same. */
-    private static void agree(Map<Long, ReadRecord> known, List<ReadRecord> records) {
+    /** Checks that all readers see the same record at each offset (SI2, SI5). */
+    private static void checkAgreement(Map<Long, ReadRecord> known, List<ReadRecord> records) {
         for (ReadRecord record : records) {
             ReadRecord other = known.putIfAbsent(record.offset(), record);
             require(
@@ -182,10 +192,10 @@ final class StreamHistory {
         }
     }
 
-    private static void ascending(List<ReadRecord> truth) {
-        for (int i = 1; i < truth.size(); i++) {
-            ReadRecord before = truth.get(i - 1);
-            ReadRecord record = truth.get(i);
+    private static void checkAscending(List<ReadRecord> finalRecords) {
+        for (int i = 1; i < finalRecords.size(); i++) {
+            ReadRecord before = finalRecords.get(i - 1);
+            ReadRecord record = finalRecords.get(i);
             require(
                     record.offset() == before.offset() + 1,
                     "SI3",
@@ -200,31 +210,32 @@ final class StreamHistory {
         }
     }
 
-    private static void check(Append append, Map<String, Long> places, long head) {
+    private static void check(Append append, Map<String, Long> offsets, long head) {
         Long first = append.acknowledged() && append.offset >= 0 ? append.offset : null;
         for (int i = 0; i < append.payloads.size() && first == null; i++) {
-            Long place = places.get(append.payloads.get(i));
-            first = place == null ? null : place - i;
+            Long foundOffset = offsets.get(append.payloads.get(i));
+            first = foundOffset == null ? null : foundOffset - i;
         }
         for (int i = 0; i < append.payloads.size() && first != null; i++) {
-            Long place = places.get(append.payloads.get(i));
-            long due = first + i;
+            Long foundOffset = offsets.get(append.payloads.get(i));
+            long expectedOffset = first + i;
+            // A truncated record may never have been read.
             require(
-                    place == null ? due < head : place == due, // what is truncated may have been seen by nobody
+                    foundOffset == null ? expectedOffset < head : foundOffset == expectedOffset,
                     append.acknowledged() ? "SI1" : "SI4",
                     "%s is at %s, and should be at %d; the head is %d",
                     name(append.payloads.get(i)),
-                    place,
-                    due,
+                    foundOffset,
+                    expectedOffset,
                     head);
         }
-        Boolean told = append.resolved;
-        if (told != null) {
-            require(told || first == null, "SI9", "%s is in, but a writer said no", name(append.payloads.get(0)));
+        Boolean reportedStored = append.resolved;
+        if (reportedStored != null) {
+            require(reportedStored || first == null, "SI9", "%s is stored, but a writer reported that it is not", name(append.payloads.get(0)));
             require(
-                    !told || first != null || append.truncatedBefore(head),
+                    !reportedStored || first != null || append.truncatedBefore(head),
                     "SI9",
-                    "%s is not in, but a writer said so",
+                    "%s is not stored, but a writer reported that it is",
                     name(append.payloads.get(0)));
         }
     }
@@ -233,18 +244,18 @@ final class StreamHistory {
         return payload.substring(0, Math.min(12, payload.length()));
     }
 
-    /** SI8: the appends of a producer are in their order, without a hole. */
-    private void order(Map<String, Long> places) {
+    /** Checks that the appends of each producer are stored in sequence order (SI8). */
+    private void checkProducerOrder(Map<String, Long> offsets) {
         Map<String, Append> last = new HashMap<>();
         for (Append append : appends) {
-            Long place = places.get(append.payloads.get(0));
-            if (append.producer == null || place == null) {
+            Long foundOffset = offsets.get(append.payloads.get(0));
+            if (append.producer == null || foundOffset == null) {
                 continue;
             }
             Append before = last.put(append.producer, append);
             if (before != null) {
                 require(
-                        append.sequence > before.sequence && place > places.get(before.payloads.get(0)),
+                        append.sequence > before.sequence && foundOffset > Objects.requireNonNull(offsets.get(before.payloads.get(0))),
                         "SI8",
                         "%s of producer %s is before its predecessor",
                         name(append.payloads.get(0)),
@@ -253,31 +264,40 @@ final class StreamHistory {
         }
     }
 
-    /** SI14 and real time: what began after something else was acknowledged has a larger offset, and no smaller epoch. */
-    private void times() {
+    /**
+     * Checks real-time order: an append that starts after another was acknowledged has a larger offset (SI18). Also
+     * checks that epochs do not decrease with the offset (SI14).
+     */
+    private void checkRealTimeOrder() {
         List<Append> sorted = new ArrayList<>(appends.stream()
                 .filter(append -> append.acknowledged() && append.offset >= 0)
                 .toList());
         sorted.sort((a, b) -> Long.compare(b.offset, a.offset));
         long returned = Long.MAX_VALUE;
         long epoch = Long.MAX_VALUE;
-        for (Append append : sorted) { // from the end to the beginning
+        for (Append append : sorted) {
+            // The appends are visited in descending offset order.
             require(
                     append.invoked <= returned,
                     "SI18",
-                    "%s was handed in after a record behind it was acknowledged",
+                    "%s was sent after a record with a larger offset was acknowledged",
                     name(append.payloads.get(0)));
-            if (append.producer == null) { // others may be acknowledged by a later owner than stored them
-                require(append.epoch <= epoch, "SI14", "epoch %d acknowledged behind epoch %d", epoch, append.epoch);
+            if (append.producer == null) {
+                // A retry with a producer sequence may be acknowledged by a later owner than the one that stored it.
+                require(append.epoch <= epoch, "SI14", "epoch %d was acknowledged at a larger offset than epoch %d", epoch, append.epoch);
                 epoch = append.epoch;
             }
             returned = Math.min(returned, append.returned);
         }
     }
 
-    static void require(boolean ok, String invariant, String what, @Nullable Object... values) {
+    static void require(boolean ok, String invariant, String message, @Nullable Object... values) {
         if (!ok) {
-            throw new AssertionError(invariant + " is broken: " + what.formatted(values));
+            throw violation(invariant, message, values);
         }
+    }
+
+    private static AssertionError violation(String invariant, String message, @Nullable Object... values) {
+        return new AssertionError(invariant + " is broken: " + message.formatted(values));
     }
 }

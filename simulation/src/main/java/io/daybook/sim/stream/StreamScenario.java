@@ -7,7 +7,10 @@ import io.daybook.sim.SimMode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 
-/** Owners, readers, producers and a janitor of one stream, over ledgers in memory: {@link StreamStory}. */
+/**
+ * The {@code streams} scenario: the owners, readers, producers and janitor of one stream, on in-memory ledgers. See
+ * {@link StreamRun}.
+ */
 public final class StreamScenario implements Scenario {
     @Override
     public String name() {
@@ -24,6 +27,6 @@ public final class StreamScenario implements Scenario {
         SimRandom random = new SimRandom(seed).split("stream mode");
         SimMode mode = SimMode.values()[random.below(SimMode.values().length)];
         SimWorld world = new SimWorld(seed, mode, SimFaults.none());
-        return ScenarioResult.of(world, options, () -> new StreamStory(world).tell());
+        return ScenarioResult.of(world, options, () -> new StreamRun(world).run());
     }
 }

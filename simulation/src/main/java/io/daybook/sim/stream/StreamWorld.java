@@ -31,13 +31,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** A simulated world with one ledger service, and processes that have a namespace open in it. */
+/** A simulated world with an in-memory ledger service, in which processes can open a namespace. */
 final class StreamWorld {
     final SimWorld world;
     final SimLedgers ledgers;
     NamespaceConfig config = NamespaceConfig.DEFAULT;
-    int metadataReads; // by all processes, each through the leader
-    String unreadable = "nothing"; // what paths of nodes end with that nobody can read
+    // The number of linearizable metadata reads by all processes.
+    int metadataReads;
+    // Linearizable reads fail for the paths that end with this suffix.
+    String unreadable = "nothing";
 
     StreamWorld(SimWorld world) {
         this.world = world;
@@ -48,12 +50,15 @@ final class StreamWorld {
         this(new SimWorld(seed));
     }
 
-    /** The namespace as process {@code name} sees it, on a fresh life of its node. */
+    /** Opens the namespace in the process {@code name}, and restarts its node first if it is down. */
     Namespace process(String name) {
         return process(name, () -> {});
     }
 
-    /** As the other; {@code afterWrite} runs each time a write to metadata or to a ledger has left the process. */
+    /**
+     * Opens the namespace in the process {@code name}, and restarts its node first if it is down. {@code afterWrite}
+     * runs each time the process has sent a metadata write or a ledger write.
+     */
     Namespace process(String name, Runnable afterWrite) {
         if (!world.node(name).alive()) {
             world.node(name).restart();
@@ -61,7 +66,7 @@ final class StreamWorld {
         return world.await(open(name, afterWrite));
     }
 
-    /** As {@link #process(String)}, for a node that lives, without waiting. */
+    /** Opens the namespace asynchronously on a node that is running. */
     CompletableFuture<Namespace> open(String name) {
         return open(name, () -> {});
     }
@@ -96,12 +101,12 @@ final class StreamWorld {
                 world.allocator());
     }
 
-    /** A janitor at work, in a process of its own. */
+    /** Starts a janitor in its own process. */
     Janitor janitor() {
         return janitor(UnaryOperator.identity());
     }
 
-    /** A running janitor whose own metadata operations go through {@code intercept}. */
+    /** Starts a janitor whose metadata operations go through {@code intercept}. */
     Janitor janitor(UnaryOperator<MetaStore> intercept) {
         return janitor(JanitorConfig.of(config.writer()), intercept);
     }
@@ -121,29 +126,29 @@ final class StreamWorld {
         return world.await(stage);
     }
 
-    /** Everything from the head to the tail. */
+    /** Reads all records from the head to the tail. */
     List<ReadRecord> readAll(Namespace namespace, String stream) {
         StreamReader reader = await(namespace.openReader(stream, StartPosition.head()));
         long tail = await(await(namespace.open(stream)).tail());
         List<ReadRecord> all = new ArrayList<>();
         while (reader.offset() < tail) {
-            Records some = await(reader.next(1_000, 1 << 20, Duration.ofMinutes(5)));
-            if (some.isEmpty()) {
+            Records batch = await(reader.next(1_000, 1 << 20, Duration.ofMinutes(5)));
+            if (batch.isEmpty()) {
                 throw new AssertionError("nothing at offset %d of %d".formatted(reader.offset(), tail));
             }
-            some.forEach(all::add);
+            batch.forEach(all::add);
         }
         reader.close();
         return all;
     }
 
-    /** Changes the record of {@code stream} as an operator's tool would. */
+    /** Changes the metadata of {@code stream} directly, as an operator's tool would. */
     void rewrite(StreamId stream, UnaryOperator<StreamMetadata> change) {
         SimNode node = world.node("operator");
         Loop loop = node.loop("tool");
-        StreamNodes records = new StreamNodes(node.metaStore(), layout(), config.recordSegmentsMax());
-        Versioned<StreamMetadata> record = await(records.readLinearizable(stream, loop));
-        await(records.replace(change.apply(record.value()), record.version(), loop));
+        StreamNodes nodes = new StreamNodes(node.metaStore(), layout(), config.recordSegmentsMax());
+        Versioned<StreamMetadata> current = await(nodes.readLinearizable(stream, loop));
+        await(nodes.replace(change.apply(current.value()), current.version(), loop));
     }
 
     NamespaceLayout layout() {

@@ -1,6 +1,6 @@
 /**
- * Streams in the simulated world: {@link io.daybook.sim.stream.SimLedgers} in the place of bookies, {@link io.daybook.sim.stream.StreamWorld} with
- * processes that write and read, and the schedules that stop them anywhere.
+ * Simulation scenarios for streams and proxies. {@code SimLedgers} replaces the bookies, {@code StreamWorld} provides
+ * the processes that write and read, and {@code StreamHistory} checks their results.
  */
 @NullMarked
 package io.daybook.sim.stream;

@@ -38,7 +38,7 @@ final class DurableAuditTest {
     }
 
     private static void wipe(RepairedCluster cluster, BookieId bookie) {
-        cluster.bookie(bookie).forget(0);
+        cluster.bookie(bookie).loseData(0);
         cluster.bookie(bookie).node().restart();
     }
 

@@ -92,7 +92,7 @@ class IdleWriterTest {
         cluster.repair(LATER);
         cluster.world.runFor(SOON);
 
-        cluster.bookie(wiped).forget(0);
+        cluster.bookie(wiped).loseData(0);
         cluster.bookie(wiped).node().restart();
         cluster.world.runFor(LATER);
 

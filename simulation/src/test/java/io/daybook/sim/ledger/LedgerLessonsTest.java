@@ -73,13 +73,13 @@ final class LedgerLessonsTest {
 
         private final SimWorld world;
         private final LedgerPlan plan;
-        private final LedgerWitness witness;
+        private final LedgerChecker witness;
         private final List<CoreBookie> bookies = new ArrayList<>();
 
         Wiped() {
             world = new SimWorld(2);
             plan = plan(world.random("plan"));
-            witness = new LedgerWitness(world, ClientNode.CLUSTER.root(), false);
+            witness = new LedgerChecker(world, ClientNode.CLUSTER.root(), false);
         }
 
         @Override
@@ -87,7 +87,7 @@ final class LedgerLessonsTest {
             start();
             LedgerId ledger = write();
             world.node("writer").crash();
-            bookies.get(0).forget(0);
+            bookies.get(0).loseData(0);
             bookies.get(0).node().restart();
             bookies.get(1).crash();
             world.network().healAll();
@@ -140,7 +140,7 @@ final class LedgerLessonsTest {
         /** Bookies that behave as ours do; all else of a plan is not asked for here. */
         private static LedgerPlan plan(SimRandom random) {
             LedgerPlan plan = LedgerPlan.drawn(random);
-            while (plan.deferred() || !plan.durableFences()) {
+            while (plan.deferredSync() || !plan.durableFences()) {
                 plan = LedgerPlan.drawn(random);
             }
             return plan;

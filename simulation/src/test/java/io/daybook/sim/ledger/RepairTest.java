@@ -202,7 +202,7 @@ final class RepairTest {
         cluster.repair(LATER);
         cluster.world.runFor(SOON);
 
-        cluster.bookie(forgetful).forget(0);
+        cluster.bookie(forgetful).loseData(0);
         cluster.bookie(forgetful).node().restart();
         cluster.world.runFor(LATER);
 
@@ -434,9 +434,9 @@ final class RepairTest {
         assertThat(cluster.world.runUntil(() -> !cluster.entries(target, ledger).isEmpty(), LATER))
                 .isTrue();
 
-        cluster.bookie(target).crowded(true);
+        cluster.bookie(target).overloaded(true);
         cluster.world.runFor(Duration.ofMillis(200));
-        cluster.bookie(target).crowded(false);
+        cluster.bookie(target).overloaded(false);
         cluster.world.runFor(SOON);
 
         assertThat(cluster.record(ledger).lastFragment().bookies()).contains(target);

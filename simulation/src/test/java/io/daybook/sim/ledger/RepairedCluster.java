@@ -59,7 +59,7 @@ final class RepairedCluster {
     final Loop loop; // of whoever looks at metadata
     private final LedgerMetadataStore records;
     private final LedgerPlan plan;
-    private final LedgerWitness witness;
+    private final LedgerChecker witness;
     private int repairers;
     long requests; // to metadata, by those who repair
 
@@ -71,11 +71,11 @@ final class RepairedCluster {
     RepairedCluster(int count, IntFunction<String> labels) {
         world = new SimWorld(7);
         LedgerPlan drawn = LedgerPlan.drawn(world.random("plan"));
-        while (drawn.deferred() || !drawn.durableFences()) {
+        while (drawn.deferredSync() || !drawn.durableFences()) {
             drawn = LedgerPlan.drawn(world.random("plan"));
         }
         plan = drawn;
-        witness = new LedgerWitness(world, ClientNode.CLUSTER.root(), true);
+        witness = new LedgerChecker(world, ClientNode.CLUSTER.root(), true);
         SimNode admin = world.node("admin");
         loop = admin.loop("main");
         layout = world.await(ClusterLayout.init(admin.metaStore(), ClientNode.CLUSTER, admin.entropy(), loop));

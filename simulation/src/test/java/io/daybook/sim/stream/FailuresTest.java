@@ -221,7 +221,7 @@ class FailuresTest {
     @Test
     void anUndecodableBatchAtTheTailIsSkipped() {
         append(3);
-        world.ledgers.garble(world.ledgers.ids().get(0), 1);
+        world.ledgers.corruptBatch(world.ledgers.ids().get(0), 1);
         StreamReader reader = world.await(
                 namespace.openReader("s", StartPosition.head(), ReaderOptions.skipping(Gap.Reason.CORRUPT)));
         world.world.runFor(Duration.ofSeconds(1));
@@ -326,7 +326,7 @@ class FailuresTest {
         }
         StreamReader reader = world.await(
                 namespace.openReader("many", StartPosition.head(), ReaderOptions.skipping(Gap.Reason.LOST)));
-        int before = world.ledgers.questions();
+        int before = world.ledgers.requestCount();
         int gaps = 0;
         int read = 0;
         while (reader.offset() < 2_000) {
@@ -337,7 +337,7 @@ class FailuresTest {
 
         assertThat(gaps).isEqualTo(9);
         assertThat(read).isEqualTo(1_991);
-        assertThat(world.ledgers.questions() - before).isLessThan(400);
+        assertThat(world.ledgers.requestCount() - before).isLessThan(400);
     }
 
     @Test

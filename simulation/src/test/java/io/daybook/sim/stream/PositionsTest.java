@@ -103,13 +103,13 @@ class PositionsTest {
         assertThat(world.await(namespace.describe("s")).segments()).hasSizeGreaterThanOrEqualTo(1_000);
 
         for (int at = 0; at < results.size(); at += 1_111) {
-            int before = world.ledgers.questions();
+            int before = world.ledgers.requestCount();
             assertThat(offsetAt(StartPosition.txid(at))).isEqualTo(at);
-            int between = world.ledgers.questions();
+            int between = world.ledgers.requestCount();
             Instant time = Instant.ofEpochMilli(results.get(at).timestamp());
             assertThat(offsetAt(StartPosition.time(time))).isLessThanOrEqualTo(at);
             assertThat(between - before).isLessThanOrEqualTo(20);
-            assertThat(world.ledgers.questions() - between).isLessThanOrEqualTo(20);
+            assertThat(world.ledgers.requestCount() - between).isLessThanOrEqualTo(20);
         }
     }
 

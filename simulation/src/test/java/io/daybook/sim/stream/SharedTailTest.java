@@ -39,7 +39,7 @@ class SharedTailTest {
         StreamReader slow = followers.get(0);
         world.await(slow.next(1, 1, Duration.ofMillis(1)));
 
-        int before = world.ledgers.questions();
+        int before = world.ledgers.requestCount();
         long expected = 0;
         for (int round = 0; round < 30; round++) {
             for (int i = 0; i < 10; i++) {
@@ -53,7 +53,7 @@ class SharedTailTest {
                 }
             }
         }
-        assertThat(world.ledgers.questions() - before).isLessThan(1_000);
+        assertThat(world.ledgers.requestCount() - before).isLessThan(1_000);
 
         long next = 0;
         while (next < expected) {
@@ -83,7 +83,7 @@ class SharedTailTest {
         }
         world.world.runFor(Duration.ofSeconds(1));
 
-        int before = world.ledgers.questions();
+        int before = world.ledgers.requestCount();
         for (StreamReader follower : followers) {
             while (follower.offset() < 25) {
                 long next = follower.offset();
@@ -92,7 +92,7 @@ class SharedTailTest {
                 }
             }
         }
-        assertThat(world.ledgers.questions())
+        assertThat(world.ledgers.requestCount())
                 .as("of those who read by themselves")
                 .isGreaterThan(before);
     }

@@ -20,19 +20,22 @@ import io.daybook.sim.SimWorld;
 import java.time.Duration;
 import java.util.List;
 
-/** Reads every copy of a sealed ledger from the bookie that should have it, one by one (I2, I5). */
-final class CopyCount {
-    private static final int TRIES = 100;
+/**
+ * Reads each entry of a closed ledger directly from every bookie in its write set, and checks the content (I2) and the
+ * number of copies (I5).
+ */
+final class ReplicaChecker {
+    private static final int ATTEMPTS_MAX = 100;
 
     private final SimWorld world;
-    private final LedgerWitness witness;
+    private final LedgerChecker checker;
     private final SimLoop loop;
     private final ConnectionPool pool;
     private final EntryDigest digest;
 
-    CopyCount(SimWorld world, LedgerWitness witness, ClientNode reader, ClusterLayout layout, LedgerPlan plan) {
+    ReplicaChecker(SimWorld world, LedgerChecker checker, ClientNode reader, ClusterLayout layout, LedgerPlan plan) {
         this.world = world;
-        this.witness = witness;
+        this.checker = checker;
         SimNode node = world.node(reader.name());
         this.loop = node.loop("copies");
         this.pool = new ConnectionPool(
@@ -51,7 +54,7 @@ final class CopyCount {
                 }
             }
             if (found < replication.ackQuorum()) {
-                throw LedgerWitness.violation(
+                throw LedgerChecker.violation(
                         "I5",
                         "entry %d is on %d bookies of its write set after they lost power, replication %s, fragments %s",
                         id,
@@ -64,31 +67,33 @@ final class CopyCount {
 
     private boolean holds(BookieId bookie, long entryId) {
         Status status = Status.IO_ERROR;
-        for (int i = 0; i < TRIES; i++) {
+        for (int i = 0; i < ATTEMPTS_MAX; i++) {
             try {
                 Response.Read read = world.await(loop.call(() -> pool.call(
                         bookie,
-                        Request.Read.plain(Tag.V2, witness.ledgerId(), entryId),
+                        Request.Read.plain(Tag.V2, checker.ledgerId(), entryId),
                         Response.Read.class,
                         Duration.ofSeconds(1))));
                 status = read.status();
                 if (read.body() != null) {
-                    try (LedgerEntry entry = digest.unpack(witness.ledgerId(), entryId, read.body())) {
-                        witness.content(entryId, entry.bytes(), bookie.toString());
-                        return entry.length() == witness.length(entryId);
+                    try (LedgerEntry entry = digest.unpack(checker.ledgerId(), entryId, read.body())) {
+                        checker.checkContent(entryId, entry.bytes(), bookie.toString());
+                        return entry.length() == checker.length(entryId);
                     }
                 }
-                if (status == Status.IO_ERROR && witness.bookie(bookie).forgetful()) {
-                    return true; // a suspect ledger, as this wire tells it: loss of a medium is excepted from I5
+                if (status == Status.IO_ERROR && checker.bookie(bookie).lostData()) {
+                    // The V2 protocol reports a suspect ledger as an I/O error. I5 does not apply to a bookie that lost
+                    // its disk.
+                    return true;
                 }
                 if (status.certainNegative()) {
                     return false;
                 }
-            } catch (UnreachableException notYet) {
+            } catch (UnreachableException unreachable) {
                 status = Status.IO_ERROR;
             }
             world.runFor(Duration.ofMillis(200));
         }
-        throw LedgerWitness.violation("I16", "%s says %s of entry %d for ever", bookie, status, entryId);
+        throw LedgerChecker.violation("I16", "%s keeps responding with %s for entry %d", bookie, status, entryId);
     }
 }

@@ -25,64 +25,68 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run: a writer, a tailing reader, clients that take the ledger over, bookies that crash; then everything heals, the ledger must get
- * sealed, and is looked at from all sides.
+ * One run of a takeover scenario. A writer appends, a reader tails the ledger and other clients recover it, while
+ * faults are injected. Then the faults end, the ledger must be closed, and its entries and replicas are checked.
  */
-final class LedgerStory {
-    private static final Duration SEALED_WITHIN = Duration.ofSeconds(30); // D6
+final class LedgerRun {
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
 
     private final SimWorld world;
     private final LedgerPlan plan;
     private final boolean onDisk;
     private final SimRandom random;
-    private final LedgerWitness witness;
+    private final LedgerChecker checker;
     private final List<SimBookie> bookies = new ArrayList<>();
     private final List<TakeoverActor> takeovers = new ArrayList<>();
-    private final List<NeighbourActor> neighbours = new ArrayList<>();
+    private final List<ExtraLedgerWriter> extraWriters = new ArrayList<>();
     private final OpenOptions options;
     private @Nullable ClusterLayout layout;
 
-    /** @param onDisk whether bookies have their real journal and store, on simulated disks */
-    LedgerStory(SimWorld world, LedgerPlan plan, boolean onDisk) {
+    /**
+     * Creates a run.
+     *
+     * @param onDisk whether the bookies use the real journal and entry store, on simulated disks
+     */
+    LedgerRun(SimWorld world, LedgerPlan plan, boolean onDisk) {
         this.world = world;
         this.plan = plan;
         this.onDisk = onDisk;
         this.random = world.random("story");
-        this.witness = new LedgerWitness(world, ClientNode.CLUSTER.root(), false);
+        this.checker = new LedgerChecker(world, ClientNode.CLUSTER.root(), false);
         this.options = OpenOptions.DEFAULT.withPassword(plan.password());
         world.plan(plan);
-        world.observe(witness);
+        world.observe(checker);
     }
 
-    void tell() {
+    void run() {
         setUpBookies();
-        ClientNode writing = client("writer");
-        LedgerClient client = world.await(writing.open());
+        ClientNode writerNode = client("writer");
+        LedgerClient client = world.await(writerNode.open());
         LedgerWriter writer = world.await(client.create(LedgerOptions.DEFAULT
                 .withReplication(plan.replication())
                 .withDigestType(plan.digest())
-                .withDeferredSync(plan.deferred())
-                .withExplicitIds(plan.explicit())
+                .withDeferredSync(plan.deferredSync())
+                .withExplicitIds(plan.explicitIds())
                 .withPassword(plan.password())));
-        witness.ledger(writer.ledger());
-        if (plan.deferred()) {
-            witness.follow(writer::lastAddConfirmed);
+        checker.ledger(writer.ledger());
+        if (plan.deferredSync()) {
+            checker.trackLac(writer::lastAddConfirmed);
         }
 
-        for (int i = 0; i < plan.neighbours(); i++) {
-            LedgerWriter beside = world.await(client.create(LedgerOptions.DEFAULT
+        for (int i = 0; i < plan.extraLedgers(); i++) {
+            LedgerWriter extraLedger = world.await(client.create(LedgerOptions.DEFAULT
                     .withReplication(plan.replication())
                     .withDigestType(plan.digest())
                     .withPassword(plan.password())));
-            neighbours.add(new NeighbourActor(writing, beside, plan.entries(), random.split("neighbour " + i)));
+            extraWriters.add(new ExtraLedgerWriter(writerNode, extraLedger, plan.entries(), random.split("neighbour " + i)));
         }
-        WritingActor actor = new WritingActor(writing, writer, plan, random.split("writer"), neighbours);
-        trouble(writing, writer, actor);
+        WritingActor actor = new WritingActor(writerNode, writer, plan, random.split("writer"), extraWriters);
+        runFaultPhase(writerNode, writer, actor);
         heal(writer);
-        check(actor, writing, writer);
+        check(actor, writerNode, writer);
     }
 
-    // ---- before
+    // ---- setup
 
     private void setUpBookies() {
         SimNode admin = world.node("admin");
@@ -92,15 +96,15 @@ final class LedgerStory {
         for (int i = 1; i <= plan.bookies(); i++) {
             SimNode node = world.node("b" + i);
             SimBookie bookie = onDisk
-                    ? new DiskBookie(node, plan, witness)
-                    : new CoreBookie(node, cluster, plan, plan.syncNanos().get(i - 1), witness);
+                    ? new DiskBookie(node, plan, checker)
+                    : new CoreBookie(node, cluster, plan, plan.syncNanos().get(i - 1), checker);
             bookies.add(bookie);
             bookie.start();
         }
         String available = ClientNode.CLUSTER.root() + "/available";
         for (int tries = 0; registered(available) < plan.bookies(); tries++) {
             if (tries == 1_000) {
-                throw new AssertionError("the bookies did not get registered: "
+                throw new AssertionError("the bookies did not register: "
                         + world.metadata().children(available));
             }
             world.runFor(Duration.ofMillis(10));
@@ -118,13 +122,13 @@ final class LedgerStory {
     }
 
     private ClientNode client(String name) {
-        return new ClientNode(world.node(name), plan.config(), plan, witness);
+        return new ClientNode(world.node(name), plan.config(), plan, checker);
     }
 
-    // ---- meanwhile
+    // ---- fault phase
 
-    private void trouble(ClientNode writing, LedgerWriter writer, WritingActor actor) {
-        Timetable timetable = new Timetable(world);
+    private void runFaultPhase(ClientNode writerNode, LedgerWriter writer, WritingActor actor) {
+        FaultScheduler scheduler = new FaultScheduler(world);
         long end = world.now() + plan.spanNanos() + plan.spanNanos() / 4;
         List<SimNode> clients = new ArrayList<>(List.of(world.node("writer"), world.node("reader")));
         TailingActor tail = new TailingActor(
@@ -137,33 +141,33 @@ final class LedgerStory {
                     random.magnitude(1_000_000, 10_000_000 + plan.spanNanos() / 4)));
             clients.add(world.node("r" + i));
         }
-        schedule(timetable);
-        LedgerTrouble trouble = new LedgerTrouble(
-                world, random.split("trouble"), timetable, bookies, clients, this::startOneTakeover, plan);
-        trouble.slowLinks();
-        witness.onMoment(trouble);
-        for (int i = 0; i < plan.troubles(); i++) {
-            timetable.in(random.between(0, plan.spanNanos()), trouble::strike);
+        schedule(scheduler);
+        LedgerFaults faults = new LedgerFaults(
+                world, random.split("trouble"), scheduler, bookies, clients, this::startOneTakeover, plan);
+        faults.slowLinks();
+        checker.setStepListener(faults);
+        for (int i = 0; i < plan.timedFaults(); i++) {
+            scheduler.schedule(random.between(0, plan.spanNanos()), faults::injectFault);
         }
         if (random.below(16) == 0) {
-            timetable.in(random.between(0, plan.spanNanos()), () -> {
-                if (writing.up()) {
-                    writing.loop().execute(writer::abandon);
+            scheduler.schedule(random.between(0, plan.spanNanos()), () -> {
+                if (writerNode.isRunning()) {
+                    writerNode.loop().execute(writer::abandon);
                 }
             });
         }
         LedgerPlan.drawFaults(random.split("faults"), world.faults());
-        writing.loop().execute(actor::start);
+        writerNode.loop().execute(actor::start);
         if (random.below(3) != 0) {
             tail.start();
         }
-        timetable.runUntil(end);
+        scheduler.runUntil(end);
         takeovers.forEach(TakeoverActor::stop);
         tail.stop();
     }
 
-    /** Takeovers begin at any time, soon, or close behind one another. */
-    private void schedule(Timetable timetable) {
+    /** Schedules each takeover at a random time, early in the run, or shortly after the previous takeover. */
+    private void schedule(FaultScheduler scheduler) {
         long at = random.between(0, plan.spanNanos());
         for (TakeoverActor takeover : takeovers) {
             at = switch (random.below(3)) {
@@ -171,7 +175,7 @@ final class LedgerStory {
                 case 1 -> random.magnitude(50_000, plan.spanNanos());
                 default -> at + random.magnitude(1_000, plan.spanNanos() / 4);
             };
-            timetable.in(at, takeover::startOnce);
+            scheduler.schedule(at, takeover::startOnce);
         }
     }
 
@@ -184,14 +188,17 @@ final class LedgerStory {
     }
 
     private void heal(LedgerWriter writer) {
-        witness.onMoment((moment, bookie, client) -> {});
-        bookies.forEach(SimBookie::repair);
+        checker.setStepListener((step, bookie, client) -> {});
+        bookies.forEach(SimBookie::clearFaults);
         world.heal();
         world.note("story", "healed", 0, 0);
     }
 
-    /** Starts processes again that have ended by themselves, if only now: a failed disk was noticed before everything healed. */
-    private void supervise() {
+    /**
+     * Restarts the bookies that have exited. A bookie may exit after the faults have ended, because of an earlier disk
+     * failure.
+     */
+    private void restartExitedBookies() {
         bookies.forEach(bookie -> {
             if (!bookie.node().alive()) {
                 bookie.node().restart();
@@ -199,70 +206,71 @@ final class LedgerStory {
         });
     }
 
-    // ---- after
+    // ---- final checks
 
-    private void check(WritingActor actor, ClientNode writing, LedgerWriter writer) {
-        ClientNode judging = new ClientNode(world.node("judge"), ClientConfig.DEFAULT, plan, witness);
-        TakeoverActor judge = new TakeoverActor(judging, writer.ledger(), options, 100_000_000L);
-        judge.start();
-        long until = world.now() + SEALED_WITHIN.toNanos();
-        while (judge.reader() == null && world.now() < until) {
-            supervise();
+    private void check(WritingActor actor, ClientNode writerNode, LedgerWriter writer) {
+        ClientNode verifierNode = new ClientNode(world.node("judge"), ClientConfig.DEFAULT, plan, checker);
+        TakeoverActor verifier = new TakeoverActor(verifierNode, writer.ledger(), options, 100_000_000L);
+        verifier.start();
+        long deadline = world.now() + CLOSE_TIMEOUT.toNanos();
+        while (verifier.reader() == null && world.now() < deadline) {
+            restartExitedBookies();
             world.runFor(Duration.ofMillis(100));
         }
-        if (judge.reader() == null) {
-            throw LedgerWitness.violation(
-                    "I16", "not sealed %s after everything had healed: %s", SEALED_WITHIN, judge.lastFailure());
+        if (verifier.reader() == null) {
+            throw LedgerChecker.violation(
+                    "I16", "the ledger is not closed %s after the faults ended: %s", CLOSE_TIMEOUT, verifier.lastFailure());
         }
-        LedgerMetadata end = Objects.requireNonNull(witness.closed());
-        judge.check(end);
+        LedgerMetadata end = Objects.requireNonNull(checker.closed());
+        verifier.check(end);
         takeovers.forEach(takeover -> takeover.check(end));
-        readBack(Objects.requireNonNull(judge.reader()), end);
+        readBack(Objects.requireNonNull(verifier.reader()), end);
         if (!onDisk) {
-            copies(end);
+            checkCopies(end);
         }
         if (plan.restartAtEnd() || onDisk) {
             bookies.forEach(SimBookie::crash);
             bookies.forEach(bookie -> bookie.node().restart());
-            world.runFor(Duration.ofSeconds(1)); // replay
-            readBack(Objects.requireNonNull(judge.reader()), end);
+            // Let the bookies replay their journals.
+            world.runFor(Duration.ofSeconds(1));
+            readBack(Objects.requireNonNull(verifier.reader()), end);
             if (onDisk) {
-                new CopyCount(world, witness, judging, layout(), plan).check(end);
+                new ReplicaChecker(world, checker, verifierNode, layout(), plan).check(end);
             } else {
-                copies(end);
+                checkCopies(end);
             }
         }
-        if (writing.alive()) {
+        if (writerNode.isFirstProcess()) {
             actor.appendAfterTheEnd();
         }
         world.runFor(Duration.ofSeconds(2));
         takeovers.forEach(takeover -> takeover.check(end));
         actor.check(end);
-        neighbours.forEach(neighbour -> check(neighbour, judging));
+        extraWriters.forEach(extraWriter -> check(extraWriter, verifierNode));
     }
 
-    /** What was acknowledged beside the watched ledger is there as well. */
-    private void check(NeighbourActor neighbour, ClientNode judging) {
-        neighbour.takeOver(judging, options);
-        long until = world.now() + SEALED_WITHIN.toNanos();
-        while (neighbour.reader() == null && world.now() < until) {
-            supervise();
+    /** Recovers an additional ledger, and checks that it has all acknowledged entries. */
+    private void check(ExtraLedgerWriter extraWriter, ClientNode verifierNode) {
+        extraWriter.takeOver(verifierNode, options);
+        long deadline = world.now() + CLOSE_TIMEOUT.toNanos();
+        while (extraWriter.reader() == null && world.now() < deadline) {
+            restartExitedBookies();
             world.runFor(Duration.ofMillis(100));
         }
-        LedgerReader reader = neighbour.reader();
+        LedgerReader reader = extraWriter.reader();
         if (reader == null) {
-            throw LedgerWitness.violation("I16", "a further ledger was not sealed %s after the end", SEALED_WITHIN);
+            throw LedgerChecker.violation("I16", "an additional ledger is not closed %s after the faults ended", CLOSE_TIMEOUT);
         }
         long lastEntry = reader.metadata().lastEntry();
-        neighbour.checkEnd(lastEntry);
+        extraWriter.checkEnd(lastEntry);
         for (long first = 0; first <= lastEntry; first += 16) {
             try (LedgerEntries entries = read(reader, first, Math.min(lastEntry, first + 15))) {
-                entries.forEach(neighbour::checkContent);
+                entries.forEach(extraWriter::checkContent);
             }
         }
     }
 
-    /** I1, I4: everything is there and is what the writer gave. */
+    /** Checks that the closed ledger has every entry, with the content that the writer appended (I1, I4). */
     private void readBack(LedgerReader reader, LedgerMetadata end) {
         for (long first = 0; first <= end.lastEntry(); first += 16) {
             long last = Math.min(end.lastEntry(), first + 15);
@@ -270,56 +278,59 @@ final class LedgerStory {
             long next = first;
             for (LedgerEntry entry : entries) {
                 if (entry.entryId() != next) {
-                    throw LedgerWitness.violation("I4", "entry %d was read as entry %d", next, entry.entryId());
+                    throw LedgerChecker.violation("I4", "entry %d was read as entry %d", next, entry.entryId());
                 }
-                witness.content(next, entry.bytes(), "the sealed ledger");
-                if (entry.length() != witness.length(next)) {
-                    throw LedgerWitness.violation(
-                            "I2", "entry %d has length %d instead of %d", next, entry.length(), witness.length(next));
+                checker.checkContent(next, entry.bytes(), "the closed ledger");
+                if (entry.length() != checker.length(next)) {
+                    throw LedgerChecker.violation(
+                            "I2", "entry %d has length %d instead of %d", next, entry.length(), checker.length(next));
                 }
                 next++;
             }
             entries.close();
             if (next != last + 1) {
-                throw LedgerWitness.violation("I4", "entries %d to %d ended at %d", first, last, next - 1);
+                throw LedgerChecker.violation("I4", "entries %d to %d ended at %d", first, last, next - 1);
             }
         }
     }
 
-    /** Reads, again and again while connections that broke in the chaos are made anew. */
+    /** Reads a range of entries, and retries while the connections that the faults broke are re-established. */
     private LedgerEntries read(LedgerReader reader, long first, long last) {
-        long until = world.now() + SEALED_WITHIN.toNanos();
+        long deadline = world.now() + CLOSE_TIMEOUT.toNanos();
         while (true) {
             try {
                 return world.await(reader.read(first, last));
             } catch (LedgerException.ReadFailed transientFailure) {
-                if (world.now() > until) {
+                if (world.now() > deadline) {
                     throw transientFailure;
                 }
-                supervise();
+                restartExitedBookies();
                 world.runFor(Duration.ofMillis(200));
             }
         }
     }
 
-    /** I2, I5: every copy on every bookie is what the writer gave, and there are enough of them. */
-    private void copies(LedgerMetadata end) {
+    /**
+     * Checks that every copy on every bookie has the content that the writer appended (I2), and that there are enough
+     * copies (I5).
+     */
+    private void checkCopies(LedgerMetadata end) {
         EntryDigest digest = EntryDigest.of(plan.digest(), plan.password());
         for (SimBookie bookie : bookies) {
             BookieId id = bookie.id();
             for (Map.Entry<Long, byte[]> copy :
-                    Objects.requireNonNull(bookie.bodies(witness.ledgerId())).entrySet()) {
+                    Objects.requireNonNull(bookie.bodies(checker.ledgerId())).entrySet()) {
                 long entryId = copy.getKey();
                 try (LedgerEntry entry =
-                        digest.unpack(witness.ledgerId(), entryId, Unpooled.copiedBuffer(copy.getValue()))) {
-                    witness.content(entryId, entry.bytes(), id.toString());
-                    if (entry.length() != witness.length(entryId)) {
-                        throw LedgerWitness.violation(
+                        digest.unpack(checker.ledgerId(), entryId, Unpooled.copiedBuffer(copy.getValue()))) {
+                    checker.checkContent(entryId, entry.bytes(), id.toString());
+                    if (entry.length() != checker.length(entryId)) {
+                        throw LedgerChecker.violation(
                                 "I2", "%s has entry %d with length %d", id, entryId, entry.length());
                     }
                 }
             }
         }
-        witness.replicated(end, "in the end");
+        checker.checkReplication(end, "at the end of the run");
     }
 }

@@ -28,62 +28,63 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One run: a ledger is written while bookies go, some of them for good, and machines that get stuck and lose their locks repair it. In the end every entry must be
- * on as many bookies as were promised, all of them there.
+ * One run of the repair scenario. A ledger is written while bookies crash, some of them permanently. The machines that
+ * repair the ledger are paused, crash and lose their locks. At the end, every entry must be on an ack quorum of live
+ * bookies.
  */
-final class RepairStory {
-    private static final Duration SEALED_WITHIN = Duration.ofSeconds(60);
-    private static final Duration REPAIRED_WITHIN = Duration.ofMinutes(30);
+final class RepairRun {
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration REPAIR_TIMEOUT = Duration.ofMinutes(30);
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private final SimWorld world;
     private final LedgerPlan plan;
     private final SimRandom random;
-    private final LedgerWitness witness;
+    private final LedgerChecker checker;
     private final List<CoreBookie> bookies = new ArrayList<>();
     private final List<RepairMachine> machines = new ArrayList<>();
     private final Set<BookieId> lost = new TreeSet<>();
     private final OpenOptions options;
 
-    RepairStory(SimWorld world, LedgerPlan plan) {
+    RepairRun(SimWorld world, LedgerPlan plan) {
         this.world = world;
         this.plan = plan;
         this.random = world.random("repair story");
-        this.witness = new LedgerWitness(world, ClientNode.CLUSTER.root(), false);
+        this.checker = new LedgerChecker(world, ClientNode.CLUSTER.root(), false);
         this.options = OpenOptions.DEFAULT.withPassword(plan.password());
-        witness.repaired();
+        checker.allowRepairs();
         world.plan(plan);
-        world.observe(witness);
+        world.observe(checker);
     }
 
-    void tell() {
+    void run() {
         SimNode admin = world.node("admin");
         ClusterLayout layout = world.await(
                 ClusterLayout.init(admin.metaStore(), ClientNode.CLUSTER, admin.entropy(), admin.loop("main")));
         for (int i = 1; i <= plan.replication().ensemble() + 2; i++) {
-            CoreBookie bookie = new CoreBookie(world.node("b" + i), layout, plan, 100_000, witness);
+            CoreBookie bookie = new CoreBookie(world.node("b" + i), layout, plan, 100_000, checker);
             bookies.add(bookie);
             bookie.start();
         }
         world.runFor(Duration.ofSeconds(1));
-        ClientNode writing = new ClientNode(world.node("writer"), plan.config(), plan, witness);
-        LedgerClient client = world.await(writing.open());
+        ClientNode writerNode = new ClientNode(world.node("writer"), plan.config(), plan, checker);
+        LedgerClient client = world.await(writerNode.open());
         LedgerWriter writer = world.await(client.create(LedgerOptions.DEFAULT
                 .withReplication(plan.replication())
                 .withDigestType(plan.digest())
                 .withPassword(plan.password())));
-        witness.ledger(writer.ledger());
+        checker.ledger(writer.ledger());
         startMachines();
 
-        WritingActor actor = new WritingActor(writing, writer, plan, random.split("writer"), List.of());
-        writing.loop().execute(actor::start);
-        trouble();
+        WritingActor actor = new WritingActor(writerNode, writer, plan, random.split("writer"), List.of());
+        writerNode.loop().execute(actor::start);
+        runFaultPhase();
         heal();
 
-        LedgerReader reader = sealed(writer);
-        untilRepaired(new RepairMarks(admin.metaStore(), layout), admin);
-        LedgerMetadata end = Objects.requireNonNull(witness.closed());
-        copies();
+        LedgerReader reader = recoverLedger(writer);
+        awaitRepair(new RepairMarks(admin.metaStore(), layout), admin);
+        LedgerMetadata end = Objects.requireNonNull(checker.closed());
+        checkCopies();
         readBack(reader, end);
         actor.check(end);
     }
@@ -93,27 +94,27 @@ final class RepairStory {
         for (int i = 1; i <= random.between(1, 3); i++) {
             RepairConfig config =
                     new RepairConfig(true, lostAfter, DataSize.bytes(random.magnitude(1_000, 1 << 30)), false);
-            RepairMachine machine = new RepairMachine(world.node("m" + i), config, witness);
+            RepairMachine machine = new RepairMachine(world.node("m" + i), config, checker);
             machines.add(machine);
             machine.start();
         }
     }
 
-    // ---- meanwhile
+    // ---- fault phase
 
-    private void trouble() {
-        Timetable timetable = new Timetable(world);
+    private void runFaultPhase() {
+        FaultScheduler scheduler = new FaultScheduler(world);
         long span = random.magnitude(SECOND, 200 * SECOND);
         for (int i = 0; i < random.between(1, 8); i++) {
-            timetable.in(random.between(0, span), () -> strike(timetable));
+            scheduler.schedule(random.between(0, span), () -> injectFault(scheduler));
         }
         if (random.flip()) {
             LedgerPlan.drawFaults(random.split("faults"), world.faults());
         }
-        timetable.runUntil(world.now() + span + 30 * SECOND);
+        scheduler.runUntil(world.now() + span + 30 * SECOND);
     }
 
-    private void strike(Timetable timetable) {
+    private void injectFault(FaultScheduler scheduler) {
         CoreBookie bookie = bookies.get(random.below(bookies.size()));
         SimNode machine = machines.get(random.below(machines.size())).node();
         long time = random.magnitude(SECOND / 10, 60 * SECOND);
@@ -124,30 +125,34 @@ final class RepairStory {
         world.note("trouble", "repair", kind, 0);
         switch (kind) {
             case 0, 1, 2 -> lose(bookie);
-            case 3, 4 -> away(bookie.node(), timetable, time);
+            case 3, 4 -> crashAndRestart(bookie.node(), scheduler, time);
             case 5 -> machine.pause(Duration.ofNanos(time));
-            case 6 -> away(machine, timetable, time);
+            case 6 -> crashAndRestart(machine, scheduler, time);
             case 7 -> world.metadata().expireSession(machine.name());
             case 8 -> world.metadata().loseNextReply(random.flip());
             default -> world.node("writer").crash();
         }
     }
 
-    /** For good: fewer than Qa bookies may go so, that much the protocol promises to survive. */
+    /**
+     * Removes a bookie permanently. Fewer bookies than the ack quorum are removed in one run, because the protocol
+     * tolerates no more.
+     */
     private void lose(CoreBookie bookie) {
         if (lost.size() < plan.replication().ackQuorum() - 1 && lost.add(bookie.id())) {
-            bookie.node().program(life -> {}); // whoever has its name and address then knows nothing of ledgers
+            // If the node restarts, no bookie runs at its address.
+            bookie.node().program(restarted -> {});
             if (bookie.node().alive()) {
                 bookie.crash();
             }
         }
     }
 
-    private static void away(SimNode node, Timetable timetable, long nanos) {
+    private static void crashAndRestart(SimNode node, FaultScheduler scheduler, long nanos) {
         if (node.alive()) {
             node.crash();
         }
-        timetable.in(nanos, () -> {
+        scheduler.schedule(nanos, () -> {
             if (!node.alive()) {
                 node.restart();
             }
@@ -159,80 +164,80 @@ final class RepairStory {
         world.note("story", "healed", 0, 0);
     }
 
-    // ---- after
+    // ---- final checks
 
-    private LedgerReader sealed(LedgerWriter writer) {
-        ClientNode judging = new ClientNode(world.node("judge"), ClientConfig.DEFAULT, plan, witness);
-        TakeoverActor judge = new TakeoverActor(judging, writer.ledger(), options, SECOND / 10);
-        judge.start();
-        world.runUntil(() -> judge.reader() != null, SEALED_WITHIN);
-        LedgerReader reader = judge.reader();
+    private LedgerReader recoverLedger(LedgerWriter writer) {
+        ClientNode verifierNode = new ClientNode(world.node("judge"), ClientConfig.DEFAULT, plan, checker);
+        TakeoverActor verifier = new TakeoverActor(verifierNode, writer.ledger(), options, SECOND / 10);
+        verifier.start();
+        world.runUntil(() -> verifier.reader() != null, CLOSE_TIMEOUT);
+        LedgerReader reader = verifier.reader();
         if (reader == null) {
-            throw LedgerWitness.violation(
-                    "I16", "not sealed %s after everything had healed: %s", SEALED_WITHIN, judge.lastFailure());
+            throw LedgerChecker.violation(
+                    "I16", "the ledger is not closed %s after the faults ended: %s", CLOSE_TIMEOUT, verifier.lastFailure());
         }
         return reader;
     }
 
-    private void untilRepaired(RepairMarks marks, SimNode looker) {
-        long until = world.now() + REPAIRED_WITHIN.toNanos();
-        while (namesLost() || !world.await(marks.list(looker.loop("main"))).isEmpty()) {
-            if (world.now() > until) {
-                throw LedgerWitness.violation(
+    private void awaitRepair(RepairMarks marks, SimNode observer) {
+        long deadline = world.now() + REPAIR_TIMEOUT.toNanos();
+        while (listsLostBookie() || !world.await(marks.list(observer.loop("main"))).isEmpty()) {
+            if (world.now() > deadline) {
+                throw LedgerChecker.violation(
                         "I16",
-                        "not repaired %s after everything had healed: %s are gone, the record names %s",
-                        REPAIRED_WITHIN,
+                        "the ledger is not repaired %s after the faults ended: %s are lost, and the fragments are %s",
+                        REPAIR_TIMEOUT,
                         lost,
-                        witness.record().fragments());
+                        checker.metadata().fragments());
             }
             world.runFor(Duration.ofSeconds(5));
         }
     }
 
-    private boolean namesLost() {
+    private boolean listsLostBookie() {
         return plan.replication().ackQuorum() > 1
-                && witness.record().fragments().stream()
+                && checker.metadata().fragments().stream()
                         .anyMatch(fragment -> fragment.bookies().stream().anyMatch(lost::contains));
     }
 
-    /** I5, I17: each entry is on an ack quorum of the bookies that the record names, all of which are there. */
-    private void copies() {
-        LedgerMetadata now = witness.record();
+    /** Checks that each entry is durable on an ack quorum of the live bookies in its write set (I5, I17). */
+    private void checkCopies() {
+        LedgerMetadata now = checker.metadata();
         Replication replication = now.replication();
         for (long id = 0; id <= now.lastEntry(); id++) {
             int found = 0;
             for (int i = 0; i < replication.writeQuorum(); i++) {
                 BookieId bookie = now.fragmentOf(id).bookies().get(replication.slot(id, i));
-                if (!lost.contains(bookie) && witness.bookie(bookie).durable(witness.ledgerId(), id)) {
+                if (!lost.contains(bookie) && checker.bookie(bookie).durable(checker.ledgerId(), id)) {
                     found++;
                 }
             }
             if (found < replication.ackQuorum()) {
-                throw LedgerWitness.violation(
+                throw LedgerChecker.violation(
                         "I17", "entry %d is on %d bookies after the repair, fragments %s", id, found, now.fragments());
             }
         }
     }
 
-    /** I1, I4. */
+    /** Checks that every entry can be read and has the content that the writer appended (I1, I4). */
     private void readBack(LedgerReader reader, LedgerMetadata end) {
         for (long id = 0; id <= end.lastEntry(); id++) {
             try (LedgerEntries entries = read(reader, id)) {
                 for (LedgerEntry entry : entries) {
-                    witness.content(id, entry.bytes(), "the repaired ledger");
+                    checker.checkContent(id, entry.bytes(), "the repaired ledger");
                 }
             }
         }
     }
 
-    /** Reads, again while connections that broke are made anew. */
+    /** Reads an entry, and retries while broken connections are re-established. */
     private LedgerEntries read(LedgerReader reader, long id) {
-        long until = world.now() + SEALED_WITHIN.toNanos();
+        long deadline = world.now() + CLOSE_TIMEOUT.toNanos();
         while (true) {
             try {
                 return world.await(reader.read(id, id));
             } catch (LedgerException.ReadFailed transientFailure) {
-                if (world.now() > until) {
+                if (world.now() > deadline) {
                     throw transientFailure;
                 }
                 world.runFor(Duration.ofMillis(200));

@@ -1,5 +1,6 @@
 package io.daybook.sim.stream;
 
+import java.util.Objects;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.error.BrokenInvariantException;
 import io.daybook.base.exec.Futures;
@@ -36,13 +37,15 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run: processes that take a stream from each other and append, numbered or not, others that follow it or truncate it, a janitor that deletes what nobody needs. They are killed,
- * paused and cut off, ledgers break. Then everything heals, and {@link StreamHistory} is asked.
+ * One run of the stream scenario. Several processes take the stream over from each other and append, with and without
+ * producer sequences. Another process tails and truncates the stream, and a janitor deletes unused ledgers. Meanwhile
+ * the owners are killed, paused and partitioned, and ledger writers fail. Then the faults end, and
+ * {@link StreamHistory} checks the results.
  */
-final class StreamStory {
+final class StreamRun {
     private static final int STEPS = 70;
-    private static final Duration LONG_SLEEP = Duration.ofSeconds(40);
-    private static final Duration HEALED = Duration.ofMinutes(5);
+    private static final Duration LONG_PAUSE = Duration.ofSeconds(40);
+    private static final Duration SETTLE_TIMEOUT = Duration.ofMinutes(5);
     private static final List<String> OWNERS = List.of("a", "b", "c");
 
     private final SimWorld sim;
@@ -51,52 +54,55 @@ final class StreamStory {
     private final StreamHistory history = new StreamHistory();
     private final Map<String, Namespace> namespaces = new TreeMap<>();
     private final Map<String, StreamWriter> writers = new TreeMap<>();
-    private final Map<String, List<CompletableFuture<?>>> openings = new TreeMap<>(); // and other calls, by process
+    // The calls that must complete before the final checks, by process.
+    private final Map<String, List<CompletableFuture<?>>> pendingCalls = new TreeMap<>();
     private final List<Producer> producers = List.of(new Producer("p"), new Producer("q"));
-    private final List<Doubt> doubts = new ArrayList<>();
+    private final List<UnresolvedAppend> unresolved = new ArrayList<>();
     private final List<Follower> followers = new ArrayList<>();
     private int counter;
     private long fence;
-    private boolean over;
+    private boolean finishing;
 
-    StreamStory(SimWorld sim) {
+    StreamRun(SimWorld sim) {
         this.sim = sim;
         this.world = new StreamWorld(sim);
         this.random = sim.random("story");
-        // short, so that ledgers are deleted while somebody may still hope to write to them
+        // Use short delays, so that ledgers are deleted while a former owner may still try to write to them.
         world.config = world.config.withWriter(WriterConfig.DEFAULT
                 .withReadGrace(Duration.ofSeconds(1))
                 .withFencedDeleteDelay(Duration.ofSeconds(12)));
-        if (random.flip()) { // so that old segments go to pages
+        if (random.flip()) {
+            // A low limit moves old segments to metadata pages.
             world.config = world.config.withRecordSegmentsMax(4);
         }
     }
 
-    /** An append whose writer could not tell what became of it. */
-    private record Doubt(Append append, AppendAttempt attempt) {}
+    /** An append whose outcome is unknown to its writer. */
+    private record UnresolvedAppend(Append append, AppendAttempt attempt) {}
 
-    /** Hands in the next append only when the one before is known to be in, and the same again until then. */
+    /** An idempotent producer. It retries each append until it is acknowledged, and only then sends the next one. */
     private static final class Producer {
         private final String name;
         private long sequence;
         private @Nullable Append current;
-        private boolean underWay;
-        private String through = ""; // process
+        private boolean inFlight;
+        // The process that has the append in flight.
+        private String currentProcess = "";
 
         Producer(String name) {
             this.name = name;
         }
 
-        /** Nobody will answer what was handed to {@code process}. */
+        /** Abandons the append in flight if it was sent through {@code process}, which has been killed. */
         void lost(String process) {
-            if (underWay && current != null && through.equals(process)) {
-                underWay = false;
+            if (inFlight && current != null && currentProcess.equals(process)) {
+                inFlight = false;
                 current.abandoned();
             }
         }
     }
 
-    void tell() {
+    void run() {
         Namespace reading = world.process("reader");
         namespaces.put("reader", reading);
         world.await(reading.create(
@@ -113,9 +119,9 @@ final class StreamStory {
         if (window.below(4) == 0) {
             world.ledgers.windowBytes(window.magnitude(100, 100_000));
         }
-        faults();
+        enableRandomFaults();
         for (int step = 0; step < STEPS; step++) {
-            act(OWNERS.get(random.below(OWNERS.size())));
+            randomStep(OWNERS.get(random.below(OWNERS.size())));
             boolean quiet = random.below(12) == 0;
             sim.runFor(Duration.ofNanos(random.magnitude(10_000, quiet ? 20_000_000_000L : 400_000_000)));
         }
@@ -125,57 +131,63 @@ final class StreamStory {
         finish();
     }
 
-    private void faults() {
-        SimFaults faults = sim.faults();
+    private void enableRandomFaults() {
+        SimFaults enableRandomFaults = sim.faults();
         if (random.flip()) {
-            faults.metaLostReply = (int) random.magnitude(1_000, 200_000);
-            faults.metaUnavailable = (int) random.magnitude(1_000, 100_000);
-            faults.metaStaleRead = (int) random.magnitude(1_000, 500_000);
-            faults.metaLateWatch = (int) random.magnitude(1_000, 200_000);
+            enableRandomFaults.metaLostReply = (int) random.magnitude(1_000, 200_000);
+            enableRandomFaults.metaUnavailable = (int) random.magnitude(1_000, 100_000);
+            enableRandomFaults.metaStaleRead = (int) random.magnitude(1_000, 500_000);
+            enableRandomFaults.metaLateWatch = (int) random.magnitude(1_000, 200_000);
         }
         if (random.flip()) {
             world.ledgers.appendFailurePerMille(random.below(40));
         }
     }
 
-    private void act(String process) {
+    private void randomStep(String process) {
         StreamWriter writer = writers.get(process);
-        int what = random.below(34);
-        if (what < 4 || writer == null) {
+        int choice = random.below(34);
+        if (choice < 4 || writer == null) {
             open(process);
             return;
         }
         SimNode node = sim.node(process);
-        switch (what) {
+        switch (choice) {
             case 4 -> {
                 node.kill();
                 writers.remove(process);
                 namespaces.remove(process);
                 producers.forEach(producer -> producer.lost(process));
-                openings.remove(process);
+                pendingCalls.remove(process);
             }
-            case 5 -> sleep(process, writer);
+            case 5 -> pauseOwner(process, writer);
             case 6 -> sim.metadata().expireSession(process);
             case 7 -> world.ledgers.failCreates(random.below(3));
             case 8 -> world.ledgers.breakHandles(random.flip());
-            case 9 -> writers.remove(process).close();
+            case 9 -> {
+                writers.remove(process);
+                writer.close();
+            }
             case 10 -> writer.roll();
             case 11 -> writer.abort();
             case 12 -> barrier(writer);
             case 13 -> writer.fence(++fence);
             case 14 -> truncate();
-            case 15 -> followers.add(new Follower(namespaces.get("reader"), -1));
+            case 15 -> followers.add(new Follower(readerNamespace(), -1));
             case 16 -> outage();
             case 17, 18, 19, 20, 21 -> produce(producers.get(random.below(producers.size())), process, writer);
             default -> appendSome(writer);
         }
     }
 
-    /** An owner sleeps while others go on; sometimes with something to say, and until its ledger is gone. */
-    private void sleep(String process, StreamWriter writer) {
+    /**
+     * Pauses an owner while the others continue. Sometimes the owner has appends queued, and stays paused until its
+     * ledger has been deleted.
+     */
+    private void pauseOwner(String process, StreamWriter writer) {
         boolean untilItsLedgerIsGone = random.below(8) == 0;
         Duration time =
-                untilItsLedgerIsGone ? LONG_SLEEP : Duration.ofNanos(random.magnitude(1_000_000, 10_000_000_000L));
+                untilItsLedgerIsGone ? LONG_PAUSE : Duration.ofNanos(random.magnitude(1_000_000, 10_000_000_000L));
         sim.node(process).pause(time);
         String next = OWNERS.get((OWNERS.indexOf(process) + 1) % OWNERS.size());
         if (untilItsLedgerIsGone) {
@@ -184,7 +196,8 @@ final class StreamStory {
             StreamWriter successor = writers.get(next);
             if (successor != null) {
                 appendSome(successor);
-                successor.roll(); // so that the sleeper's segment is not the last that ended
+                // Roll, because truncation keeps the last completed segment, which must not be the paused owner's.
+                successor.roll();
                 appendSome(successor);
                 sim.runFor(Duration.ofSeconds(1));
             }
@@ -192,11 +205,16 @@ final class StreamStory {
             appendSome(writer);
             boolean cutOff = random.flip();
             if (cutOff) {
-                sim.network().cut(process, SimWorld.METADATA); // so that it cannot ask when it wakes up
+                // The owner then cannot read the metadata when it resumes.
+                sim.network().cut(process, SimWorld.METADATA);
             }
-            sim.runFor(LONG_SLEEP);
+            sim.runFor(LONG_PAUSE);
             sim.network().heal(process, SimWorld.METADATA);
         }
+    }
+
+    private Namespace readerNamespace() {
+        return Objects.requireNonNull(namespaces.get("reader"));
     }
 
     private void outage() {
@@ -206,8 +224,8 @@ final class StreamStory {
                 () -> sim.metadata().outage(false));
     }
 
-    private void called(String process, CompletableFuture<?> call) {
-        openings.computeIfAbsent(process, none -> new ArrayList<>()).add(call);
+    private void trackCall(String process, CompletableFuture<?> call) {
+        pendingCalls.computeIfAbsent(process, none -> new ArrayList<>()).add(call);
     }
 
     private void open(String process) {
@@ -216,7 +234,7 @@ final class StreamStory {
             if (!sim.node(process).alive()) {
                 sim.node(process).restart();
             }
-            called(process, world.open(process).thenAccept(opened -> {
+            trackCall(process, world.open(process).thenAccept(opened -> {
                 namespaces.put(process, opened);
                 open(process, opened);
             }));
@@ -230,7 +248,7 @@ final class StreamStory {
                 random.below(4) == 0 ? WriterOptions.waiting(Duration.ofSeconds(20)) : WriterOptions.takingOver();
         CompletableFuture<StreamWriter> opening = namespace.openWriter("s", options);
         opening.whenComplete((writer, failure) -> failOnBug(failure));
-        called(process, opening.thenAccept(writer -> {
+        trackCall(process, opening.thenAccept(writer -> {
             writer.closed().whenComplete((closed, failure) -> failOnBug(failure));
             StreamWriter before = writers.put(process, writer);
             if (before != null) {
@@ -240,7 +258,10 @@ final class StreamStory {
         }));
     }
 
-    /** A bug ends only its writer and never reaches the loop, where the simulator would see it. */
+    /**
+     * Fails the run on an internal error. Such an error only closes the affected writer, so the simulator would not
+     * notice it otherwise.
+     */
     private void failOnBug(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (String.valueOf(cause.getMessage()).contains("internal error")
@@ -282,14 +303,14 @@ final class StreamStory {
                         append.failed(known.outcome() == Outcome.NOT_APPLIED);
                         AppendAttempt attempt = known.attempt();
                         if (attempt != null && options.producer() == null) {
-                            doubts.add(new Doubt(append, attempt));
+                            unresolved.add(new UnresolvedAppend(append, attempt));
                         }
                     }
                 });
     }
 
     private void produce(Producer producer, String process, StreamWriter writer) {
-        if (producer.underWay) {
+        if (producer.inFlight) {
             return;
         }
         Append append = producer.current;
@@ -297,11 +318,11 @@ final class StreamStory {
             append = history.append(payloads(), sim.now(), producer.name, producer.sequence);
             producer.current = append;
         }
-        producer.underWay = true;
-        producer.through = process;
+        producer.inFlight = true;
+        producer.currentProcess = process;
         ProducerSequence number = new ProducerSequence(ProducerSequence.idOf(producer.name), 0, producer.sequence);
         send(writer, append, AppendOptions.DEFAULT.withProducer(number)).whenComplete((result, failure) -> {
-            producer.underWay = false;
+            producer.inFlight = false;
             if (result != null) {
                 producer.sequence++;
                 producer.current = null;
@@ -313,12 +334,12 @@ final class StreamStory {
     }
 
     private void resolve(StreamWriter writer) {
-        for (Doubt doubt : List.copyOf(doubts)) {
-            if (doubt.attempt().epoch() < writer.epoch()) {
-                writer.resolve(doubt.attempt()).whenComplete((found, failure) -> {
-                    if (failure == null && doubts.remove(doubt)) {
-                        doubt.append()
-                                .resolved(found.isPresent(), doubt.attempt().firstOffset());
+        for (UnresolvedAppend unresolvedAppend : List.copyOf(unresolved)) {
+            if (unresolvedAppend.attempt().epoch() < writer.epoch()) {
+                writer.resolve(unresolvedAppend.attempt()).whenComplete((found, failure) -> {
+                    if (failure == null && unresolved.remove(unresolvedAppend)) {
+                        unresolvedAppend.append()
+                                .resolved(found.isPresent(), unresolvedAppend.attempt().firstOffset());
                     }
                 });
             }
@@ -333,11 +354,11 @@ final class StreamStory {
     }
 
     private void truncate() {
-        if (over) {
+        if (finishing) {
             return;
         }
-        Namespace namespace = namespaces.get("reader");
-        called("reader", namespace.describe("s").thenCompose(info -> {
+        Namespace namespace = readerNamespace();
+        trackCall("reader", namespace.describe("s").thenCompose(info -> {
             long before = random.flip() ? info.tail() : random.between(info.head(), info.tail());
             return namespace.truncate("s", StartPosition.offset(before));
         }));
@@ -345,15 +366,15 @@ final class StreamStory {
 
     // ---- readers
 
-    /** Reads on and on, in a process that is not killed. */
+    /** A reader that tails the stream, in a process that is never killed. */
     private final class Follower {
         private @Nullable Reading reading;
         private @Nullable StreamReader reader;
 
-        /** From the oldest record, or from the tail if {@code from} is −1. */
+        /** Starts reading at the oldest record, or at the tail if {@code from} is -1. */
         Follower(Namespace namespace, long from) {
             ReaderOptions options = ReaderOptions.skipping(Gap.Reason.TRUNCATED);
-            called(
+            trackCall(
                     "reader",
                     namespace
                             .openReader("s", from < 0 ? StartPosition.tail() : StartPosition.head(), options)
@@ -381,18 +402,18 @@ final class StreamStory {
         }
     }
 
-    // ---- the end
+    // ---- final checks
 
     private void finish() {
-        over = true;
+        finishing = true;
         sim.runUntil(
-                () -> openings.values().stream().flatMap(List::stream).allMatch(CompletableFuture::isDone), HEALED);
-        Namespace judge = world.process("judge");
-        StreamWriter writer = world.await(judge.openWriter("s", WriterOptions.takingOver()));
+                () -> pendingCalls.values().stream().flatMap(List::stream).allMatch(CompletableFuture::isDone), SETTLE_TIMEOUT);
+        Namespace verifier = world.process("judge");
+        StreamWriter writer = world.await(verifier.openWriter("s", WriterOptions.takingOver()));
         resolve(writer);
         for (Producer producer : producers) {
-            if (!sim.runUntil(() -> !producer.underWay, HEALED)) {
-                StreamHistory.require(false, "SI41", "an append of %s was never answered", producer.name);
+            if (!sim.runUntil(() -> !producer.inFlight, SETTLE_TIMEOUT)) {
+                StreamHistory.require(false, "SI41", "an append of %s never got a response", producer.name);
             }
             if (producer.current != null) {
                 produce(producer, "judge", writer);
@@ -403,16 +424,16 @@ final class StreamStory {
         world.await(writer.close());
         for (Follower follower : followers) {
             StreamReader reader = follower.reader;
-            boolean there = reader == null || sim.runUntil(() -> reader.offset() >= end, HEALED);
+            boolean caughtUp = reader == null || sim.runUntil(() -> reader.offset() >= end, SETTLE_TIMEOUT);
             StreamHistory.require(
-                    there,
+                    caughtUp,
                     "SI35",
                     "a reader is at %s and the stream ends at %d",
                     reader == null ? "" : reader.offset(),
                     end);
         }
-        history.head(world.await(judge.describe("s")).head());
-        List<ReadRecord> truth = world.readAll(judge, "s");
-        history.check(truth);
+        history.head(world.await(verifier.describe("s")).head());
+        List<ReadRecord> finalRecords = world.readAll(verifier, "s");
+        history.check(finalRecords);
     }
 }

@@ -39,13 +39,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run: clients number their appends and send each, to whichever proxy they are told or guess, until it is answered; others follow the stream. Proxies are killed, paused, cut off and ended, ledgers break. Then
- * everything heals, and {@link StreamHistory} is asked.
+ * One run of the proxy scenario. Idempotent producers send each append to a random proxy, follow redirects, and retry
+ * until it is acknowledged. Readers tail the stream. Meanwhile proxies are killed, paused, drained and closed, and
+ * ledger writers fail. Then the faults end, and {@link StreamHistory} checks the results.
  */
-final class ProxyStory {
+final class ProxyRun {
     private static final int STEPS = 16;
-    private static final Duration HEALED = Duration.ofMinutes(5);
-    private static final Duration PAUSE = Duration.ofMillis(100);
+    private static final Duration SETTLE_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration RETRY_BACKOFF = Duration.ofMillis(100);
     private static final List<String> PROXIES = List.of("http://p0", "http://p1", "http://p2");
 
     private final SimWorld sim;
@@ -53,20 +54,21 @@ final class ProxyStory {
     private final SimRandom random;
     private final StreamHistory history = new StreamHistory();
     private final TreeMap<String, OwnedStreams> proxies = new TreeMap<>();
-    private final TreeMap<String, Long> killed = new TreeMap<>(); // how often
+    // How often each proxy has been killed.
+    private final TreeMap<String, Long> killed = new TreeMap<>();
     private final List<Client> clients = new ArrayList<>();
     private final List<StreamReader> followers = new ArrayList<>();
     private @Nullable SessionClient sessions;
     private int counter;
-    private boolean over;
+    private boolean finishing;
 
-    ProxyStory(SimWorld sim) {
+    ProxyRun(SimWorld sim) {
         this.sim = sim;
         this.world = new StreamWorld(sim);
         this.random = sim.random("story");
     }
 
-    void tell() {
+    void run() {
         Namespace reading = world.process("reader");
         world.await(reading.create(
                 "s",
@@ -76,7 +78,7 @@ final class ProxyStory {
         if (random.flip()) {
             world.ledgers.forgetFences();
         }
-        faults();
+        enableRandomFaults();
         PROXIES.forEach(this::start);
         for (String name : List.of("p", "q", "r")) {
             Client client = new Client(name);
@@ -95,7 +97,7 @@ final class ProxyStory {
             sessions.begin();
         }
         for (int step = 0; step < STEPS; step++) {
-            act(PROXIES.get(random.below(PROXIES.size())));
+            injectFault(PROXIES.get(random.below(PROXIES.size())));
             if (random.below(10) == 0) {
                 follow(tails);
             }
@@ -107,12 +109,12 @@ final class ProxyStory {
         finish();
     }
 
-    private void faults() {
-        SimFaults faults = sim.faults();
+    private void enableRandomFaults() {
+        SimFaults enableRandomFaults = sim.faults();
         if (random.flip()) {
-            faults.metaLostReply = (int) random.magnitude(1_000, 100_000);
-            faults.metaUnavailable = (int) random.magnitude(1_000, 100_000);
-            faults.metaStaleRead = (int) random.magnitude(1_000, 500_000);
+            enableRandomFaults.metaLostReply = (int) random.magnitude(1_000, 100_000);
+            enableRandomFaults.metaUnavailable = (int) random.magnitude(1_000, 100_000);
+            enableRandomFaults.metaStaleRead = (int) random.magnitude(1_000, 500_000);
         }
         if (random.flip()) {
             world.ledgers.appendFailurePerMille(random.below(40));
@@ -132,17 +134,18 @@ final class ProxyStory {
                             idle, random.flip() ? 0 : 5_000, random.flip() ? 0 : 10_000, random.flip() ? 0 : 4_000);
                     OwnedStreams other =
                             proxies.put(proxy, new OwnedStreams(namespace, limits, proxy, links(proxy), loop));
-                    if (other != null) { // two were starting
+                    if (other != null) {
+                        // Two instances of this proxy were starting concurrently.
                         other.close();
                     }
                 }));
     }
 
-    private void act(String proxy) {
+    private void injectFault(String proxy) {
         switch (random.below(12)) {
             case 0 -> {
                 sim.node(proxy).kill();
-                lose(proxy);
+                onProxyKilled(proxy);
                 start(proxy);
             }
             case 1 -> {
@@ -162,70 +165,74 @@ final class ProxyStory {
                 }
             }
             case 6 ->
-                with(proxy, ending -> {
+                ifRunning(proxy, ending -> {
                     ending.transfers().drain();
                     sim.later(
                             random.magnitude(1_000_000, 5_000_000_000L),
-                            () -> with(proxy, drained -> drained.transfers().resume()));
+                            () -> ifRunning(proxy, drained -> drained.transfers().resume()));
                 });
-            case 7 -> with(proxy, taking -> taking.transfers().fetch("s"));
+            case 7 -> ifRunning(proxy, taking -> taking.transfers().fetch("s"));
             case 8 ->
-                with(
+                ifRunning(
                         proxy,
                         ending -> ending.transfers()
                                 .drain()
                                 .thenRun(
-                                        () -> { // as a proxy that is told to end
+                                        () -> {
+                                            // Close the proxy after the drain, as a graceful shutdown does.
                                             if (proxies.remove(proxy, ending)) {
                                                 ending.close();
                                                 start(proxy);
                                             }
                                         }));
             default -> {
-                // the clients go on
+                // No fault in this step.
             }
         }
     }
 
     private OtherProxies links(String caller) {
-        long life = kills(caller);
-        return new SimProxyLinks(sim, random, caller, proxies::get, () -> life == kills(caller));
+        long killsAtStart = kills(caller);
+        return new SimProxyLinks(sim, random, caller, proxies::get, () -> killsAtStart == kills(caller));
     }
 
     private long kills(String proxy) {
         return killed.getOrDefault(proxy, 0L);
     }
 
-    private void with(String proxy, Consumer<OwnedStreams> step) {
+    private void ifRunning(String proxy, Consumer<OwnedStreams> step) {
         OwnedStreams running = proxies.get(proxy);
         if (running != null) {
             step.accept(running);
         }
     }
 
-    /** Nobody will answer what was handed to {@code proxy}. */
-    private void lose(String proxy) {
+    /** Notifies the clients that their requests to a killed proxy will get no response. */
+    private void onProxyKilled(String proxy) {
         killed.merge(proxy, 1L, Long::sum);
         proxies.remove(proxy);
         clients.forEach(client -> client.lost(proxy));
     }
 
-    /** Appends one request after the other. */
+    /** An idempotent producer with one request in flight at a time. */
     private final class Client {
         private final String name;
         private long sequence;
         private @Nullable Append current;
-        private @Nullable String asked; // the proxy that has the request
+        // The proxy that has the request in flight.
+        private @Nullable String currentProxy;
         private int attempt;
-        private @Nullable Throwable refusal; // of the last attempt
-        private int turn; // of those that were planned only the last counts
+        // The failure of the last attempt.
+        private @Nullable Throwable lastFailure;
+        // Identifies the latest scheduled send; earlier ones are ignored.
+        private int timerGeneration;
 
         Client(String name) {
             this.name = name;
         }
 
         void next() {
-            if (over && current == null) {
+            if (finishing && current == null) {
                 return;
             }
             Append append = current;
@@ -240,27 +247,31 @@ final class ProxyStory {
             send(append, PROXIES.get(random.below(PROXIES.size())), 3);
         }
 
-        /** @param hops how often the request may still be sent on */
+        /**
+         * Sends an append to a proxy.
+         *
+         * @param hops how many more redirects the request may follow
+         */
         private void send(Append append, String proxy, int hops) {
             OwnedStreams owned = proxies.get(proxy);
             if (owned == null) {
-                again();
+                retry();
                 return;
             }
-            asked = proxy;
-            int mine = ++attempt;
+            currentProxy = proxy;
+            int generation = ++attempt;
             append.sent();
             ProducerSequence number = new ProducerSequence(ProducerSequence.idOf(name), 0, sequence);
-            CompletableFuture<AppendResult> answer = owned.append(
+            CompletableFuture<AppendResult> response = owned.append(
                     new Target("s", 0, random.below(4) == 0 ? PROXIES.get(random.below(PROXIES.size())) : "")
                             .withCaller(name),
                     append.payloads().stream().map(LogRecord::of).toList(),
                     AppendOptions.DEFAULT.withProducer(number));
-            answer.whenComplete((result, failure) -> {
-                if (mine != attempt) {
-                    StreamHistory.require(false, "SI41", "%s was answered twice", name);
+            response.whenComplete((result, failure) -> {
+                if (generation != attempt) {
+                    StreamHistory.require(false, "SI41", "%s got two responses", name);
                 }
-                asked = null;
+                currentProxy = null;
                 if (result != null) {
                     append.acknowledged(sim.now(), result.firstOffset(), 0);
                     sequence++;
@@ -269,7 +280,7 @@ final class ProxyStory {
                     return;
                 }
                 Throwable cause = Futures.cause(failure);
-                refusal = cause;
+                lastFailure = cause;
                 append.failed(cause instanceof StreamException known && known.outcome() == Outcome.NOT_APPLIED);
                 if (cause instanceof StreamException.SequenceGap || cause instanceof StreamException.UnknownProducer) {
                     StreamHistory.require(false, "SI8", "the stream forgot producer %s: %s", name, cause);
@@ -278,19 +289,19 @@ final class ProxyStory {
                 if (owner != null && hops > 0 && !owner.address().equals(proxy)) {
                     send(append, owner.address(), hops - 1);
                 } else {
-                    again();
+                    retry();
                 }
             });
         }
 
-        private void again() {
-            later(PAUSE.toNanos());
+        private void retry() {
+            later(RETRY_BACKOFF.toNanos());
         }
 
         private void later(long nanos) {
-            int mine = ++turn;
+            int generation = ++timerGeneration;
             sim.later(nanos, () -> {
-                if (mine == turn) {
+                if (generation == timerGeneration) {
                     next();
                 }
             });
@@ -298,15 +309,15 @@ final class ProxyStory {
 
         @Override
         public String toString() {
-            return "%s (attempt %d, asked %s, refused with %s)".formatted(name, attempt, asked, refusal);
+            return "%s (attempt %d, sent to %s, last failure %s)".formatted(name, attempt, currentProxy, lastFailure);
         }
 
         void lost(String proxy) {
-            if (proxy.equals(asked) && current != null) {
-                asked = null;
+            if (proxy.equals(currentProxy) && current != null) {
+                currentProxy = null;
                 attempt++;
                 current.abandoned();
-                again();
+                retry();
             }
         }
     }
@@ -337,7 +348,7 @@ final class ProxyStory {
         });
     }
 
-    /** What a client does with batches that it gets as they are stored. */
+    /** Decodes batches that were returned in their stored format, as a client does. */
     private static void decode(List<StoredBatch> batches, long from, Reading into) {
         long next = from;
         for (StoredBatch stored : batches) {
@@ -349,7 +360,7 @@ final class ProxyStory {
     }
 
     private void finish() {
-        over = true;
+        finishing = true;
         SessionClient sending = sessions;
         if (sending != null) {
             sending.end();
@@ -360,32 +371,33 @@ final class ProxyStory {
                 start(proxy);
             }
         }
-        boolean answered = sim.runUntil(() -> clients.stream().allMatch(client -> client.current == null), HEALED);
-        StreamHistory.require(answered, "SI41", "an append was never answered: %s", clients);
+        boolean completed = sim.runUntil(() -> clients.stream().allMatch(client -> client.current == null), SETTLE_TIMEOUT);
+        StreamHistory.require(completed, "SI41", "an append never got a response: %s", clients);
         StreamHistory.require(
-                sending == null || sim.runUntil(sending::isIdle, HEALED), "SI41", "a session was never answered");
+                sending == null || sim.runUntil(sending::isIdle, SETTLE_TIMEOUT), "SI41", "a session never got a response");
         Client last = clients.get(0);
-        over = false;
-        last.turn++;
+        finishing = false;
+        last.timerGeneration++;
         last.next();
-        over = true;
+        finishing = true;
         StreamHistory.require(
-                sim.runUntil(() -> last.current == null, HEALED),
+                sim.runUntil(() -> last.current == null, SETTLE_TIMEOUT),
                 "SI41",
-                "the last append was never answered: %s",
+                "the last append never got a response: %s",
                 last);
-        Namespace judge = world.process("judge");
-        sim.runFor(Duration.ofSeconds(2)); // until readers elsewhere may see it
-        long end = world.await(judge.describe("s")).tail();
+        Namespace verifier = world.process("judge");
+        // Wait until the last append is visible to readers in other processes.
+        sim.runFor(Duration.ofSeconds(2));
+        long end = world.await(verifier.describe("s")).tail();
         for (StreamReader reader : List.copyOf(followers)) {
             StreamHistory.require(
-                    sim.runUntil(() -> reader.offset() >= end, HEALED),
+                    sim.runUntil(() -> reader.offset() >= end, SETTLE_TIMEOUT),
                     "SI35",
                     "a reader is at %d and the stream ends at %d",
                     reader.offset(),
                     end);
         }
         history.head(0);
-        history.check(world.readAll(judge, "s"));
+        history.check(world.readAll(verifier, "s"));
     }
 }

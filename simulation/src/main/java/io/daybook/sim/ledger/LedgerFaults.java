@@ -11,25 +11,33 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** What goes wrong with machines and links in one run; which kinds do is drawn from the seed. */
-final class LedgerTrouble implements Moment.Listener {
+/**
+ * Injects the machine, network and metadata faults of one {@link LedgerRun}. The seed selects which kinds of fault the
+ * run has.
+ */
+final class LedgerFaults implements ProtocolStep.Listener {
     private static final long SLOWEST_LINK_NANOS = 200_000_000L;
 
     private final SimWorld world;
     private final SimRandom random;
-    private SimRandom details = new SimRandom(0); // of one strike, apart from whether it happens
-    private final Timetable timetable;
+    // Draws the parameters of one fault. It is reseeded for each fault, so that suppressing a fault does not shift the
+    // draws of others.
+    private SimRandom details = new SimRandom(0);
+    private final FaultScheduler scheduler;
     private final List<SimBookie> bookies;
     private final List<SimNode> clients;
     private final Runnable takeover;
     private final long spanNanos;
     private final List<Kind> kinds = new ArrayList<>();
-    private final List<Ambush> ambushes = new ArrayList<>();
-    private final Set<BookieId> forgetful = new LinkedHashSet<>();
-    private final int forgetfulMax;
-    private final boolean journalsRefuse; // not those of bookies that have answered from memory
-    private final boolean checksums; // without them nobody can tell
+    private final List<TriggeredFault> triggeredFaults = new ArrayList<>();
+    private final Set<BookieId> faultyBookies = new LinkedHashSet<>();
+    private final int faultyBookiesMax;
+    // False with deferred sync, because a journal must not reject an entry that was already acknowledged.
+    private final boolean journalsMayReject;
+    // Without checksums, clients cannot detect corrupted entries.
+    private final boolean checksums;
 
+    /** The kinds of fault. Their names are part of the trace, and their order determines the draws. */
     private enum Kind {
         CRASH,
         KILL,
@@ -37,7 +45,9 @@ final class LedgerTrouble implements Moment.Listener {
         FAILED_SYNC,
         UNREADABLE,
         READ_ONLY,
+        // The journal's queue is full.
         CROWDED,
+        // Entries in read responses are corrupted.
         GARBLED,
         PAUSE,
         CLIENT_PAUSE,
@@ -52,12 +62,14 @@ final class LedgerTrouble implements Moment.Listener {
         LOST_REPLY,
         EXPIRY,
         CLIENT_CRASH,
+        // Another client starts to recover the ledger.
         TAKEOVER,
+        // Two takeovers start in quick succession, usually after the writer has crashed.
         SUCCESSION
     }
 
-    /** What an ambush does half of the time. */
-    private static final List<Kind> FAVOURITES = List.of(
+    /** The kinds from which half of the triggered faults are drawn. */
+    private static final List<Kind> PREFERRED_KINDS = List.of(
             Kind.KILL,
             Kind.KILL,
             Kind.CRASH,
@@ -70,57 +82,65 @@ final class LedgerTrouble implements Moment.Listener {
             Kind.TAKEOVER,
             Kind.SUCCESSION);
 
-    /** Strikes with {@code kind} when {@code moment} has come {@code skipped} times before, {@code delayNanos} later. */
-    private static final class Ambush {
-        private final Moment moment;
+    /**
+     * A fault that is injected {@code delayNanos} after a protocol step, once that step has been skipped
+     * {@code skipped} times.
+     */
+    private static final class TriggeredFault {
+        private final ProtocolStep step;
         private final Kind kind;
         private final long delayNanos;
-        private final boolean elsewhere; // not at the bookie where it happens, but at any
+        // True to target a random bookie instead of the one where the step occurred.
+        private final boolean anyBookie;
         private int skipped;
 
-        Ambush(SimRandom random, long spanNanos) {
-            moment = Moment.values()[random.below(Moment.values().length)];
+        TriggeredFault(SimRandom random, long spanNanos) {
+            step = ProtocolStep.values()[random.below(ProtocolStep.values().length)];
             Kind drawn = Kind.values()[random.below(Kind.values().length)];
-            kind = random.flip() ? drawn : FAVOURITES.get(random.below(FAVOURITES.size()));
+            kind = random.flip() ? drawn : PREFERRED_KINDS.get(random.below(PREFERRED_KINDS.size()));
             delayNanos = random.below(3) == 0 ? 0 : random.magnitude(1_000, Math.max(10_000, spanNanos / 4));
-            elsewhere = random.below(4) == 0;
+            anyBookie = random.below(4) == 0;
             skipped = (int) random.magnitude(1, 12) - 1;
         }
     }
 
     /**
-     * @param clients the writer first
-     * @param takeover starts one more client that takes over, if one is left
+     * Creates the injector.
+     *
+     * @param clients the client nodes, with the writer first
+     * @param takeover starts the next recovering client, if one is left
      */
-    LedgerTrouble(
+    LedgerFaults(
             SimWorld world,
             SimRandom random,
-            Timetable timetable,
+            FaultScheduler scheduler,
             List<SimBookie> bookies,
             List<SimNode> clients,
             Runnable takeover,
             LedgerPlan plan) {
         this.world = world;
         this.random = random;
-        this.timetable = timetable;
+        this.scheduler = scheduler;
         this.bookies = bookies;
         this.clients = clients;
         this.takeover = takeover;
         this.spanNanos = plan.spanNanos();
-        this.journalsRefuse = !plan.deferred();
+        this.journalsMayReject = !plan.deferredSync();
         this.checksums = plan.digest() != DigestType.DUMMY;
-        this.forgetfulMax = plan.replication().ackQuorum() - 1;
+        this.faultyBookiesMax = plan.replication().ackQuorum() - 1;
         for (Kind kind : Kind.values()) {
             if (random.below(3) == 0) {
                 kinds.add(kind);
             }
         }
-        for (int i = 0; i < plan.ambushes(); i++) {
-            ambushes.add(new Ambush(random, spanNanos));
+        for (int i = 0; i < plan.triggeredFaults(); i++) {
+            triggeredFaults.add(new TriggeredFault(random, spanNanos));
         }
     }
 
-    /** In half of the runs some ways between machines are slow from the beginning, to bookies as to metadata. */
+    /**
+     * In half of the runs, slows down some of the links between the clients and the bookies or the metadata service.
+     */
     void slowLinks() {
         if (random.flip()) {
             return;
@@ -145,10 +165,10 @@ final class LedgerTrouble implements Moment.Listener {
         }
     }
 
-    /** Something goes wrong now. */
-    void strike() {
+    /** Injects one random fault now. */
+    void injectFault() {
         if (!kinds.isEmpty()) {
-            strike(
+            injectFault(
                     kinds.get(random.below(kinds.size())),
                     bookies.get(random.below(bookies.size())),
                     clients.get(random.below(clients.size())));
@@ -156,13 +176,13 @@ final class LedgerTrouble implements Moment.Listener {
     }
 
     @Override
-    public void reached(Moment moment, String bookie, String client) {
-        for (int i = 0; i < ambushes.size(); i++) {
-            Ambush ambush = ambushes.get(i);
-            if (ambush.moment == moment && ambush.skipped-- == 0) {
-                SimBookie there = ambush.elsewhere ? bookies.get(random.below(bookies.size())) : bookie(bookie);
-                SimNode who = client(client);
-                timetable.in(ambush.delayNanos, () -> strike(ambush.kind, there, who));
+    public void reached(ProtocolStep step, String bookie, String client) {
+        for (int i = 0; i < triggeredFaults.size(); i++) {
+            TriggeredFault fault = triggeredFaults.get(i);
+            if (fault.step == step && fault.skipped-- == 0) {
+                SimBookie targetBookie = fault.anyBookie ? bookies.get(random.below(bookies.size())) : bookie(bookie);
+                SimNode targetClient = client(client);
+                scheduler.schedule(fault.delayNanos, () -> injectFault(fault.kind, targetBookie, targetClient));
             }
         }
     }
@@ -185,7 +205,7 @@ final class LedgerTrouble implements Moment.Listener {
         return clients.get(random.below(clients.size()));
     }
 
-    private void strike(Kind kind, SimBookie bookie, SimNode client) {
+    private void injectFault(Kind kind, SimBookie bookie, SimNode client) {
         details = new SimRandom(random.nextLong());
         String one = bookie.node().name();
         String other = details.below(6) == 0 ? SimWorld.METADATA : client.name();
@@ -194,12 +214,12 @@ final class LedgerTrouble implements Moment.Listener {
         }
         world.note("trouble", kind.name(), 0, 0);
         switch (kind) {
-            case CRASH -> fell(bookie, false);
-            case KILL -> fell(bookie, true);
-            case LOSS -> loss(bookie);
+            case CRASH -> stopAndRestart(bookie, false);
+            case KILL -> stopAndRestart(bookie, true);
+            case LOSS -> loseData(bookie);
             case FAILED_SYNC -> {
                 bookie.failSync();
-                later(() -> fell(bookie, false));
+                later(() -> stopAndRestart(bookie, false));
             }
             case UNREADABLE -> {
                 bookie.readsFail(true);
@@ -210,15 +230,15 @@ final class LedgerTrouble implements Moment.Listener {
                 later(() -> bookie.readOnly(false));
             }
             case CROWDED -> {
-                if (journalsRefuse) {
-                    bookie.crowded(true);
-                    later(() -> bookie.crowded(false));
+                if (journalsMayReject) {
+                    bookie.overloaded(true);
+                    later(() -> bookie.overloaded(false));
                 }
             }
             case GARBLED -> {
                 if (checksums && mayFail(bookie)) {
-                    bookie.garbled(true);
-                    later(() -> bookie.garbled(false));
+                    bookie.corruptResponses(true);
+                    later(() -> bookie.corruptResponses(false));
                 }
             }
             case PAUSE -> bookie.node().pause(Duration.ofNanos(duration()));
@@ -230,7 +250,8 @@ final class LedgerTrouble implements Moment.Listener {
                     cut(other, one);
                 }
             }
-            case HELD_ADDS -> cut(clients.get(0).name(), one); // of the writer; what others ask passes
+            // Only the writer's requests are held back; other clients still reach the bookie.
+            case HELD_ADDS -> cut(clients.get(0).name(), one);
             case ISOLATION -> {
                 world.network().isolate(one);
                 later(() -> clients.forEach(each -> world.network().healBoth(one, each.name())));
@@ -272,30 +293,34 @@ final class LedgerTrouble implements Moment.Listener {
             case TAKEOVER -> takeover.run();
             case SUCCESSION -> {
                 if (random.below(3) != 0) {
-                    clients.get(0).crash(); // the writer
+                    // The first client is the writer.
+                    clients.get(0).crash();
                 }
                 takeover.run();
-                timetable.in(random.magnitude(1_000, Math.max(2_000, spanNanos / 20)), takeover);
+                scheduler.schedule(random.magnitude(1_000, Math.max(2_000, spanNanos / 20)), takeover);
             }
         }
     }
 
-    /** Fewer than Qa bookies lose something in one run: that much the protocol promises to survive. */
-    private void loss(SimBookie bookie) {
+    /**
+     * Makes a bookie lose synced data. Fewer bookies than the ack quorum do so in one run, because the protocol
+     * tolerates no more.
+     */
+    private void loseData(SimBookie bookie) {
         if (!mayFail(bookie)) {
             return;
         }
         if (bookie.node().alive()) {
-            bookie.forget(details.flip() ? 0 : (int) details.between(1, 6));
+            bookie.loseData(details.flip() ? 0 : (int) details.between(1, 6));
         }
         restartLater(bookie);
     }
 
     private boolean mayFail(SimBookie bookie) {
-        return forgetful.contains(bookie.id()) || forgetful.size() < forgetfulMax && forgetful.add(bookie.id());
+        return faultyBookies.contains(bookie.id()) || faultyBookies.size() < faultyBookiesMax && faultyBookies.add(bookie.id());
     }
 
-    private void fell(SimBookie bookie, boolean onlyTheProcess) {
+    private void stopAndRestart(SimBookie bookie, boolean onlyTheProcess) {
         if (bookie.node().alive()) {
             if (onlyTheProcess) {
                 bookie.kill();
@@ -308,7 +333,7 @@ final class LedgerTrouble implements Moment.Listener {
 
     private void restartLater(SimBookie bookie) {
         long down = random.flip() ? duration() : random.magnitude(10_000, Math.max(20_000, spanNanos / 20));
-        timetable.in(down, () -> {
+        scheduler.schedule(down, () -> {
             if (!bookie.node().alive()) {
                 bookie.node().restart();
             }
@@ -321,7 +346,7 @@ final class LedgerTrouble implements Moment.Listener {
     }
 
     private void later(Runnable end) {
-        timetable.in(duration(), end);
+        scheduler.schedule(duration(), end);
     }
 
     private long duration() {

@@ -1,0 +1,171 @@
+package io.daybook.sim.ledger;
+
+import io.daybook.bookie.memory.MemoryDurableLog;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.protocol.Status;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks one bookie's responses and stored entries for the watched ledger, across restarts, and checks the invariants
+ * I8, I9 and I13.
+ */
+final class BookieChecker {
+    private final BookieId id;
+    private final LedgerChecker checker;
+    // The entries that have ever been visible to reads.
+    private final Set<Long> stored = new TreeSet<>();
+    // The entries for which a recovery add, which bypasses the fence, has arrived.
+    private final Set<Long> recovered = new TreeSet<>();
+    // The entries that the bookie reported as absent to a fencing read.
+    private final Set<Long> reportedAbsent = new TreeSet<>();
+    // The entries that the bookie has acknowledged.
+    private final Set<Long> acked = new TreeSet<>();
+    // The acknowledged entries that the bookie has lost since.
+    private final Set<Long> lost = new TreeSet<>();
+    // True once the bookie has given a definite response to a fencing request.
+    private boolean fenced;
+    private boolean lostData;
+    private boolean corruptResponses;
+    private MemoryDurableLog.@Nullable DurableRecords durableRecords;
+
+    BookieChecker(BookieId id, LedgerChecker checker) {
+        this.id = id;
+        this.checker = checker;
+    }
+
+    /**
+     * Records that the bookie lost synced data, which exempts it from holding its copies (I5). The bookie still must
+     * not report an acknowledged entry as absent (I13), but only if the metadata lists the bookie for that entry. It
+     * cannot know about entries from a recovery that has not closed the ledger yet (R80).
+     */
+    void onDataLoss() {
+        lostData = true;
+        acked.removeIf(entryId -> !checker.isInEnsemble(id, entryId));
+        lost.addAll(acked);
+    }
+
+    /**
+     * Handles a change of the ledger's metadata. If the metadata no longer lists the bookie for a lost entry, the
+     * bookie's acknowledgement stops counting, even if the bookie is listed again later (R42, R46 step 6). The bookie
+     * then has no way to learn that it ever had the entry (R80).
+     */
+    void onMetadataChange() {
+        acked.removeIf(entryId -> lost.contains(entryId) && !checker.isInEnsemble(id, entryId));
+        lost.retainAll(acked);
+    }
+
+    /** Sets whether the entries in this bookie's responses are corrupted in transit. */
+    void corruptResponses(boolean on) {
+        corruptResponses = on;
+    }
+
+    boolean corruptResponses() {
+        return corruptResponses;
+    }
+
+    boolean lostData() {
+        return lostData;
+    }
+
+    void disk(MemoryDurableLog.DurableRecords disk) {
+        durableRecords = disk;
+    }
+
+    /** Returns whether {@link #durable} is available, which is the case only for a bookie with an in-memory journal. */
+    boolean canInspectDisk() {
+        return durableRecords != null;
+    }
+
+    boolean durable(long ledgerId, long entryId) {
+        return durableRecords != null && durableRecords.holds(ledgerId, entryId);
+    }
+
+    /** Records that a recovery add has arrived. */
+    void onRecoveryAdd(long ledgerId, long entryId) {
+        if (checker.watches(ledgerId)) {
+            recovered.add(entryId);
+        }
+    }
+
+    /** Records the response to an add. */
+    void onAddResponse(long ledgerId, long entryId, Status status) {
+        if (checker.watches(ledgerId) && status == Status.OK) {
+            acked.add(entryId);
+            lost.remove(entryId);
+        }
+    }
+
+    /** Returns whether the bookie has acknowledged this entry. */
+    boolean acknowledged(long ledgerId, long entryId) {
+        return checker.watches(ledgerId) && acked.contains(entryId);
+    }
+
+    /**
+     * Returns whether a read must belong to a recovery that searches for the last entry. Such a read is required to
+     * fence, whether or not its flag is set (R50).
+     */
+    boolean isRecoveryRead(String client, long ledgerId, long entryId) {
+        return checker.watches(ledgerId) && checker.isRecoveryRead(client, entryId);
+    }
+
+    /**
+     * Records and checks the response to a read.
+     *
+     * @param entryId the entry, or -1 for the last entry
+     * @param fencing whether the client relies on the read to fence the ledger
+     * @param wasAcknowledged whether the entry had been acknowledged when the request arrived; a later acknowledgement
+     *     does not count, because the bookie may already have done the lookup
+     */
+    void onReadResponse(long ledgerId, long entryId, boolean fencing, boolean wasAcknowledged, Status status) {
+        if (!checker.watches(ledgerId)) {
+            return;
+        }
+        boolean absent = status.certainNegative();
+        if (absent && wasAcknowledged) {
+            checker.failInvariant("I13", "%s reported entry %d as absent although it had acknowledged it", id, entryId);
+        }
+        if (fencing && (absent || status == Status.OK)) {
+            fenced = true;
+        }
+        if (fencing && absent && entryId >= 0) {
+            reportedAbsent.add(entryId);
+        }
+    }
+
+    /** Records an explicit LAC update from a client. */
+    void onExplicitLac(long ledgerId, long lac) {
+        if (checker.watches(ledgerId)) {
+            checker.confirmed(lac, id + " received an explicit LAC that");
+        }
+    }
+
+    boolean watches(long ledgerId) {
+        return checker.watches(ledgerId);
+    }
+
+    void onStep(ProtocolStep onStep, String client) {
+        checker.onStep(onStep, id.toString(), client);
+    }
+
+    /** Records and checks that an entry becomes visible to reads. */
+    void onEntryStored(long ledgerId, long entryId, long lac) {
+        if (!checker.watches(ledgerId)) {
+            return;
+        }
+        checker.confirmed(lac, id + " has an entry that");
+        boolean first = stored.add(entryId);
+        if (lostData && !checker.isInOpenEnsemble(id)) {
+            // The bookie lost its fence, and need not treat the ledger as suspect because it is no longer in the
+            // ensemble of an open ledger (R80).
+            return;
+        }
+        if (reportedAbsent.contains(entryId) && !recovered.contains(entryId)) {
+            checker.failInvariant("I9", "%s stored entry %d after reporting it as absent to a fencing read", id, entryId);
+        }
+        if (first && fenced && !recovered.contains(entryId)) {
+            checker.failInvariant("I8", "%s accepted a normal add of entry %d after confirming its fence", id, entryId);
+        }
+    }
+}
