@@ -26,7 +26,8 @@ final class SimQueueTest {
                     queue.add(event);
                 }
             }
-            expected.sort(Comparator.<SimEvent>comparingLong(event -> event.at).thenComparingLong(event -> event.tieBreaker));
+            expected.sort(
+                    Comparator.<SimEvent>comparingLong(event -> event.at).thenComparingLong(event -> event.tieBreaker));
 
             assertThat(queue.foreground()).isEqualTo((int)
                     expected.stream().filter(event -> !event.background).count());

@@ -58,7 +58,8 @@ final class SimRunnerTest {
 
     @Test
     void replaysASuccessInOneLine() {
-        assertThat(runner.replay(scenario(UNLUCKY), 12, Options.DEFAULT).passed()).isTrue();
+        assertThat(runner.replay(scenario(UNLUCKY), 12, Options.DEFAULT).passed())
+                .isTrue();
 
         assertThat(text().lines()).singleElement().asString().contains("seed 12 passed");
     }

@@ -118,7 +118,9 @@ public final class MemoryEntryStore implements EntryStore {
             LedgerData ledgerData = ledgers.get(ledgerId);
             return ledgerData == null
                     ? null
-                    : ledgerData.entries.keySet().stream().mapToLong(Long::longValue).toArray();
+                    : ledgerData.entries.keySet().stream()
+                            .mapToLong(Long::longValue)
+                            .toArray();
         });
     }
 

@@ -32,7 +32,8 @@ public final class PerEntryOperations {
     private long next;
     private int count;
 
-    private PerEntryOperations(EntryStore store, long ledgerId, long first, int stride, int countMax, long bytesMax, Loop owner) {
+    private PerEntryOperations(
+            EntryStore store, long ledgerId, long first, int stride, int countMax, long bytesMax, Loop owner) {
         this.store = store;
         this.ledgerId = ledgerId;
         this.next = first;

@@ -97,7 +97,9 @@ public record PlantedBug(String scenario, String name, String rules, String desc
         String[] fields = line.split("\\|", -1);
         String[] names = fields[0].strip().split("!", -1);
         Check.argument(
-                fields.length == 3 && names.length == 2, "\"%s\" does not have the form: scenario!NAME | rules | description", line);
+                fields.length == 3 && names.length == 2,
+                "\"%s\" does not have the form: scenario!NAME | rules | description",
+                line);
         return new PlantedBug(names[0], names[1], fields[1].strip(), fields[2].strip(), new ArrayList<>());
     }
 

@@ -170,8 +170,8 @@ public final class PlantedProgram extends ClassLoader {
             throw new IllegalStateException("cannot search " + tree, unreadable);
         }
         if (found.size() != 1) {
-            throw new IllegalStateException(
-                    "a planted bug refers to the class %s, but %d source files have that name".formatted(type, found.size()));
+            throw new IllegalStateException("a planted bug refers to the class %s, but %d source files have that name"
+                    .formatted(type, found.size()));
         }
         return found.get(0);
     }
@@ -212,7 +212,8 @@ public final class PlantedProgram extends ClassLoader {
     private static Map<String, byte[]> compile(PlantedBug bug, Map<Path, String> sources) {
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         if (compiler == null) {
-            throw new IllegalStateException("planting a bug needs a compiler, which this Java runtime lacks; use a JDK");
+            throw new IllegalStateException(
+                    "planting a bug needs a compiler, which this Java runtime lacks; use a JDK");
         }
         String path = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
         List<JavaFileObject> units = new ArrayList<>();
@@ -220,14 +221,17 @@ public final class PlantedProgram extends ClassLoader {
         Map<String, ByteArrayOutputStream> written = new LinkedHashMap<>();
         StringWriter errors = new StringWriter();
         JavaFileManager files = new MemoryFileManager(compiler.getStandardFileManager(null, null, UTF_8), written);
-        List<String> options = List.of("-proc:none", "-nowarn", "-Xlint:none", "-implicit:none", "-cp", existingEntries(path));
+        List<String> options =
+                List.of("-proc:none", "-nowarn", "-Xlint:none", "-implicit:none", "-cp", existingEntries(path));
         if (!compiler.getTask(errors, files, null, options, null, units).call()) {
             throw new IllegalStateException("the bug %s does not compile:%n%s".formatted(bug.name(), errors));
         }
         Map<String, byte[]> classes = new LinkedHashMap<>();
         written.forEach((name, code) -> {
             Check.argument(
-                    !SHARED.matcher(name).matches(), "cannot plant a bug in %s, because the simulator shares that class", name);
+                    !SHARED.matcher(name).matches(),
+                    "cannot plant a bug in %s, because the simulator shares that class",
+                    name);
             classes.put(name, code.toByteArray());
         });
         return classes;

@@ -21,8 +21,6 @@ public interface Scenario {
         return "ledger";
     }
 
-    
-
     /**
      * Returns how many runs this scenario gets when {@code requested} runs of all scenarios are requested. Slow
      * scenarios get fewer.

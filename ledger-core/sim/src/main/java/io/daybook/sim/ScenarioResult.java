@@ -1,9 +1,6 @@
 package io.daybook.sim;
 
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +20,7 @@ public record ScenarioResult(
         long traceHash,
         long events,
         long virtualNanos,
-        
+
         @Nullable Throwable failure,
         List<SimDecisions.Decision> decisions,
         String options,
@@ -32,7 +29,7 @@ public record ScenarioResult(
     private static final Pattern INVARIANT = Pattern.compile("([A-Z]{1,2}[0-9]+[a-z]?) is broken");
 
     public ScenarioResult {
-        
+
         decisions = List.copyOf(decisions);
         lastEvents = List.copyOf(lastEvents);
     }
@@ -54,14 +51,11 @@ public record ScenarioResult(
                 world.traceHash(),
                 world.events(),
                 world.now(),
-                
                 failure,
                 failure == null ? List.of() : world.decisions().happened(),
                 failure == null ? "" : world.options(),
                 failure == null ? List.of() : world.lastEvents(options.traceLines()));
     }
-
-    
 
     /**
      * Returns the code of the violated invariant, such as {@code I5}, or else the class name of the exception that

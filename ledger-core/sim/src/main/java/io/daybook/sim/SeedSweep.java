@@ -38,7 +38,11 @@ final class SeedSweep {
      * thread at a time calls the consumer.
      */
     static void run(
-            LongFunction<ScenarioResult> runSeed, long first, long runs, int threads, Predicate<ScenarioResult> consumer) {
+            LongFunction<ScenarioResult> runSeed,
+            long first,
+            long runs,
+            int threads,
+            Predicate<ScenarioResult> consumer) {
         if (threads == 1) {
             for (long seed = first; seed < first + runs && consumer.test(runSeed.apply(seed)); seed++) {}
             return;

@@ -88,7 +88,8 @@ final class SimBytes {
         for (int i = 0; i < pages.length && (long) i * PAGE_BYTES < size; i++) {
             byte[] page = pages[i];
             if (page != null) {
-                System.arraycopy(page, 0, all, i * PAGE_BYTES, (int) Math.min(PAGE_BYTES, size - (long) i * PAGE_BYTES));
+                System.arraycopy(
+                        page, 0, all, i * PAGE_BYTES, (int) Math.min(PAGE_BYTES, size - (long) i * PAGE_BYTES));
             }
         }
         return all;

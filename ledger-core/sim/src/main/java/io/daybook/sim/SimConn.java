@@ -1,6 +1,5 @@
 package io.daybook.sim;
 
-import java.util.Objects;
 import io.daybook.base.error.Check;
 import io.daybook.base.error.DaybookException;
 import io.daybook.base.seam.Conn;
@@ -11,6 +10,7 @@ import io.daybook.base.seam.TransportException;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -161,7 +161,8 @@ final class SimConn implements Conn {
     void notifyWritable(boolean writable) {
         loop.executeIfAlive(() -> {
             ConnHandler current = handler;
-if (!closed && current != null) { call(() -> current.onWritable(this, writable));
+            if (!closed && current != null) {
+                call(() -> current.onWritable(this, writable));
             }
         });
     }

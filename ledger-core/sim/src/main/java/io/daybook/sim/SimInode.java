@@ -57,15 +57,16 @@ final class SimInode {
     boolean isUnreadable(long position, int length) {
         return !badSectors.isEmpty()
                 && length > 0
-                && !badSectors.subSet(position / SECTOR_BYTES, (position + length - 1) / SECTOR_BYTES + 1)
+                && !badSectors
+                        .subSet(position / SECTOR_BYTES, (position + length - 1) / SECTOR_BYTES + 1)
                         .isEmpty();
     }
 
     void write(long position, byte[] data) {
-        if (!badSectors.isEmpty()
-                && data.length > 0) {
-                    // A drive remaps a bad sector when the sector is written.
-            badSectors.subSet(position / SECTOR_BYTES, (position + data.length - 1) / SECTOR_BYTES + 1)
+        if (!badSectors.isEmpty() && data.length > 0) {
+            // A drive remaps a bad sector when the sector is written.
+            badSectors
+                    .subSet(position / SECTOR_BYTES, (position + data.length - 1) / SECTOR_BYTES + 1)
                     .clear();
         }
         Change change = new Change(position, data, false);

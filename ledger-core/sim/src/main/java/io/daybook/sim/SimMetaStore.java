@@ -214,7 +214,9 @@ public final class SimMetaStore implements MetaStore {
         void fire() {
             SimFaults faults = world.faults();
             world.note(node.name(), operation, path.hashCode(), requestSession);
-            if (requestLink.isCut() || service.isInOutage() || world.injects(SimFault.META_UNAVAILABLE, faults.metaUnavailable)) {
+            if (requestLink.isCut()
+                    || service.isInOutage()
+                    || world.injects(SimFault.META_UNAVAILABLE, faults.metaUnavailable)) {
                 failLater(Kind.UNAVAILABLE, "no metadata server answers; nothing was written");
                 return;
             }

@@ -5,12 +5,9 @@ import io.daybook.base.time.Clock;
 import io.daybook.sim.Scenario.Options;
 import java.io.PrintStream;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.ServiceLoader;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /** Runs a {@link Scenario} with many seeds and reports those that fail, or replays one seed with detailed output. */
 public final class SimRunner {
@@ -137,7 +134,8 @@ public final class SimRunner {
 
     /** Shrinks a failed run, and prints how to replay the shrunk run. */
     private void explain(Scenario scenario, ScenarioResult failed, Options options) {
-        SimShrinker.Shrunk shrunk = new SimShrinker(scenario, failed.seed(), options.withTraceLines(0), clock).shrink(failed);
+        SimShrinker.Shrunk shrunk =
+                new SimShrinker(scenario, failed.seed(), options.withTraceLines(0), clock).shrink(failed);
         out.printf(
                 "%s: seed %d still breaks %s with %d of its %d decisions (%d attempts)%n"
                         + "    replay: ./daybook simulate --replay '%s'%n"
@@ -158,7 +156,7 @@ public final class SimRunner {
         private final long firstSeed;
         private final long runs;
         private final long started = clock.nanos();
-        
+
         private final List<Long> failed = new ArrayList<>();
         private long lastProgressNanos = started;
         private long done;
@@ -178,7 +176,7 @@ public final class SimRunner {
             events += result.events();
             virtualNanos += result.virtualNanos();
             hash = fold(hash, result.traceHash());
-            
+
             if (!result.passed()) {
                 failed.add(result.seed());
                 out.printf(
@@ -217,8 +215,6 @@ public final class SimRunner {
                     virtualNanos,
                     clock.nanos() - started);
         }
-
-        
     }
 
     /** Combines the trace hash of one more run into the hash of a series. */
@@ -244,16 +240,14 @@ public final class SimRunner {
             long events,
             long virtualNanos,
             long elapsedNanos) {
-        
 
         public Summary {
             failedSeeds = List.copyOf(failedSeeds);
-            
         }
 
         /** Returns whether no run failed. */
         public boolean passed() {
-            return failedSeeds.isEmpty() ;
+            return failedSeeds.isEmpty();
         }
 
         /** Returns one line with the runs, failures, seeds, speed and hash. */

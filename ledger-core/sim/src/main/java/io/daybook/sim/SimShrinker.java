@@ -1,12 +1,12 @@
 package io.daybook.sim;
 
-import org.jspecify.annotations.Nullable;
 import io.daybook.base.time.Clock;
 import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimDecisions.Decision;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reduces a failed run to a small set of decisions that still violates the same invariant. It uses delta debugging
@@ -71,8 +71,7 @@ final class SimShrinker {
      * Splits the decisions of {@code from} into {@code parts} parts, and tries to omit each part. Returns the first run
      * that still violates {@code invariant}, or null if there is none.
      */
-    private @Nullable ScenarioResult without(
-            ScenarioResult from, String invariant, int parts, long deadline) {
+    private @Nullable ScenarioResult without(ScenarioResult from, String invariant, int parts, long deadline) {
         List<Decision> all = from.decisions();
         for (int part = parts - 1; part >= 0; part--) {
             // Start with the last part, because late decisions are the least likely to matter.

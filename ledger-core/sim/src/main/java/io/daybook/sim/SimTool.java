@@ -95,7 +95,8 @@ public final class SimTool implements ToolProvider {
         }
     }
 
-    private int findPlantedBugs(PrintWriter out, PrintWriter err, String layer, int threads, long firstSeed, long runs) {
+    private int findPlantedBugs(
+            PrintWriter out, PrintWriter err, String layer, int threads, long firstSeed, long runs) {
         if (!PlantedProgram.isSupported()) {
             err.println("bugs are planted in the source: --mutants needs the source tree and a JDK; "
                     + "run './daybook simulate --mutants' there, not the packaged program");

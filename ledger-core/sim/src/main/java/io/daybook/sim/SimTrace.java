@@ -67,7 +67,8 @@ final class SimTrace {
             int index = (int) i & (capacity - 1);
             if (left.computeIfAbsent(actors[index], first -> new int[] {n})[0]-- > 0) {
                 lines.add("%,15d ns  %-24s %-18s %d %d"
-                        .formatted(times[index], actors[index], actions[index], firstValues[index], secondValues[index]));
+                        .formatted(
+                                times[index], actors[index], actions[index], firstValues[index], secondValues[index]));
             }
         }
         Collections.reverse(lines);

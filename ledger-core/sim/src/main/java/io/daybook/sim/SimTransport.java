@@ -1,6 +1,5 @@
 package io.daybook.sim;
 
-import java.util.Objects;
 import io.daybook.base.error.Check;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
@@ -13,6 +12,7 @@ import io.daybook.base.seam.TransportException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The {@link Transport} of one simulated process. It opens connections over the {@link SimNetwork}. */

@@ -1,16 +1,15 @@
 package io.daybook.sim;
 
-import java.util.Objects;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
@@ -50,7 +49,7 @@ public final class SimWorld {
     private final SimQueue queue = new SimQueue();
     private final SimTrace trace = new SimTrace();
     private final Map<String, SimNode> nodes = new LinkedHashMap<>();
-    
+
     private final List<Observer> observers = new ArrayList<>();
     private final SimNetwork network;
     private final SimMetadata metadata;
@@ -233,7 +232,8 @@ public final class SimWorld {
         AtomicReference<Outcome<T>> outcome = new AtomicReference<>();
         stage.whenComplete((value, thrown) -> outcome.set(new Outcome<>(value, thrown)));
         if (!runUntil(() -> outcome.get() != null, AWAIT_TIMEOUT)) {
-            throw failed("waited for a future that did not complete within " + AWAIT_TIMEOUT + " of virtual time", null);
+            throw failed(
+                    "waited for a future that did not complete within " + AWAIT_TIMEOUT + " of virtual time", null);
         }
         Outcome<T> completed = Objects.requireNonNull(outcome.get());
         Throwable thrown = completed.thrown;
@@ -310,8 +310,6 @@ public final class SimWorld {
     public void note(String actor, String action, long first, long second) {
         trace.add(now, actor, action, first, second);
     }
-
-    
 
     /** Fails the run. This also works inside a task: the method that runs the simulation throws the failure. */
     public void fail(String message, @Nullable Throwable cause) {
@@ -396,8 +394,6 @@ public final class SimWorld {
     void leaveLoop() {
         current = null;
     }
-
-    
 
     /** Schedules {@code event} to run after {@code delay} nanoseconds. */
     void add(SimEvent event, long delay) {

@@ -162,7 +162,8 @@ final class BookieChecker {
             return;
         }
         if (reportedAbsent.contains(entryId) && !recovered.contains(entryId)) {
-            checker.failInvariant("I9", "%s stored entry %d after reporting it as absent to a fencing read", id, entryId);
+            checker.failInvariant(
+                    "I9", "%s stored entry %d after reporting it as absent to a fencing read", id, entryId);
         }
         if (first && fenced && !recovered.contains(entryId)) {
             checker.failInvariant("I8", "%s accepted a normal add of entry %d after confirming its fence", id, entryId);

@@ -56,7 +56,8 @@ final class BookieTap implements Transport.Acceptor {
      * @param entries for a group add, the ids of its entries
      * @param unanswered for a group add, the number of entries that have no response yet
      */
-    private record PendingRequest(Request request, boolean wasAcknowledged, List<Ids> entries, AtomicInteger unanswered) {
+    private record PendingRequest(
+            Request request, boolean wasAcknowledged, List<Ids> entries, AtomicInteger unanswered) {
         PendingRequest(Request request, boolean wasAcknowledged) {
             this(request, wasAcknowledged, List.of(), new AtomicInteger());
         }
@@ -118,7 +119,9 @@ final class BookieTap implements Transport.Acceptor {
                 inFlight.add(new PendingRequest(group, false, entries, new AtomicInteger(group.count())));
             } else if (request instanceof Request.Read read) {
                 if (read.fence()) {
-                    checker.onStep(read.entryId() < 0 ? ProtocolStep.FENCE_ARRIVES : ProtocolStep.FENCING_READ_ARRIVES, client);
+                    checker.onStep(
+                            read.entryId() < 0 ? ProtocolStep.FENCE_ARRIVES : ProtocolStep.FENCING_READ_ARRIVES,
+                            client);
                 }
                 inFlight.add(new PendingRequest(request, checker.acknowledged(read.ledgerId(), read.entryId())));
             } else if (request instanceof Request.StridedRead read) {
@@ -214,7 +217,8 @@ final class BookieTap implements Transport.Acceptor {
                     checker.onAddResponse(add.ledgerId(), add.entryId(), result.status());
                 }
                 if (checker.watches(add.ledgerId())) {
-                    checker.onStep(add.recovery() ? ProtocolStep.WRITE_BACK_ANSWERED : ProtocolStep.ADD_ANSWERED, client);
+                    checker.onStep(
+                            add.recovery() ? ProtocolStep.WRITE_BACK_ANSWERED : ProtocolStep.ADD_ANSWERED, client);
                 }
             } else if (request instanceof Request.GroupAdd && response instanceof Response.GroupAdd result) {
                 reportResponse(pending, result.outcomes());
@@ -223,12 +227,16 @@ final class BookieTap implements Transport.Acceptor {
                 }
             } else if (request instanceof Request.Read read && response instanceof Response.Read result) {
                 boolean fencing = read.fence() || checker.isRecoveryRead(client, read.ledgerId(), read.entryId());
-                checker.onReadResponse(read.ledgerId(), read.entryId(), fencing, pending.wasAcknowledged, result.status());
+                checker.onReadResponse(
+                        read.ledgerId(), read.entryId(), fencing, pending.wasAcknowledged, result.status());
                 if (read.fence()) {
-                    checker.onStep(read.entryId() < 0 ? ProtocolStep.FENCE_ANSWERED : ProtocolStep.FENCING_READ_ANSWERED, client);
+                    checker.onStep(
+                            read.entryId() < 0 ? ProtocolStep.FENCE_ANSWERED : ProtocolStep.FENCING_READ_ANSWERED,
+                            client);
                 }
             } else if (request instanceof Request.StridedRead read && response instanceof Response.StridedRead result) {
-                checker.onReadResponse(read.ledgerId(), read.firstEntry(), false, pending.wasAcknowledged, result.status());
+                checker.onReadResponse(
+                        read.ledgerId(), read.firstEntry(), false, pending.wasAcknowledged, result.status());
             }
         }
 

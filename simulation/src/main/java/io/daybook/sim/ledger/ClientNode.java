@@ -73,7 +73,14 @@ final class ClientNode {
 
     Promise<LedgerClient> open() {
         return ClientAccess.open(
-                config, CLUSTER, metaStore, node.transport(), loops, node.entropy(), plan.skipGracePeriods(), plan.recoveryReadAhead());
+                config,
+                CLUSTER,
+                metaStore,
+                node.transport(),
+                loops,
+                node.entropy(),
+                plan.skipGracePeriods(),
+                plan.recoveryReadAhead());
     }
 
     /** Opens a ledger client, retrying until that succeeds, and passes it to {@code next} on the loop. */

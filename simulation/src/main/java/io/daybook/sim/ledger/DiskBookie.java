@@ -45,7 +45,7 @@ final class DiskBookie implements SimBookie {
     DiskBookie(SimNode node, LedgerPlan plan, LedgerChecker checker) {
         this.node = node;
         this.plan = plan;
-        this.id = new BookieId(node.name() + ":" + CoreBookie.PORT);
+        this.id = new BookieId(node.name() + ":" + MemoryBookie.PORT);
         this.checker = checker.bookie(id);
         Path directory = DIRECTORY;
         journals.add(directory.resolve("journal"));
@@ -68,9 +68,9 @@ final class DiskBookie implements SimBookie {
                 DataSize.mebibytes(1),
                 DataSize.kibibytes(64),
                 Duration.ofNanos(plan.spanNanos() / 3));
-        BookieConfig base = BookieConfig.in(directory, ClientNode.CLUSTER, CoreBookie.PORT);
+        BookieConfig base = BookieConfig.in(directory, ClientNode.CLUSTER, MemoryBookie.PORT);
         config = new BookieConfig(
-                new HostPort(node.name(), CoreBookie.PORT),
+                new HostPort(node.name(), MemoryBookie.PORT),
                 node.name(),
                 id,
                 base.frameSizeMax(),

@@ -284,7 +284,11 @@ final class LedgerChecker implements SimWorld.Observer {
                     "I6", "the ledger was closed at %d, but %d was reported as confirmed", end.lastEntry(), maxLac);
         }
         if (end.lastEntry() >= payloads.size()) {
-            throw violation("I4", "the ledger was closed at %d, but only %d entries were appended", end.lastEntry(), payloads.size());
+            throw violation(
+                    "I4",
+                    "the ledger was closed at %d, but only %d entries were appended",
+                    end.lastEntry(),
+                    payloads.size());
         }
         if (end.length() != length(end.lastEntry())) {
             throw violation("I3", "closed with a length of %d instead of %d", end.length(), length(end.lastEntry()));

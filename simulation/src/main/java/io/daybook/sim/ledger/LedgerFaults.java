@@ -317,7 +317,8 @@ final class LedgerFaults implements ProtocolStep.Listener {
     }
 
     private boolean mayFail(SimBookie bookie) {
-        return faultyBookies.contains(bookie.id()) || faultyBookies.size() < faultyBookiesMax && faultyBookies.add(bookie.id());
+        return faultyBookies.contains(bookie.id())
+                || faultyBookies.size() < faultyBookiesMax && faultyBookies.add(bookie.id());
     }
 
     private void stopAndRestart(SimBookie bookie, boolean onlyTheProcess) {

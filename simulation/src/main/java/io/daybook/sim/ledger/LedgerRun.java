@@ -78,7 +78,8 @@ final class LedgerRun {
                     .withReplication(plan.replication())
                     .withDigestType(plan.digest())
                     .withPassword(plan.password())));
-            extraWriters.add(new ExtraLedgerWriter(writerNode, extraLedger, plan.entries(), random.split("neighbour " + i)));
+            extraWriters.add(
+                    new ExtraLedgerWriter(writerNode, extraLedger, plan.entries(), random.split("neighbour " + i)));
         }
         WritingActor actor = new WritingActor(writerNode, writer, plan, random.split("writer"), extraWriters);
         runFaultPhase(writerNode, writer, actor);
@@ -97,15 +98,15 @@ final class LedgerRun {
             SimNode node = world.node("b" + i);
             SimBookie bookie = onDisk
                     ? new DiskBookie(node, plan, checker)
-                    : new CoreBookie(node, cluster, plan, plan.syncNanos().get(i - 1), checker);
+                    : new MemoryBookie(node, cluster, plan, plan.syncNanos().get(i - 1), checker);
             bookies.add(bookie);
             bookie.start();
         }
         String available = ClientNode.CLUSTER.root() + "/available";
         for (int tries = 0; registered(available) < plan.bookies(); tries++) {
             if (tries == 1_000) {
-                throw new AssertionError("the bookies did not register: "
-                        + world.metadata().children(available));
+                throw new AssertionError(
+                        "the bookies did not register: " + world.metadata().children(available));
             }
             world.runFor(Duration.ofMillis(10));
         }
@@ -219,7 +220,10 @@ final class LedgerRun {
         }
         if (verifier.reader() == null) {
             throw LedgerChecker.violation(
-                    "I16", "the ledger is not closed %s after the faults ended: %s", CLOSE_TIMEOUT, verifier.lastFailure());
+                    "I16",
+                    "the ledger is not closed %s after the faults ended: %s",
+                    CLOSE_TIMEOUT,
+                    verifier.lastFailure());
         }
         LedgerMetadata end = Objects.requireNonNull(checker.closed());
         verifier.check(end);
@@ -259,7 +263,8 @@ final class LedgerRun {
         }
         LedgerReader reader = extraWriter.reader();
         if (reader == null) {
-            throw LedgerChecker.violation("I16", "an additional ledger is not closed %s after the faults ended", CLOSE_TIMEOUT);
+            throw LedgerChecker.violation(
+                    "I16", "an additional ledger is not closed %s after the faults ended", CLOSE_TIMEOUT);
         }
         long lastEntry = reader.metadata().lastEntry();
         extraWriter.checkEnd(lastEntry);

@@ -48,7 +48,8 @@ final class RepairRules {
             Fragment now = next.fragments().get(i);
             Fragment old = before.fragmentOf(now.firstEntry());
             if (new TreeSet<>(now.bookies()).size() < now.bookies().size()) {
-                throw LedgerChecker.violation("I7", "a repair wrote the fragment %s, which repeats a bookie, over %s", now, old);
+                throw LedgerChecker.violation(
+                        "I7", "a repair wrote the fragment %s, which repeats a bookie, over %s", now, old);
             }
             boolean last = i == next.fragments().size() - 1;
             long end = last ? next.lastEntry() : next.fragments().get(i + 1).firstEntry() - 1;

@@ -41,7 +41,7 @@ final class RepairRun {
     private final LedgerPlan plan;
     private final SimRandom random;
     private final LedgerChecker checker;
-    private final List<CoreBookie> bookies = new ArrayList<>();
+    private final List<MemoryBookie> bookies = new ArrayList<>();
     private final List<RepairMachine> machines = new ArrayList<>();
     private final Set<BookieId> lost = new TreeSet<>();
     private final OpenOptions options;
@@ -62,7 +62,7 @@ final class RepairRun {
         ClusterLayout layout = world.await(
                 ClusterLayout.init(admin.metaStore(), ClientNode.CLUSTER, admin.entropy(), admin.loop("main")));
         for (int i = 1; i <= plan.replication().ensemble() + 2; i++) {
-            CoreBookie bookie = new CoreBookie(world.node("b" + i), layout, plan, 100_000, checker);
+            MemoryBookie bookie = new MemoryBookie(world.node("b" + i), layout, plan, 100_000, checker);
             bookies.add(bookie);
             bookie.start();
         }
@@ -115,7 +115,7 @@ final class RepairRun {
     }
 
     private void injectFault(FaultScheduler scheduler) {
-        CoreBookie bookie = bookies.get(random.below(bookies.size()));
+        MemoryBookie bookie = bookies.get(random.below(bookies.size()));
         SimNode machine = machines.get(random.below(machines.size())).node();
         long time = random.magnitude(SECOND / 10, 60 * SECOND);
         int kind = random.below(10);
@@ -138,7 +138,7 @@ final class RepairRun {
      * Removes a bookie permanently. Fewer bookies than the ack quorum are removed in one run, because the protocol
      * tolerates no more.
      */
-    private void lose(CoreBookie bookie) {
+    private void lose(MemoryBookie bookie) {
         if (lost.size() < plan.replication().ackQuorum() - 1 && lost.add(bookie.id())) {
             // If the node restarts, no bookie runs at its address.
             bookie.node().program(restarted -> {});
@@ -174,14 +174,18 @@ final class RepairRun {
         LedgerReader reader = verifier.reader();
         if (reader == null) {
             throw LedgerChecker.violation(
-                    "I16", "the ledger is not closed %s after the faults ended: %s", CLOSE_TIMEOUT, verifier.lastFailure());
+                    "I16",
+                    "the ledger is not closed %s after the faults ended: %s",
+                    CLOSE_TIMEOUT,
+                    verifier.lastFailure());
         }
         return reader;
     }
 
     private void awaitRepair(RepairMarks marks, SimNode observer) {
         long deadline = world.now() + REPAIR_TIMEOUT.toNanos();
-        while (listsLostBookie() || !world.await(marks.list(observer.loop("main"))).isEmpty()) {
+        while (listsLostBookie()
+                || !world.await(marks.list(observer.loop("main"))).isEmpty()) {
             if (world.now() > deadline) {
                 throw LedgerChecker.violation(
                         "I16",

@@ -30,7 +30,7 @@ public final class RepairScenario implements Scenario {
                 || drawn.explicitIds()
                 || !drawn.durableFences()
                 || drawn.replication().writeQuorum() == 1) {
-                    // Draw again. For example, a write quorum of 1 leaves no copy to repair from.
+            // Draw again. For example, a write quorum of 1 leaves no copy to repair from.
             drawn = LedgerPlan.drawn(random);
         }
         LedgerPlan plan = drawn;

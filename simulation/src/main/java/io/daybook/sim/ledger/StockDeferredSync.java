@@ -21,8 +21,7 @@ final class StockDeferredSync implements DurableLog {
     private final Map<String, Boolean> deferred = new HashMap<>();
     // The ledgers whose master key is not durable yet. Their entries are useless without the key, so they are not
     // acknowledged early.
-    private final Set<Long> withoutKey =
-            new HashSet<>();
+    private final Set<Long> withoutKey = new HashSet<>();
 
     StockDeferredSync(DurableLog log) {
         this.log = log;

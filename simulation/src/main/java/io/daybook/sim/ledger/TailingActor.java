@@ -93,7 +93,9 @@ final class TailingActor {
             }
             for (LedgerEntry entry : entries) {
                 if (entry.entryId() != next) {
-                    node.checker().failInvariant("I4", "%s asked for entry %d and got %d", node.name(), next, entry.entryId());
+                    node.checker()
+                            .failInvariant(
+                                    "I4", "%s asked for entry %d and got %d", node.name(), next, entry.entryId());
                 }
                 node.checker().read(next, entry.bytes(), node.name());
                 next++;

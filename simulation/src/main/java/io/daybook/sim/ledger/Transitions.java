@@ -24,7 +24,8 @@ final class Transitions {
         }
         checkFragments(before, next, acked);
         if (byWriter && before.state() != LedgerState.OPEN) {
-            throw LedgerChecker.violation("R8", "the writer changed the metadata of a ledger that is %s to %s", before.state(), next);
+            throw LedgerChecker.violation(
+                    "R8", "the writer changed the metadata of a ledger that is %s to %s", before.state(), next);
         }
         if (!next.closed()
                 && next.state() == LedgerState.IN_RECOVERY

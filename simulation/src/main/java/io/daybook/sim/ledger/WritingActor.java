@@ -49,7 +49,11 @@ final class WritingActor {
      * @param extraWriters the writers of other ledgers, which append whenever this one does
      */
     WritingActor(
-            ClientNode node, LedgerWriter writer, LedgerPlan plan, SimRandom random, List<ExtraLedgerWriter> extraWriters) {
+            ClientNode node,
+            LedgerWriter writer,
+            LedgerPlan plan,
+            SimRandom random,
+            List<ExtraLedgerWriter> extraWriters) {
         this.node = node;
         this.checker = node.checker();
         this.writer = writer;
@@ -107,7 +111,9 @@ final class WritingActor {
 
     private boolean append() {
         long expected = nextId();
-        byte[] bytes = rejectedPayload != null ? rejectedPayload : plan.explicitIds() ? payloadFor(expected) : payload(expected);
+        byte[] bytes = rejectedPayload != null
+                ? rejectedPayload
+                : plan.explicitIds() ? payloadFor(expected) : payload(expected);
         ByteBuf payload = UnpooledByteBufAllocator.DEFAULT.buffer(bytes.length).writeBytes(bytes);
         CompletableFuture<Long> stored = plan.explicitIds() ? writer.append(expected, payload) : writer.append(payload);
         boolean[] full = {false};
@@ -211,10 +217,14 @@ final class WritingActor {
         LedgerMetadata own = closedMetadata;
         if (own != null && (own.lastEntry() != end.lastEntry() || own.length() != end.length())) {
             checker.failInvariant(
-                    "I11", "the writer closed the ledger at %d, but the metadata says %d", own.lastEntry(), end.lastEntry());
+                    "I11",
+                    "the writer closed the ledger at %d, but the metadata says %d",
+                    own.lastEntry(),
+                    end.lastEntry());
         }
         if (own != null && own.lastEntry() < lastAcknowledged) {
-            checker.failInvariant("R110", "the writer closed the ledger at %d, below entry %d", own.lastEntry(), lastAcknowledged);
+            checker.failInvariant(
+                    "R110", "the writer closed the ledger at %d, below entry %d", own.lastEntry(), lastAcknowledged);
         }
         failed.forEach((id, outcome) -> {
             if (outcome == Outcome.NOT_APPLIED && id <= end.lastEntry()) {

@@ -169,22 +169,20 @@ final class ProxyRun {
                     ending.transfers().drain();
                     sim.later(
                             random.magnitude(1_000_000, 5_000_000_000L),
-                            () -> ifRunning(proxy, drained -> drained.transfers().resume()));
+                            () -> ifRunning(
+                                    proxy, drained -> drained.transfers().resume()));
                 });
             case 7 -> ifRunning(proxy, taking -> taking.transfers().fetch("s"));
             case 8 ->
                 ifRunning(
                         proxy,
-                        ending -> ending.transfers()
-                                .drain()
-                                .thenRun(
-                                        () -> {
-                                            // Close the proxy after the drain, as a graceful shutdown does.
-                                            if (proxies.remove(proxy, ending)) {
-                                                ending.close();
-                                                start(proxy);
-                                            }
-                                        }));
+                        ending -> ending.transfers().drain().thenRun(() -> {
+                            // Close the proxy after the drain, as a graceful shutdown does.
+                            if (proxies.remove(proxy, ending)) {
+                                ending.close();
+                                start(proxy);
+                            }
+                        }));
             default -> {
                 // No fault in this step.
             }
@@ -371,10 +369,13 @@ final class ProxyRun {
                 start(proxy);
             }
         }
-        boolean completed = sim.runUntil(() -> clients.stream().allMatch(client -> client.current == null), SETTLE_TIMEOUT);
+        boolean completed =
+                sim.runUntil(() -> clients.stream().allMatch(client -> client.current == null), SETTLE_TIMEOUT);
         StreamHistory.require(completed, "SI41", "an append never got a response: %s", clients);
         StreamHistory.require(
-                sending == null || sim.runUntil(sending::isIdle, SETTLE_TIMEOUT), "SI41", "a session never got a response");
+                sending == null || sim.runUntil(sending::isIdle, SETTLE_TIMEOUT),
+                "SI41",
+                "a session never got a response");
         Client last = clients.get(0);
         finishing = false;
         last.timerGeneration++;

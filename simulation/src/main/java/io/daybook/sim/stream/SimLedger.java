@@ -230,7 +230,8 @@ final class SimLedger {
                     boolean includeEntry = readable >= entry && calls.random().below(2) == 0;
                     calls.runAtClient(loop, () -> {
                         update(readable, nowClosed);
-                        response.complete(new Poll(readable, nowClosed, includeEntry ? SimLedger.this.entry(entry) : null));
+                        response.complete(
+                                new Poll(readable, nowClosed, includeEntry ? SimLedger.this.entry(entry) : null));
                     });
                 }
             };

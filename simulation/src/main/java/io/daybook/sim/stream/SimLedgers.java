@@ -1,6 +1,5 @@
 package io.daybook.sim.stream;
 
-import java.util.Objects;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
@@ -23,6 +22,7 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -544,7 +544,8 @@ final class SimLedgers {
             }
             long lastConfirmed = confirmed;
             calls.runAtService(() -> {
-                boolean closedByOther = stored.state == LedgerState.CLOSED && stored.entries.size() - 1 != lastConfirmed;
+                boolean closedByOther =
+                        stored.state == LedgerState.CLOSED && stored.entries.size() - 1 != lastConfirmed;
                 stored.close();
                 LedgerMetadata metadata = stored.metadata();
                 calls.runAtClient(loop, () -> {

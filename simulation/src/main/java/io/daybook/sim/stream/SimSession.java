@@ -91,7 +91,8 @@ final class SimSession implements Appends {
         OwnedStreams present = proxy.get();
         if (appends == null && ended == null) {
             if (present == null) {
-                end(new StreamException.Unavailable(Outcome.NOT_APPLIED, "no proxy is listening at that address", null));
+                end(new StreamException.Unavailable(
+                        Outcome.NOT_APPLIED, "no proxy is listening at that address", null));
                 return;
             }
             connectedProxy = present;

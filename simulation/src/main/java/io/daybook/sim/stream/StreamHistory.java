@@ -1,12 +1,12 @@
 package io.daybook.sim.stream;
 
-import java.util.Objects;
 import io.daybook.stream.Gap;
 import io.daybook.stream.ReadRecord;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -152,7 +152,9 @@ final class StreamHistory {
         Map<Long, ReadRecord> known = new HashMap<>();
         readings.forEach(reading -> checkAgreement(known, reading.records));
         checkAgreement(known, finalRecords);
-        long end = finalRecords.isEmpty() ? 0 : finalRecords.get(finalRecords.size() - 1).offset() + 1;
+        long end = finalRecords.isEmpty()
+                ? 0
+                : finalRecords.get(finalRecords.size() - 1).offset() + 1;
         long head = finalRecords.isEmpty() ? 0 : finalRecords.get(0).offset();
         // A TreeMap is faster than hashing here, because the payloads are long and differ in their first characters.
         Map<String, Long> offsets = new TreeMap<>();
@@ -167,8 +169,8 @@ final class StreamHistory {
         offsets.forEach((payload, offset) -> {
             Append append = owners.get(payload);
             if (append == null) {
- throw violation("SI2", "no client appended %s, which is at offset %d", name(payload), offset);
- }
+                throw violation("SI2", "no client appended %s, which is at offset %d", name(payload), offset);
+            }
             require(!append.certainlyNotStored(), "SI9", "%s was rejected but is at offset %d", name(payload), offset);
         });
         for (Append append : appends) {
@@ -231,7 +233,11 @@ final class StreamHistory {
         }
         Boolean reportedStored = append.resolved;
         if (reportedStored != null) {
-            require(reportedStored || first == null, "SI9", "%s is stored, but a writer reported that it is not", name(append.payloads.get(0)));
+            require(
+                    reportedStored || first == null,
+                    "SI9",
+                    "%s is stored, but a writer reported that it is not",
+                    name(append.payloads.get(0)));
             require(
                     !reportedStored || first != null || append.truncatedBefore(head),
                     "SI9",
@@ -255,7 +261,8 @@ final class StreamHistory {
             Append before = last.put(append.producer, append);
             if (before != null) {
                 require(
-                        append.sequence > before.sequence && foundOffset > Objects.requireNonNull(offsets.get(before.payloads.get(0))),
+                        append.sequence > before.sequence
+                                && foundOffset > Objects.requireNonNull(offsets.get(before.payloads.get(0))),
                         "SI8",
                         "%s of producer %s is before its predecessor",
                         name(append.payloads.get(0)),
@@ -284,7 +291,12 @@ final class StreamHistory {
                     name(append.payloads.get(0)));
             if (append.producer == null) {
                 // A retry with a producer sequence may be acknowledged by a later owner than the one that stored it.
-                require(append.epoch <= epoch, "SI14", "epoch %d was acknowledged at a larger offset than epoch %d", epoch, append.epoch);
+                require(
+                        append.epoch <= epoch,
+                        "SI14",
+                        "epoch %d was acknowledged at a larger offset than epoch %d",
+                        epoch,
+                        append.epoch);
                 epoch = append.epoch;
             }
             returned = Math.min(returned, append.returned);

@@ -1,6 +1,5 @@
 package io.daybook.sim.stream;
 
-import java.util.Objects;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.error.BrokenInvariantException;
 import io.daybook.base.exec.Futures;
@@ -32,6 +31,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -338,8 +338,11 @@ final class StreamRun {
             if (unresolvedAppend.attempt().epoch() < writer.epoch()) {
                 writer.resolve(unresolvedAppend.attempt()).whenComplete((found, failure) -> {
                     if (failure == null && unresolved.remove(unresolvedAppend)) {
-                        unresolvedAppend.append()
-                                .resolved(found.isPresent(), unresolvedAppend.attempt().firstOffset());
+                        unresolvedAppend
+                                .append()
+                                .resolved(
+                                        found.isPresent(),
+                                        unresolvedAppend.attempt().firstOffset());
                     }
                 });
             }
@@ -407,7 +410,8 @@ final class StreamRun {
     private void finish() {
         finishing = true;
         sim.runUntil(
-                () -> pendingCalls.values().stream().flatMap(List::stream).allMatch(CompletableFuture::isDone), SETTLE_TIMEOUT);
+                () -> pendingCalls.values().stream().flatMap(List::stream).allMatch(CompletableFuture::isDone),
+                SETTLE_TIMEOUT);
         Namespace verifier = world.process("judge");
         StreamWriter writer = world.await(verifier.openWriter("s", WriterOptions.takingOver()));
         resolve(writer);

@@ -74,7 +74,7 @@ final class LedgerLessonsTest {
         private final SimWorld world;
         private final LedgerPlan plan;
         private final LedgerChecker witness;
-        private final List<CoreBookie> bookies = new ArrayList<>();
+        private final List<MemoryBookie> bookies = new ArrayList<>();
 
         Wiped() {
             world = new SimWorld(2);
@@ -112,7 +112,7 @@ final class LedgerLessonsTest {
             ClusterLayout layout = world.await(
                     ClusterLayout.init(admin.metaStore(), ClientNode.CLUSTER, admin.entropy(), admin.loop("main")));
             for (int i = 1; i <= 3; i++) {
-                CoreBookie bookie = new CoreBookie(world.node("b" + i), layout, plan, 100_000, witness);
+                MemoryBookie bookie = new MemoryBookie(world.node("b" + i), layout, plan, 100_000, witness);
                 bookies.add(bookie);
                 bookie.start();
             }

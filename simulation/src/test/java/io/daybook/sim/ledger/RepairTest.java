@@ -502,7 +502,7 @@ final class RepairTest {
     @Test
     void thousandsOfFragmentsThatNeedNothingAreNoObstacle() {
         RepairedCluster cluster = new RepairedCluster(3);
-        List<BookieId> bookies = cluster.bookies.stream().map(CoreBookie::id).toList();
+        List<BookieId> bookies = cluster.bookies.stream().map(MemoryBookie::id).toList();
         List<Fragment> fragments = LongStream.range(0, 5_000)
                 .mapToObj(first -> new Fragment(first, bookies))
                 .toList();

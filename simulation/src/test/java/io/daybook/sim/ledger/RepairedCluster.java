@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
 /** Simulated bookies b1, b2, … where nothing goes wrong by itself, a client, and machines m1, m2, … that repair. */
 final class RepairedCluster {
     final SimWorld world;
-    final List<CoreBookie> bookies = new ArrayList<>();
+    final List<MemoryBookie> bookies = new ArrayList<>();
     final ClusterLayout layout;
     final LedgerClient client;
     final RepairMarks marks;
@@ -90,7 +90,7 @@ final class RepairedCluster {
 
     /** One more bookie, which says {@code labels} about where it stands. */
     BookieId join(String labels) {
-        CoreBookie bookie = new CoreBookie(world.node("b" + (bookies.size() + 1)), layout, plan, 100_000, witness);
+        MemoryBookie bookie = new MemoryBookie(world.node("b" + (bookies.size() + 1)), layout, plan, 100_000, witness);
         bookie.labels(labels);
         bookies.add(bookie);
         bookie.start();
@@ -215,7 +215,7 @@ final class RepairedCluster {
                 Replication.DEFAULT,
                 DigestType.CRC32C,
                 Password.EMPTY,
-                bookies.stream().limit(3).map(CoreBookie::id).toList(),
+                bookies.stream().limit(3).map(MemoryBookie::id).toList(),
                 0,
                 0,
                 Map.of());
@@ -225,7 +225,7 @@ final class RepairedCluster {
         return world.await(records.readLinearizable(ledger, loop)).value();
     }
 
-    CoreBookie bookie(BookieId id) {
+    MemoryBookie bookie(BookieId id) {
         return bookies.stream()
                 .filter(bookie -> bookie.id().equals(id))
                 .findFirst()

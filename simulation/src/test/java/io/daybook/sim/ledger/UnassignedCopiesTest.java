@@ -115,7 +115,7 @@ final class UnassignedCopiesTest {
     private List<BookieId> nameOtherBookies(LedgerId ledger) {
         List<BookieId> holders = cluster.record(ledger).lastFragment().bookies();
         List<BookieId> others = cluster.bookies.stream()
-                .map(CoreBookie::id)
+                .map(MemoryBookie::id)
                 .filter(bookie -> !holders.contains(bookie))
                 .toList();
         change(ledger, metadata -> metadata.withFragments(List.of(new Fragment(0, others))));

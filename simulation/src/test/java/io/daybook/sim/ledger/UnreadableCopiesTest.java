@@ -191,7 +191,7 @@ final class UnreadableCopiesTest {
         assertThat(large.marked()).isEmpty();
     }
 
-    private static void restart(CoreBookie bookie) {
+    private static void restart(MemoryBookie bookie) {
         if (bookie.node().alive()) {
             bookie.crash();
         }

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * A simulated bookie that runs the production request handling on top of an in-memory journal and entry store. Only
  * synced records survive a crash.
  */
-final class CoreBookie implements SimBookie {
+final class MemoryBookie implements SimBookie {
     static final int PORT = 3181;
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
     private static final long RETRY_BACKOFF_NANOS = 200_000_000L;
@@ -61,7 +61,7 @@ final class CoreBookie implements SimBookie {
     private String labels = "";
     private int incarnation = 1;
 
-    CoreBookie(SimNode node, ClusterLayout layout, LedgerPlan plan, long syncNanos, LedgerChecker checker) {
+    MemoryBookie(SimNode node, ClusterLayout layout, LedgerPlan plan, long syncNanos, LedgerChecker checker) {
         this.node = node;
         this.id = new BookieId(node.name());
         this.layout = layout;
@@ -143,11 +143,12 @@ final class CoreBookie implements SimBookie {
                 loops,
                 new LedgerServices(entries, deferredSync == null ? journal : deferredSync, lookup, gate),
                 limits,
-                CoreBookie::space,
+                MemoryBookie::space,
                 node.world().allocator());
         HostPort address = new HostPort(node.name(), PORT);
         Futures.whenDone(
-                node.transport(1 << 20, loops).listen(address, new BookieTap(dispatcher, checker, deferredSync), control),
+                node.transport(1 << 20, loops)
+                        .listen(address, new BookieTap(dispatcher, checker, deferredSync), control),
                 control,
                 (listener, failure) -> {
                     if (failure != null) {
