@@ -136,7 +136,7 @@ final class ApiGuardTest {
     }
 
     @Test
-    void listingOrMarkingAConstructorDoesNotMakeRoomForAnother() {
+    void listingOrMarkingAConstructorDoesNotAllowAnother() {
         assertThat(extraConstructors(OvergrownConfig.class, "new(int)", "new(int, boolean)"))
                 .hasSize(1);
         assertThat(extraConstructors(GrownConfig.class, "new(int, boolean)")).hasSize(1);

@@ -219,7 +219,7 @@ class BenchCommandTest {
     }
 
     @Test
-    void saysThatThereAreNotEnoughBookies() {
+    void reportsThatThereAreNotEnoughBookies() {
         Ran ran = run("bench", "write", "--replication", "5/3/2", "--duration", "100ms", "--warmup", "0s");
 
         assertThat(ran.code()).isEqualTo(ExitCode.UNAVAILABLE);

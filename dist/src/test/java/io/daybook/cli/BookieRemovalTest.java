@@ -52,7 +52,7 @@ class BookieRemovalTest {
     }
 
     @Test
-    void aDrainSaysWhichLedgersWaitForAWriterThatIsGone() throws Exception {
+    void aDrainReportsLedgersThatWaitForADeadWriter() throws Exception {
         PrintStream before = System.err;
         try (EmbeddedBookies cluster = EmbeddedBookies.start(4);
                 LedgerClient client =

@@ -79,7 +79,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void listsWhatRestoredMetadataLacksAndResumesCollection() {
+    void listsLedgersMissingFromRestoredMetadataAndResumesCollection() {
         assertThat(run("cluster", "restore-report", "-o", "json").fine(1).lines())
                 .isEmpty();
         try (Connection connection = Connection.open(uri, ClientConfig.DEFAULT)) {
@@ -245,7 +245,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void anotherProcessSeesWhatARecoveryDecided() {
+    void anotherProcessSeesTheDecisionsOfARecovery() {
         String id =
                 feed("1\n2\n", "ledger", "append", "--no-close").fine(0).text().strip();
         assertThat(run("ledger", "trace", id).fine(0).text())

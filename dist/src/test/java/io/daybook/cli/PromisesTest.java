@@ -109,7 +109,7 @@ final class PromisesTest {
         knownLeaks = PromiseList.read("promises-leaks.txt");
         List<Class<?>> candidates = new ArrayList<>();
         for (Class<?> one : PACKAGES) {
-            candidates.addAll(beside(one));
+            candidates.addAll(typesInPackageOf(one));
         }
         guard = new ApiGuard(candidates, api, frozen);
 
@@ -122,11 +122,11 @@ final class PromisesTest {
             section("exit codes").add(code.getInt(null) + " " + code.getName());
         }
         calls(AppendRequest.getDescriptor().getFile());
-        meters();
+        collectMetrics();
     }
 
     @Test
-    void everythingThatWasPromisedIsThere() {
+    void everythingThatWasPromisedStillExists() {
         assertThat(api.plus(frozen).missingFrom(guard.available().plus(operations)))
                 .as("promised but gone: restore it, as a deprecated delegate if necessary")
                 .isEmpty();
@@ -202,7 +202,7 @@ final class PromisesTest {
                 .isEmpty();
     }
 
-    // ---- what there is
+    // ---- collecting the current API
 
     private static String source(Class<?> type) throws IOException {
         String file = "src/main/java/" + type.getName().replace('.', '/') + ".java";
@@ -214,8 +214,8 @@ final class PromisesTest {
         }
     }
 
-    /** All types of a package, whether its module is a folder or a jar. */
-    private static List<Class<?>> beside(Class<?> one) throws Exception {
+    /** Returns all types in the package of {@code one}, whether they are loaded from a directory or from a jar. */
+    private static List<Class<?>> typesInPackageOf(Class<?> one) throws Exception {
         String folder = one.getPackageName().replace('.', '/');
         Path module =
                 Path.of(one.getProtectionDomain().getCodeSource().getLocation().toURI());
@@ -273,8 +273,8 @@ final class PromisesTest {
         }
     }
 
-    /** Of the manual, which another test compares with the sources. */
-    private static void meters() throws IOException {
+    /** Collects the metrics from the manual, which {@code DocsTest} compares with the sources. */
+    private static void collectMetrics() throws IOException {
         Matcher row = METERS.matcher(Files.readString(Path.of("..", "docs", "metrics.md")));
         while (row.find()) {
             Matcher name = METER.matcher(row.group(1));

@@ -42,7 +42,7 @@ class ProxySessionsTest {
 
     @Test
     @Tag("benchmark")
-    void idleSessionsAndReadersWhoNeverReadCostOthersNothing() throws Exception {
+    void idleSessionsAndStalledReadersDoNotAffectOtherClients() throws Exception {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(3);
                 DaybookProcess proxy = DaybookProcess.start(
                         directory.resolve("proxy.log"),

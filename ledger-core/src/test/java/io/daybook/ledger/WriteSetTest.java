@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class WriteSetTest {
 
     @Test
-    void placesEntriesWhereStockReadersLookForThem() {
+    void placesEntriesWhereBookKeeperReadersExpectThem() {
         for (Vector v : Vector.file("write-sets").objects("vectors")) {
             int e = v.integer("ensembleSize");
             int w = v.integer("writeQuorumSize");

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class StreamNameTest {
 
     @Test
-    void refusesNamesThatBreakARuleAndSaysWhich() {
+    void rejectsInvalidNamesAndReportsTheViolatedRule() {
         for (String name :
                 new String[] {"", ".system", "a//b", "/a", "a/", "a/./b", "a/..", "tab\tname", "x".repeat(513)}) {
             assertThatThrownBy(() -> new StreamName(name))

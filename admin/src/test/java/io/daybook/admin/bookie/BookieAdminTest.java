@@ -95,7 +95,7 @@ final class BookieAdminTest {
     }
 
     @Test
-    void isReadyOnceTheBookieIs() throws Exception {
+    void isReadyOnceTheBookieIsReady() throws Exception {
         assertThat(statusBefore).isEqualTo(503);
         assertThat(get("/readyz").statusCode()).isEqualTo(200);
     }

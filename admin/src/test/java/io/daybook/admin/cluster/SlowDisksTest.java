@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 final class SlowDisksTest {
 
     @Test
-    void findsTheOneThatStandsOut() {
+    void findsTheDiskThatIsSlowerThanItsPeers() {
         List<SlowDisks.Slow> slow =
                 SlowDisks.among(List.of(journal("b1", 0.2, 1.5), journal("b2", 7.0, 45.0), journal("b3", 0.25, 1.9)));
 

@@ -31,7 +31,7 @@ class DirectoryLockTest {
     }
 
     @Test
-    void refusesADirectoryThatIsInUseAndSaysWhich() {
+    void refusesADirectoryThatIsInUseAndNamesIt() {
         try (var held = DirectoryLock.acquire(layout("j1", "shared"))) {
             assertThatThrownBy(() -> DirectoryLock.acquire(layout("j2", "shared")))
                     .isInstanceOf(BookieException.Refused.class)

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Timeout;
  */
 final class AbuseTest {
     private static final DataSize MEMORY = DataSize.mebibytes(64);
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
     private static EmbeddedBookies cluster;
 
@@ -103,7 +103,7 @@ final class AbuseTest {
                     assertThat(answers(steady, i)).isTrue();
                 }
             }
-            assertThat(peers.get(0).receive(PATIENCE).outcome()).isEqualTo(Outcome.CLOSED);
+            assertThat(peers.get(0).receive(RESPONSE_TIMEOUT).outcome()).isEqualTo(Outcome.CLOSED);
             assertThat(answers(steady, 1_000)).isTrue();
             long used = Buffers.POOL.pinnedDirectMemory() - before;
             assertThat(used).isLessThan(MEMORY.bytes());
@@ -119,7 +119,7 @@ final class AbuseTest {
         try (RawPeer peer = new RawPeer(cluster.address(0))) {
             peer.send(ByteBuffer.allocate(4).putInt(5 * 1024 * 1024 - 3).array());
 
-            assertThat(peer.receive(PATIENCE).outcome()).isEqualTo(Outcome.CLOSED);
+            assertThat(peer.receive(RESPONSE_TIMEOUT).outcome()).isEqualTo(Outcome.CLOSED);
         }
     }
 
@@ -199,6 +199,6 @@ final class AbuseTest {
 
     private static boolean answers(RawPeer peer, long txn) throws IOException {
         peer.send(RawPeer.frame(new Request.Force(new Tag(Tag.V3, txn, 0), 1)));
-        return peer.receive(PATIENCE).outcome() == Outcome.FRAME;
+        return peer.receive(RESPONSE_TIMEOUT).outcome() == Outcome.FRAME;
     }
 }

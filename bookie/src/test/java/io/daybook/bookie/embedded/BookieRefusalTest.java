@@ -53,14 +53,14 @@ final class BookieRefusalTest {
     }
 
     @Test
-    void aDirectoryThatAnotherBookieUses() {
+    void refusesADirectoryThatAnotherBookieUses() {
         assertThatThrownBy(() -> start(shared.resolve("bookie-0"), cluster.uri(), 0))
                 .hasCauseInstanceOf(BookieException.Refused.class)
                 .hasMessageContaining("in use by another bookie");
     }
 
     @Test
-    void directoriesOfAnotherBookie() throws Exception {
+    void refusesTheDirectoriesOfAnotherBookie() throws Exception {
         BookieProcess first = start(folder.resolve("b"), cluster.uri(), 0);
         first.stop().get(30, TimeUnit.SECONDS);
         BookieConfig other = config(folder.resolve("b"), cluster.uri(), 0).withId(new BookieId("other"));
@@ -75,7 +75,7 @@ final class BookieRefusalTest {
     }
 
     @Test
-    void aDiskThatCannotBeWritten() throws IOException {
+    void refusesADiskThatCannotBeWritten() throws IOException {
         Path file = Files.writeString(folder.resolve("file"), "not a directory");
 
         assertThatThrownBy(() -> start(file, cluster.uri(), 0))
@@ -84,7 +84,7 @@ final class BookieRefusalTest {
     }
 
     @Test
-    void aClusterThatWasNeverInitialised() {
+    void refusesAnUninitializedCluster() {
         MetadataUri elsewhere = MetadataUri.parse(cluster.uri().toString().replace("/ledgers", "/elsewhere"));
 
         assertThatThrownBy(() -> start(folder.resolve("b"), elsewhere, 0))
@@ -94,7 +94,7 @@ final class BookieRefusalTest {
     }
 
     @Test
-    void aMetadataStoreThatIsNotThere() {
+    void reportsAnUnreachableMetadataStore() {
         MetadataUri nowhere = MetadataUri.parse("zk+hierarchical://127.0.0.1:1/ledgers");
         BookieConfig config = config(folder.resolve("b"), nowhere, 0);
 
@@ -105,7 +105,7 @@ final class BookieRefusalTest {
     }
 
     @Test
-    void moreMemoryThanTheJvmMayUse() {
+    void refusesMoreMemoryThanTheJvmAllows() {
         BookieConfig config = config(folder.resolve("b"), cluster.uri(), 0).withMemory(DataSize.gibibytes(100_000));
 
         assertThatThrownBy(() -> begin(config).get(60, TimeUnit.SECONDS))

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests two TLS bookies: one in mode {@code required}, and one in mode {@code compatible} that upgrades on request. */
 @Timeout(120)
 final class SecuredBookiesTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
     private static final io.daybook.ledger.protocol.Tag TAG =
             new io.daybook.ledger.protocol.Tag(io.daybook.ledger.protocol.Tag.V3, 1, 0);
     private static final Replication BOTH = new Replication(2, 2, 2);
@@ -99,8 +99,8 @@ final class SecuredBookiesTest {
             peer.send(
                     ByteBuffer.allocate(2 * start.length).put(start).put(start).array());
 
-            assertThat(peer.receive(PATIENCE).outcome()).isEqualTo(Outcome.FRAME);
-            assertThat(peer.receive(PATIENCE).outcome()).isEqualTo(Outcome.CLOSED);
+            assertThat(peer.receive(RESPONSE_TIMEOUT).outcome()).isEqualTo(Outcome.FRAME);
+            assertThat(peer.receive(RESPONSE_TIMEOUT).outcome()).isEqualTo(Outcome.CLOSED);
         }
     }
 
@@ -109,11 +109,11 @@ final class SecuredBookiesTest {
         byte[] start = RawPeer.frame(new Request.StartTls(TAG));
         try (RawPeer peer = new RawPeer(cluster.address(1))) {
             peer.send(start);
-            assertThat(peer.receive(PATIENCE).outcome()).isEqualTo(Outcome.FRAME);
+            assertThat(peer.receive(RESPONSE_TIMEOUT).outcome()).isEqualTo(Outcome.FRAME);
             peer.secure("TLSv1.3");
             for (byte[] request : new byte[][] {start, start, RawPeer.frame(new Request.Force(TAG, 1))}) {
                 peer.send(request);
-                assertThat(peer.receive(PATIENCE).outcome()).isEqualTo(Outcome.FRAME);
+                assertThat(peer.receive(RESPONSE_TIMEOUT).outcome()).isEqualTo(Outcome.FRAME);
             }
         }
     }

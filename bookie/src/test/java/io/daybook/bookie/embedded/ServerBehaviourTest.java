@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Responses about authentication and TLS are compared byte by byte.
  */
 final class ServerBehaviourTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration SILENCE = Duration.ofMillis(150);
 
     // The number of the first scenario about authentication.
@@ -129,7 +129,7 @@ final class ServerBehaviourTest {
             assertThat(peer.receive(SILENCE).outcome()).as(name).isEqualTo(Outcome.NOTHING);
             return;
         }
-        Answer answer = sent ? peer.receive(PATIENCE) : new Answer(Outcome.CLOSED, null);
+        Answer answer = sent ? peer.receive(RESPONSE_TIMEOUT) : new Answer(Outcome.CLOSED, null);
         if (outcome.startsWith("connection closed")) {
             assertThat(answer.outcome()).as(name).isEqualTo(Outcome.CLOSED);
             return;
@@ -178,7 +178,7 @@ final class ServerBehaviourTest {
         encoded.release();
         try (RawPeer other = new RawPeer(cluster.address(0))) {
             other.send(bytes);
-            assertThat(other.receive(PATIENCE).outcome())
+            assertThat(other.receive(RESPONSE_TIMEOUT).outcome())
                     .as("%s: the other connection", name)
                     .isEqualTo(Outcome.FRAME);
         }

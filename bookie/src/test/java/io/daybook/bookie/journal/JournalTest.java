@@ -132,7 +132,7 @@ class JournalTest {
     }
 
     @Test
-    void aBarrierWaitsForWhatWasAppendedBefore() {
+    void aBarrierWaitsForEarlierAppends() {
         bookie.started();
         var seen = new ArrayList<Integer>();
 
@@ -340,7 +340,7 @@ class JournalTest {
     }
 
     @Test
-    void recyclesReleasedFilesAndNeverReplaysWhatTheyHeldBefore() {
+    void recyclesReleasedFilesAndNeverReplaysTheirOldRecords() {
         bookie.started();
         for (int round = 0; round < 12; round++) {
             appendEntries(1, round * 200, round * 200 + 200);
@@ -384,7 +384,7 @@ class JournalTest {
     }
 
     @Test
-    void cannotBeReleasedBeyondWhatIsWritten() {
+    void cannotBeReleasedBeyondTheWritePosition() {
         bookie.started();
         JournalPosition written = bookie.journal.writtenPosition();
         var beyond = new JournalPosition(written.file(), written.offset() + 4096);

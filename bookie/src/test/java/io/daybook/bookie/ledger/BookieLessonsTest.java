@@ -25,7 +25,7 @@ final class BookieLessonsTest {
      * bug reports an unreadable entry as absent (R27).
      */
     @Test
-    void rg16DamageIsNeverAnsweredAsAbsence() {
+    void rg16ADamagedEntryIsNeverReportedAsAbsent() {
         Lesson.<String>of(planted -> PlantedProgram.play(planted, DamagedEntry.class))
                 .holds("")
                 .fails("R27 is taken away", "DAMAGED_IS_ABSENT", "answers for a damaged entry");
@@ -59,7 +59,7 @@ final class BookieLessonsTest {
      * one task and applies the add in a later one (R15).
      */
     @Test
-    void rg30AnAddThatAFenceDidNotSeeIsNeverAcknowledgedWhoeverForgetsTheLedgerBetween() {
+    void rg30AnAddThatAFenceMissedIsNeverAcknowledgedEvenIfTheLedgerIsEvicted() {
         Lesson.<String>of(planted -> PlantedProgram.play(planted, RacingFence.class))
                 .holds("")
                 .fails("R15 is taken away", "EFFECT_AFTER_CHECK", "what the fence saw of an acknowledged add");

@@ -23,7 +23,7 @@ class DemoRecordsTest {
         InputStream terminal = new InputStream() {
             @Override
             public int read() {
-                throw new AssertionError("this would wait for somebody to type");
+                throw new AssertionError("this read would block until the user types");
             }
         };
 

@@ -45,7 +45,7 @@ class ImportJobTest {
     }
 
     @Test
-    void aFailedAppendEndsTheWaitForInputAndSaysWhereToResume() throws InterruptedException {
+    void aFailedAppendEndsTheWaitForInputAndReportsWhereToResume() throws InterruptedException {
         StreamException lost = new StreamException.OwnershipLost(Outcome.UNKNOWN, null, "taken over");
         CompletableFuture<Void> second = new CompletableFuture<>();
         job.append(1, 1, () -> CompletableFuture.completedFuture(null));

@@ -22,7 +22,7 @@ class StandardOutputTest {
     }
 
     @Test
-    void saysWhyOtherOutputCannotBeWritten() {
+    void reportsTheCauseOfOtherWriteFailures() {
         assertThatThrownBy(() -> new BufferedOutput(failing("No space left on device")).line(new byte[1 << 20]))
                 .isInstanceOfSatisfying(CommandFailure.class, end -> {
                     assertThat(end.quiet()).isFalse();

@@ -157,7 +157,7 @@ class StreamCommandsTest {
     }
 
     @Test
-    void jsonInputSkipsBlankLinesAndAFailureSaysWhereToResume() {
+    void jsonInputSkipsBlankLinesAndAFailureReportsWhereToResume() {
         String input = "\uFEFF\r\n{\"value\":\"1\"}\r\n \t\r\n\n{\"value\":\"2\"}\n{\"value\":3}\n";
 
         feed(input, "append", "blank", "--create", "--format", "json")
@@ -287,7 +287,7 @@ class StreamCommandsTest {
     }
 
     @Test
-    void anUnreadableEndIsReportedAndAuditSaysHowToDisposeOfALostSegment() {
+    void anUnreadableEndIsReportedAndAuditExplainsHowToRemoveALostSegment() {
         feed("1\n", "append", "thin", "--create", "--replication", "3/1/1").fine(1);
         LedgerId ledger;
         int holder;

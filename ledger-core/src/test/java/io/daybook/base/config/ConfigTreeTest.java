@@ -88,7 +88,7 @@ final class ConfigTreeTest {
     }
 
     @Test
-    void reportsAllProblemsAtOnceWithFileAndLine() {
+    void reportsAllProblemsTogetherWithFileAndLine() {
         ConfigTree tree = file().value("bookie.journal.group-size-max", "512KB", 4)
                 .value("bookie.journal.pause", "2h", 5)
                 .value("bookie.journal.files", "many", 6)

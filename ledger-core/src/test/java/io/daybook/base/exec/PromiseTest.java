@@ -29,7 +29,7 @@ final class PromiseTest {
     private final SimLoop other = world.node("n1").loop("loop-1");
 
     @Test
-    void completesAtOnceOnItsLoopAndLaterFromElsewhere() {
+    void completesImmediatelyOnItsLoopAndAsynchronouslyFromOtherThreads() {
         Promise<String> here = loop.promise();
         Promise<String> elsewhere = loop.promise();
 
@@ -46,7 +46,7 @@ final class PromiseTest {
     }
 
     @Test
-    void failsOnItsLoopFromElsewhere() {
+    void aFailureFromAnotherThreadIsDeliveredOnTheLoop() {
         Promise<String> promise = loop.promise();
         List<Boolean> inLoop = new ArrayList<>();
         Futures.whenDone(promise, loop, (value, failure) -> {
@@ -255,7 +255,7 @@ final class PromiseTest {
     }
 
     @Test
-    void theCauseIsWithoutItsWrapping() {
+    void theCauseIsUnwrapped() {
         IOException cause = new IOException("why");
 
         assertThat(Futures.cause(new CompletionException(new ExecutionException(cause))))

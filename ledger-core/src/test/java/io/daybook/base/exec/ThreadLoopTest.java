@@ -46,7 +46,7 @@ final class ThreadLoopTest extends LoopContract {
     }
 
     @Test
-    void runsOnADaemonThreadOfItsName() {
+    void runsOnANamedDaemonThread() {
         CompletableFuture<Thread> thread = new CompletableFuture<>();
 
         loop.execute(() -> thread.complete(Thread.currentThread()));
@@ -57,7 +57,7 @@ final class ThreadLoopTest extends LoopContract {
     }
 
     @Test
-    void runsWhatIsQueuedBeforeItCloses() {
+    void runsQueuedTasksBeforeItCloses() {
         List<Integer> seen = Collections.synchronizedList(new ArrayList<>());
         CountDownLatch go = new CountDownLatch(1);
         loop.execute(() -> waitFor(go));

@@ -16,7 +16,7 @@ import net.jqwik.api.constraints.Size;
 final class ThreadLoopTimersTest {
 
     @Property(tries = 100)
-    void runsTimersSoonestFirstAndEqualsInTheirOrder(
+    void runsTimersByDeadlineAndTiesInSchedulingOrder(
             @ForAll @Size(max = 100) List<@IntRange(max = 30) Integer> delays, @ForAll long zero) {
         // The clock's origin is arbitrary, so its value may overflow.
         AtomicLong nanos = new AtomicLong(zero);

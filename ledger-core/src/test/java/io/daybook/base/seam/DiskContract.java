@@ -86,7 +86,7 @@ public abstract class DiskContract {
     }
 
     @Test
-    void releasesWhatItWrites() {
+    void releasesWrittenBuffers() {
         DiskFile file = create("a");
         ByteBuf data = text("owned by the file from now on");
 
@@ -166,7 +166,7 @@ public abstract class DiskContract {
     }
 
     @Test
-    void opensWhatWasCreated() {
+    void opensACreatedFile() {
         DiskFile written = create("a");
         on(() -> written.write(0, text("kept")));
         on(written::sync);
@@ -180,7 +180,7 @@ public abstract class DiskContract {
     }
 
     @Test
-    void refusesToWriteWhatWasOpenedForReading() {
+    void refusesToWriteToAReadOnlyFile() {
         close(create("a"));
         DiskFile file = on(() -> disk().open(path("a"), Access.READ, loop()));
         ByteBuf data = text("no");
@@ -299,7 +299,7 @@ public abstract class DiskContract {
     }
 
     @Test
-    void keepsManyFilesOpenAtOnce() {
+    void keepsManyFilesOpenConcurrently() {
         List<DiskFile> files = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
             files.add(create("f" + i));

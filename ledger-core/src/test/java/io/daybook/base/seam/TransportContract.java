@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
  * finds any leaks.
  */
 public abstract class TransportContract {
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
 
     /** Returns the listening transport, whose frame limit is {@link #frameSizeMax()}. */
     protected abstract Transport server();
@@ -167,7 +167,7 @@ public abstract class TransportContract {
     }
 
     @Test
-    void releasesWhatIsSentAfterTheClose() {
+    void releasesFramesSentAfterTheClose() {
         Peer listening = new Peer(false);
         Peer caller = new Peer(false);
         Conn conn = connect(listen(listening), caller);
@@ -307,13 +307,13 @@ public abstract class TransportContract {
     }
 
     private Conn connect(Transport.Listener listener, Peer peer) {
-        Conn conn = await(client().connect(reach(listener.address()), clientLoop(), peer, PATIENCE));
+        Conn conn = await(client().connect(reach(listener.address()), clientLoop(), peer, CONNECT_TIMEOUT));
         peer.conn = conn;
         return conn;
     }
 
     private CompletionStage<Conn> refused(HostPort there) {
-        return client().connect(there, clientLoop(), new Peer(false), PATIENCE);
+        return client().connect(there, clientLoop(), new Peer(false), CONNECT_TIMEOUT);
     }
 
     private void onClient(Runnable task) {

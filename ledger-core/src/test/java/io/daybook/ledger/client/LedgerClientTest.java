@@ -89,7 +89,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void givesIdsInTheOrderOfCallsWhereverTheyComeFrom() {
+    void assignsIdsInCallOrderFromAnyThread() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         List<Long> ids = new ArrayList<>();
 
@@ -478,7 +478,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void aClosedClientRefuses() {
+    void aClosedClientRejectsCalls() {
         client.close();
 
         assertThatThrownBy(() -> await(client.create(LedgerOptions.DEFAULT)))
@@ -555,7 +555,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void saysWhyThereAreNotEnoughBookies() {
+    void explainsWhyThereAreNotEnoughBookies() {
         var create = client.create(LedgerOptions.DEFAULT.withReplication(new Replication(5, 3, 2)));
 
         assertThatThrownBy(() -> await(create))

@@ -26,7 +26,7 @@ final class EntryDigestTest {
     private static final PooledByteBufAllocator ALLOCATOR = PooledByteBufAllocator.DEFAULT;
 
     @Test
-    void derivesTheKeysOfStock() {
+    void derivesTheSameKeysAsBookKeeper() {
         for (Vector v : Vector.file("keys").objects("vectors")) {
             Password password = Password.of(v.hex("passwordHex"));
 
@@ -36,7 +36,7 @@ final class EntryDigestTest {
     }
 
     @Test
-    void packsAndUnpacksEntriesAsStockDoes() throws Exception {
+    void packsAndUnpacksEntriesAsBookKeeperDoes() throws Exception {
         for (Vector v : Vector.file("entry-digests").objects("vectors")) {
             EntryDigest digest =
                     EntryDigest.of(DigestType.valueOf(v.text("digestType")), Password.of(v.hex("passwordHex")));
@@ -70,7 +70,7 @@ final class EntryDigestTest {
     }
 
     @Test
-    void packsAndUnpacksExplicitLacPacketsAsStockDoes() {
+    void packsAndUnpacksExplicitLacPacketsAsBookKeeperDoes() {
         for (Vector v : Vector.file("lac-digests").objects("vectors")) {
             EntryDigest digest =
                     EntryDigest.of(DigestType.valueOf(v.text("digestType")), Password.of(v.hex("passwordHex")));

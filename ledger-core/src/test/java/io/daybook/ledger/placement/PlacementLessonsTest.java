@@ -89,7 +89,7 @@ final class PlacementLessonsTest {
     // was none.
 
     @Test
-    void rg21ChoicesEndWhateverTheWeightsAre() {
+    void rg21SelectionTerminatesForAnyWeights() {
         TreeMap<BookieId, Labels> weightless = new TreeMap<>();
         TreeMap<BookieId, Labels> skewed = new TreeMap<>();
         List<BookieId> bookies = new ArrayList<>();

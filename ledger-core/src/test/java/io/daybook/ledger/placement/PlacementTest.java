@@ -41,7 +41,7 @@ final class PlacementTest {
     }
 
     @Test
-    void replacesWithBookiesFromOutsideTheEnsembleAndSaysWhyNotTheOthers() {
+    void replacesWithBookiesOutsideTheEnsembleAndExplainsExclusions() {
         Candidates candidates = new Candidates(ids("b1", "b2", "b4", "b6"), ids("b5"));
 
         Choice choice = placement.replacements(
@@ -126,7 +126,7 @@ final class PlacementTest {
     }
 
     @Test
-    void aBookieThatFailsAgainAndAgainStaysLongerUpToABound() {
+    void repeatedFailuresExtendTheQuarantineUpToALimit() {
         Quarantine quarantine = new Quarantine(node.clock(), Duration.ofSeconds(10), Duration.ofSeconds(40));
         BookieId bookie = new BookieId("b1");
 

@@ -34,7 +34,7 @@ final class AvailabilityOfEntriesTest {
     }
 
     @Test
-    void readsGroupsThatStockOnlyReads() {
+    void readsGroupsThatBookKeeperAcceptsButNeverWrites() {
         for (Vector v : Vector.file("availability-of-entries").objects("decodeOnly")) {
             AvailabilityOfEntries decoded = AvailabilityOfEntries.decode(v.hex("dataHex"));
 
@@ -45,7 +45,7 @@ final class AvailabilityOfEntriesTest {
     }
 
     @Property(tries = 300)
-    void everySetComesBackGroupedOrNot(
+    void everySetRoundTripsWithOrWithoutGrouping(
             @ForAll Set<@IntRange(max = 120) Integer> numbers, @ForAll boolean grouping, @ForAll boolean striped) {
         var wanted = new TreeSet<Long>();
         numbers.forEach(n -> wanted.add((long) n));

@@ -19,7 +19,7 @@ final class StridedWireTest {
     private static final String RESPONSE = "0a07080310e80718" + "071000c23e35" + "08001005180a20022a2b" + RECORDS;
 
     @Test
-    void aRequestIsTheseBytes() {
+    void aRequestMatchesTheGoldenBytes() {
         var request = new Request.StridedRead(TAG, 5, 10, 3, 100, 65536);
 
         assertThat(hex(WireV3.encode(request, ByteBufAllocator.DEFAULT))).isEqualTo(REQUEST);
@@ -27,7 +27,7 @@ final class StridedWireTest {
     }
 
     @Test
-    void aResponseIsTheseBytes() {
+    void aResponseMatchesTheGoldenBytes() {
         var whole = new Response.StridedRead(TAG, Status.OK, 5, 10, 2, bytes(RECORDS));
         var inTwoParts = new Response.StridedRead(TAG, Status.OK, 5, 10, 2, bytes(RECORDS));
 
@@ -68,7 +68,7 @@ final class StridedWireTest {
     }
 
     @Test
-    void frames_tornAtAnyByte_areRefusedOrSaidToBeMalformed() {
+    void framesTruncatedAtAnyByteAreRefusedOrMalformed() {
         for (int length = 1; length < REQUEST.length() / 2; length++) {
             ByteBuf torn = bytes(REQUEST.substring(0, 2 * length));
             assertThatThrownBy(() -> WireV3.decodeRequest(torn)).isInstanceOf(MalformedFrameException.class);
@@ -82,7 +82,7 @@ final class StridedWireTest {
     }
 
     @Test
-    void records_tornAtAnyByte_endWithAnException() {
+    void recordsTruncatedAtAnyByteEndWithAnException() {
         for (int length = 1; length < RECORDS.length() / 2; length++) {
             ByteBuf torn = bytes(RECORDS.substring(0, 2 * length));
             Records walk = new Records(torn);

@@ -20,7 +20,7 @@ final class WireV2Test {
     private static final Vector FILE = Vector.file("v2-frames");
 
     @Test
-    void readsAndWritesTheRequestsOfStock() {
+    void readsAndWritesBookKeepersRequests() {
         for (Vector v : FILE.objects("requests")) {
             byte[] bytes = Messages.withoutLength(v.hex("frameHex"));
             ByteBuf frame = Messages.frame(bytes);
@@ -65,7 +65,7 @@ final class WireV2Test {
     }
 
     @Test
-    void readsAndWritesTheResponsesOfStock() {
+    void readsAndWritesBookKeepersResponses() {
         for (Vector v : FILE.objects("responses")) {
             byte[] bytes = Messages.withoutLength(v.hex("frameHex"));
             ByteBuf frame = Messages.frame(bytes);
@@ -123,7 +123,7 @@ final class WireV2Test {
     }
 
     @Test
-    void writesThePacketHeadersOfStock() {
+    void writesBookKeepersPacketHeaders() {
         for (Vector v : FILE.objects("packetHeaders")) {
             int flags = v.integer("flags");
             Tag tag = new Tag(v.integer("version"), 0, (flags & 4) != 0 ? 100 : 0);
@@ -159,7 +159,7 @@ final class WireV2Test {
     }
 
     @Test
-    void aHigherVersionIsRefusedInTheMatchingAnswer() {
+    void aHigherVersionIsRefusedInTheMatchingResponse() {
         byte[] read = HexFormat.of().parseHex("03020000000000000013d6260000000000000007");
 
         Request request = WireV2.decodeRequest(Messages.frame(read));
@@ -170,7 +170,7 @@ final class WireV2Test {
     }
 
     @Test
-    void versionZeroHasNoFlagsAndIsAnsweredInKind() {
+    void versionZeroHasNoFlagsAndGetsAVersionZeroResponse() {
         byte[] read = HexFormat.of().parseHex("00000002000000000013d6260000000000000001");
 
         Request request = WireV2.decodeRequest(Messages.frame(read));

@@ -19,7 +19,7 @@ final class WireV3Test {
             TextFormat.Parser.newBuilder().setAllowUnknownFields(true).build();
 
     @Test
-    void readsAndWritesTheRequestsOfStock() throws Exception {
+    void readsAndWritesBookKeepersRequests() throws Exception {
         for (Vector v : FILE.objects("requests")) {
             byte[] bytes = Messages.withoutLength(v.hex("frameHex"));
             var expected = io.daybook.ledger.protocol.proto.Request.newBuilder();
@@ -41,7 +41,7 @@ final class WireV3Test {
     }
 
     @Test
-    void readsAndWritesTheResponsesOfStock() throws Exception {
+    void readsAndWritesBookKeepersResponses() throws Exception {
         for (Vector v : FILE.objects("responses")) {
             byte[] bytes = Messages.withoutLength(v.hex("frameHex"));
             var expected = io.daybook.ledger.protocol.proto.Response.newBuilder();
@@ -60,7 +60,7 @@ final class WireV3Test {
     }
 
     @Test
-    void everyFrameOfARealConversationIsReadAndWrittenAsItWas() {
+    void everyFrameOfARecordedConversationRoundTrips() {
         int frames = 0;
         for (Vector capture : Vector.file("wire-captures").objects("captures")) {
             for (Vector v : capture.objects("frames")) {

@@ -146,7 +146,7 @@ final class RecoveryLessonsTest {
 
     /** RG-14. Planted bugs: the writer or a recovery closes the ledger regardless of its current metadata (R9, R6). */
     @Test
-    void rg14OfTwoEndsOfALedgerNeitherOverwritesTheOther() {
+    void rg14TwoConcurrentClosesNeverOverwriteEachOther() {
         Lesson.<String>of(bug -> PlantedProgram.play(bug, AllPairsOfEnds.class))
                 .holds("")
                 .fails("R9 is taken away", "CLOSES_OVER_RECOVERY", "written again after the end")

@@ -22,13 +22,13 @@ final class StateMachineTablesTest {
     private static final String RECOVERER = "The recoverer";
 
     @Test
-    void theWriterDoesWhatItsTableSays() throws IOException {
+    void theWriterFollowsItsTransitionTable() throws IOException {
         assertThat(new StateTable(page(), WRITER).differences(WriterSituation.machine()))
                 .isEmpty();
     }
 
     @Test
-    void theRecovererDoesWhatItsTableSays() throws IOException {
+    void theRecovererFollowsItsTransitionTable() throws IOException {
         assertThat(new StateTable(page(), RECOVERER).differences(RecovererSituation.machine()))
                 .isEmpty();
     }

@@ -52,7 +52,7 @@ final class AddTimesTest extends PoolFixture {
 
     @ParameterizedTest
     @EnumSource(WireChoice.class)
-    void anAddWaitsForItsTurnAsLongAsThoseBeforeItAreAnswered(WireChoice wire) {
+    void aQueuedAddKeepsWaitingWhileEarlierAddsGetResponses(WireChoice wire) {
         pool = pool(PoolConfig.of(wire));
         answerOneEvery(300);
         add(3, 0, Duration.ofSeconds(1), 100, 100, 100, 100, 100, 100, 100, 100, 100, 100);
@@ -63,7 +63,7 @@ final class AddTimesTest extends PoolFixture {
     }
 
     @Test
-    void anAddFailsInTimeIfLaterOnesAreAnswered() {
+    void anAddTimesOutIfOnlyLaterAddsGetResponses() {
         bookie.script((conn, request) -> {
             if (bookie.requests.size() > 1) {
                 ScriptedBookie.send(conn, Response.refusing(request, Status.OK));
@@ -80,7 +80,7 @@ final class AddTimesTest extends PoolFixture {
     }
 
     @Test
-    void addsThatWaitForTheirTurnFailOnceTheBookieFallsSilent() {
+    void queuedAddsFailOnceTheBookieStopsResponding() {
         answerOneEvery(300);
         add(3, 0, Duration.ofSeconds(1), 100, 100, 100, 100, 100, 100, 100, 100, 100, 100);
         until(5);

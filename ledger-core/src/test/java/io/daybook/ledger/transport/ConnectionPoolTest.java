@@ -55,7 +55,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void eachRequestGoesOverAWireThatHasIt() {
+    void eachRequestUsesAProtocolVersionThatSupportsIt() {
         List<Promise<?>> calls = new ArrayList<>();
         calls.add(call(read(1), Response.Read.class, TIMEOUT));
         calls.add(
@@ -218,7 +218,7 @@ final class ConnectionPoolTest extends PoolFixture {
 
     /** The opposite case: the connection is slow but alive. */
     @Test
-    void rg22_aConnectionThatStillBringsAnswersIsKept() {
+    void rg22_aConnectionThatStillDeliversResponsesIsKept() {
         bookie.script((conn, request) -> {
             if (request.operation() == Operation.READ_LAC) {
                 ScriptedBookie.send(conn, Response.refusing(request, Status.OK));
@@ -244,7 +244,7 @@ final class ConnectionPoolTest extends PoolFixture {
         world.runUntil(() -> bookie.requests.size() == 2, Duration.ofSeconds(1));
         Request late = bookie.requests.get(0);
         assertThat(bookie.requests.get(1).tag().v3())
-                .as("goes where answers can be told apart")
+                .as("the second request uses v3, whose responses carry a transaction id")
                 .isTrue();
 
         bookie.connections
@@ -286,7 +286,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void equalRequestsGoOverDifferentWires() {
+    void identicalRequestsUseDifferentProtocolVersions() {
         bookie.script(null);
         call(read(1), Response.Read.class, TIMEOUT);
         call(read(1), Response.Read.class, TIMEOUT);
@@ -314,7 +314,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void anAnswerAboutAnotherLedgerOrOfAnotherTypeClosesTheConnection() {
+    void aResponseWithTheWrongLedgerOrTypeClosesTheConnection() {
         bookie.script((conn, request) -> ScriptedBookie.send(conn, new Response.Force(request.tag(), Status.OK, 4)));
         assertThat(failure(call(new Request.Force(Tag.V2, 3), Response.Force.class, TIMEOUT)))
                 .hasMessageContaining("responded with FORCE of ledger 4 to FORCE of ledger 3");
@@ -383,7 +383,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void aMalformedAnswerClosesTheConnection() {
+    void aMalformedResponseClosesTheConnection() {
         bookie.script((conn, request) -> conn.send(Unpooled.buffer().writeZero(3)));
 
         assertThat(failure(call(read(1), Response.Read.class, TIMEOUT)).sent()).isTrue();

@@ -176,7 +176,7 @@ final class GroupTransportTest {
     }
 
     @Test
-    void anAnswerAboutAnotherNumberOfEntriesClosesTheConnection() {
+    void aResponseWithTheWrongEntryCountClosesTheConnection() {
         bookie.script((conn, request) -> answer(conn, request, AddOutcomes.all(Status.OK, 4)));
 
         send(5);

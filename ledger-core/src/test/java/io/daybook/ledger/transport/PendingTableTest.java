@@ -46,7 +46,7 @@ final class PendingTableTest {
     }
 
     @Test
-    void knowsTheEarliestDeadlineOfThoseThatWait() {
+    void tracksTheEarliestDeadlineOfThePendingRequests() {
         var table = new PendingTable();
         table.put(add(1, 1, 50));
         PendingAdd abandoned = add(1, 2, 10);

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 final class TlsNegativesTest {
     private static final DataSize FRAME_MAX = DataSize.mebibytes(1);
-    private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
     private static final HostPort ANY = new HostPort("127.0.0.1", 0);
     private static final String UNKNOWN = "unable to find valid certification path";
 
@@ -263,7 +263,7 @@ final class TlsNegativesTest {
 
     private static String ask(NettyTransport from, HostPort at, boolean tls) throws Exception {
         Asking asking = new Asking();
-        Conn conn = Awaiting.real(from.connect(new Transport.Peer(at, "b1", tls), loop(), asking, PATIENCE));
+        Conn conn = Awaiting.real(from.connect(new Transport.Peer(at, "b1", tls), loop(), asking, CONNECT_TIMEOUT));
         loop().execute(() -> conn.send(Unpooled.copiedBuffer("hello", StandardCharsets.US_ASCII)));
         try {
             return asking.answer.get(10, TimeUnit.SECONDS);

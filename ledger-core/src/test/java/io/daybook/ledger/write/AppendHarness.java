@@ -197,7 +197,7 @@ public class AppendHarness implements AppendEffects<String> {
     public void acknowledged(String waiter, long entry) {
         effects.add("acknowledged");
         if (!waiter.equals("e" + entry)) {
-            throw new AssertionError("%s was told of entry %s".formatted(waiter, entry));
+            throw new AssertionError("append %s was acknowledged with entry id %s".formatted(waiter, entry));
         }
         acknowledged.add(waiter);
         onAcknowledged.run();

@@ -59,7 +59,7 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void theSameBookieAnsweringTwiceCountsOnce() {
+    void aDuplicateAckFromOneBookieCountsOnce() {
         w.append();
 
         w.ok("b1", 0);

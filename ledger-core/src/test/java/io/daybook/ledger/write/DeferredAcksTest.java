@@ -80,7 +80,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r108AForceConfirmsWhatAnAckQuorumAcceptedBeforeAndSyncedAfter() {
+    void r108AForceConfirmsEntriesThatAnAckQuorumAcceptedAndThenSynced() {
         w.force("f");
         assertThat(w.forcesSent()).containsExactly("b1@11", "b2@12");
 
@@ -95,7 +95,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r108AForceCoversOnlyWhatTheSlotHadAcceptedBeforeIt() {
+    void r108AForceCoversOnlyEntriesThatTheSlotAcceptedEarlier() {
         w.force("f");
         w.append();
         w.accept("b1", 11, 2);
@@ -244,7 +244,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r110CloseForcesWhatIsAcceptedAfterIt() {
+    void r110CloseAlsoForcesEntriesAcceptedAfterTheCall() {
         w.append();
         w.close(false);
         w.accept("b1", 11, 2);
@@ -258,7 +258,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r110ACloseThatDoesNotWaitStillForcesWhatWasAccepted() {
+    void r110ACloseThatDoesNotWaitStillForcesAcceptedEntries() {
         w.append();
         w.close(true);
         assertThat(w.writes).isEmpty();
@@ -286,7 +286,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void rg13TooManyChangesDoNotSealBelowWhatWasAccepted() {
+    void rg13TooManyChangesDoNotSealBelowTheAcceptedEntries() {
         w = harness(0, "b4");
         twoEntriesInMemory();
 

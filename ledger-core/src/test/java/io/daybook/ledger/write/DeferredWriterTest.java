@@ -112,7 +112,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void x23AForceAfterABookieCrashedReplacesItAndConfirmsOnlyWhatOthersHave() {
+    void x23AForceReplacesACrashedBookieAndConfirmsOnlyEntriesOnOtherBookies() {
         LedgerWriter writer = writer(DEFERRED);
         fill(writer, 10);
         List<BookieId> members = writer.metadata().lastFragment().bookies();
@@ -128,7 +128,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void r109TwoBookiesThatForgetAreReplacedOneAfterTheOtherAndNothingIsLost() {
+    void r109TwoBookiesThatLoseUnsyncedEntriesAreReplacedInTurnWithoutLoss() {
         cluster.register("b5");
         LedgerWriter writer = writer(DEFERRED);
         fill(writer, 5);
@@ -216,7 +216,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void rg13CloseForcesWhatWasAccepted() {
+    void rg13CloseForcesAcceptedEntries() {
         LedgerWriter writer = writer(DEFERRED);
         fill(writer, 10);
 
@@ -306,7 +306,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void idsTooFarAboveAMissingOneAreRefusedUntilItCame() {
+    void idsTooFarAboveAMissingOneAreRefusedUntilItArrives() {
         client.close();
         ClientConfig d = ClientConfig.DEFAULT;
         client = cluster.client(

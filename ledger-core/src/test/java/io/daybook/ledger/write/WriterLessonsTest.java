@@ -247,7 +247,7 @@ final class WriterLessonsTest {
      * a successful force without syncing.
      */
     @Test
-    void rg13AnOrdinaryCloseForcesWhatDeferredSyncHasAccepted() {
+    void rg13AnOrdinaryCloseForcesEntriesWrittenWithDeferredSync() {
         Lesson.<Boolean>of(honest -> {
                     ClientWorld cluster = new ClientWorld(13, 4);
                     for (int i = 1; i <= 4; i++) {

@@ -90,7 +90,7 @@ import org.junit.jupiter.api.TestFactory;
  * {@link #validValue}.
  */
 class MisuseTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(15);
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(15);
     private static final String TOO_LONG = "x".repeat(100_000);
 
     private static EmbeddedBookies cluster;
@@ -427,7 +427,7 @@ class MisuseTest {
         void assertCompleted() {
             if (result instanceof CompletableFuture<?> future) {
                 try {
-                    useAndClose(future.get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS));
+                    useAndClose(future.get(CALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
                 } catch (CancellationException asTold) {
                     return;
                 } catch (ExecutionException failed) {
@@ -512,7 +512,7 @@ class MisuseTest {
 
     private static <T> T await(CompletionStage<T> stage) {
         try {
-            return stage.toCompletableFuture().get(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+            return stage.toCompletableFuture().get(CALL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException failed) {
             throw new AssertionError(Futures.cause(failed));
         } catch (InterruptedException | TimeoutException late) {

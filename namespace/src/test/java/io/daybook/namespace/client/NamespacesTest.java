@@ -87,13 +87,13 @@ class NamespacesTest {
     @Test
     void aClusterThatDoesNotRespondIsUnavailable() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
-            String nobody = "127.0.0.1:" + silent.getLocalPort();
+            String unresponsiveAddress = "127.0.0.1:" + silent.getLocalPort();
 
-            var connected = Namespaces.connect("zk+hierarchical://" + nobody + "/ledgers");
+            var connected = Namespaces.connect("zk+hierarchical://" + unresponsiveAddress + "/ledgers");
 
             assertThatThrownBy(connected::join)
                     .hasCauseInstanceOf(StreamException.Unavailable.class)
-                    .hasMessageContaining(nobody);
+                    .hasMessageContaining(unresponsiveAddress);
         }
     }
 

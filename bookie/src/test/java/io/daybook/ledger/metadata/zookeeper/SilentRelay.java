@@ -26,7 +26,7 @@ final class SilentRelay implements AutoCloseable {
     }
 
     /** Simulates a server that accepts connections but never responds. */
-    static SilentRelay toNobody() throws IOException {
+    static SilentRelay unresponsiveServer() throws IOException {
         SilentRelay relay = new SilentRelay(new HostPort("nobody", 1));
         relay.silent = true;
         // The kernel completes the TCP handshake even if accept() is never called.

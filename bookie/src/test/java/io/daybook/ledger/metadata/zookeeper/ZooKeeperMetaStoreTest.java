@@ -108,7 +108,10 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
         return "/test-" + tests;
     }
 
-    /** The way ZooKeeper's documents name: a second connection of the same session, closed. */
+    /**
+     * Expires the session in the way that ZooKeeper documents: opens a second connection to it and closes that
+     * connection.
+     */
     @Override
     protected void expireSession() {
         try {
@@ -133,7 +136,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void saysWhichAddressDidNotAnswer(@TempDir Path elsewhere) {
+    void reportsWhichAddressDidNotRespond(@TempDir Path elsewhere) {
         HostPort silent;
         try (EmbeddedZooKeeper gone = EmbeddedZooKeeper.start(elsewhere, 0)) {
             silent = gone.address();
@@ -149,7 +152,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void refusesWhatZooKeeperWouldDropTheConnectionFor() {
+    void rejectsRequestsThatWouldMakeZooKeeperDropTheConnection() {
         assertThatThrownBy(() -> await(store.create("/big", new byte[1 << 20], MetaStore.Mode.PERSISTENT, loop)))
                 .isInstanceOfSatisfying(
                         MetaException.class,
@@ -158,7 +161,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void asksInNoOtherSessionWhatIsMeantForOne() {
+    void aRequestBoundToASessionIsNeverSentInAnother() {
         MetaStore bound = store.inSession(store.sessionId());
         assertThat(await(bound.get("/", loop))).isNotNull();
         CompletableFuture<Void> renewed = new CompletableFuture<>();
@@ -181,20 +184,21 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void refusesPathsThatAreNone() {
+    void rejectsInvalidPaths() {
         assertThatThrownBy(() -> await(store.get("no-slash", loop)))
                 .isInstanceOfSatisfying(
                         MetaException.class,
                         failure -> assertThat(failure.kind()).isEqualTo(Kind.REFUSED));
         assertThatThrownBy(() -> store.watch("no-slash", () -> {}, loop)).isInstanceOf(IllegalArgumentException.class);
 
-        expireSession(); // after which every watch is put up again
+        // After an expiry, the store registers every watch again.
+        expireSession();
 
         await(store.getLinearizable("/", loop));
     }
 
     @Test
-    void waitsThroughAnOutageThenSaysThatNobodyAnswers(@TempDir Path elsewhere) {
+    void waitsDuringAnOutageAndThenReportsThatNoServerResponds(@TempDir Path elsewhere) {
         EmbeddedZooKeeper first = EmbeddedZooKeeper.start(elsewhere, 0);
         int port = first.address().port();
         try (ZooKeeperMetaStore client = Awaiting.real(ZooKeeperMetaStore.open(first.uri(), SESSION, loop))) {
@@ -217,8 +221,10 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
             CompletionStage<Void> written = client.delete("/c", MetaStore.ANY_VERSION, loop);
             try (EmbeddedZooKeeper second = EmbeddedZooKeeper.start(elsewhere, port)) {
                 assertThat(await(whileDown)).containsExactly("b");
-                await(written); // it had not been sent, so waiting was safe
-                await(changed); // it is told once connected, since something may have changed
+                // The write had not been sent, so it could safely wait for the reconnect.
+                await(written);
+                // The watcher is notified after the reconnect, because the node may have changed.
+                await(changed);
             }
 
             assertThatThrownBy(() -> await(client.get("/a", loop)))
@@ -246,7 +252,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
         }
     }
 
-    /** Only what a quorum commits gets a transaction id. */
+    /** Counts transaction ids, which ZooKeeper assigns only to operations that a quorum commits. */
     @Test
     void linearizableReadsShareTransactions() {
         ZxidClient connection = (ZxidClient) store.connection();
@@ -281,13 +287,14 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void goesOnToTheNextServerWhenOneIsSilent() throws Exception {
-        try (SilentRelay silent = SilentRelay.toNobody();
-                SilentRelay another = SilentRelay.toNobody()) {
+    void triesTheNextServerWhenOneIsUnresponsive() throws Exception {
+        try (SilentRelay silent = SilentRelay.unresponsiveServer();
+                SilentRelay another = SilentRelay.unresponsiveServer()) {
             MetadataUri uri =
                     new MetadataUri(List.of(silent.address(), another.address(), server.address()), null, "/ledgers");
             List<CompletionStage<ZooKeeperMetaStore>> opening = new ArrayList<>();
-            for (int i = 0; i < 10; i++) { // each begins with any of the servers
+            for (int i = 0; i < 10; i++) {
+                // Each client starts with a random server, so the test opens several.
                 opening.add(ZooKeeperMetaStore.open(uri, SESSION, Duration.ofSeconds(3), loop));
             }
 
@@ -296,19 +303,20 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void closesThoughTheServerIsSilent() throws Exception {
+    void closesEvenIfTheServerIsUnresponsive() throws Exception {
         try (SilentRelay relay = SilentRelay.to(server.address())) {
             MetadataUri uri = new MetadataUri(List.of(relay.address()), null, "/ledgers");
             ZooKeeperMetaStore client = await(ZooKeeperMetaStore.open(uri, Duration.ofSeconds(60), loop));
 
             relay.beSilent();
 
-            await(CompletableFuture.runAsync(client::close)); // which would else take as long as the connection, 40 s
+            // Waiting for the server would take as long as the connection timeout of 40 s.
+            await(CompletableFuture.runAsync(client::close));
         }
     }
 
     @Test
-    void takesTheSessionTimeoutThatTheServerGives() {
+    void usesTheNegotiatedSessionTimeout() {
         Duration asked = Duration.ofMinutes(5);
         try (ZooKeeperMetaStore client = await(ZooKeeperMetaStore.open(server.uri(), asked, loop))) {
             assertThat(client.sessionTimeout(asked)).isEqualTo(Duration.ofMinutes(1));
@@ -316,7 +324,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void hearsOfChangesFromAServerWithTheOptimizedWatchManager(@TempDir Path elsewhere) {
+    void watchesWorkWithTheOptimizedWatchManager(@TempDir Path elsewhere) {
         try (EmbeddedZooKeeper optimized = startWith(
                         elsewhere,
                         Map.of(
@@ -341,7 +349,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void saysThatTheServerWantsALogin(@TempDir Path elsewhere) {
+    void reportsThatTheServerRequiresAuthentication(@TempDir Path elsewhere) {
         try (EmbeddedZooKeeper strict = startWith(
                 elsewhere,
                 Map.of("zookeeper.enforce.auth.enabled", "true", "zookeeper.enforce.auth.schemes", "digest"))) {
@@ -353,7 +361,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
         }
     }
 
-    /** A server with settings that ZooKeeper reads from the process when it starts. */
+    /** Starts a server with settings that ZooKeeper reads from system properties. */
     private static EmbeddedZooKeeper startWith(Path directory, Map<String, String> settings) {
         settings.forEach(System::setProperty);
         try {
@@ -363,9 +371,9 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
         }
     }
 
-    /** That a change belongs to the session of its lock is the server's to see to. */
+    /** The server must enforce that a repair's metadata change comes from the session that holds the lock. */
     @Test
-    void theRightToRepairALedgerEndsWithTheSession() {
+    void aRepairLockIsInvalidOnceItsSessionHasEnded() {
         await(ClusterLayout.openOrInit(store, server.uri(), new SecureEntropy(), loop));
         SameClusterStore same = await(SameClusterStore.open(store, server.uri(), loop));
         await(new RepairMarks(same, same.cluster()).prepare(loop));
