@@ -100,7 +100,7 @@ class BenchCommandTest {
         assertThat(figures.get("acknowledged")).isPositive();
         assertThat(figures.get("verified")).isGreaterThanOrEqualTo(figures.get("acknowledged"));
         assertThat(figures).containsEntry("problems", 0.0).containsKeys("entries", "seconds", "clientRssMB");
-        assertThat(figures).as("these servers are not its own").doesNotContainKey("serverRssMB");
+        assertThat(figures).as("the benchmark did not start these servers").doesNotContainKey("serverRssMB");
         if (work.equals("tail")) {
             assertThat(figures.get("pauses")).isPositive();
             assertThat(figures).containsKeys("e2eP50us", "lastP50us", "lastMaxUs");

@@ -126,7 +126,7 @@ class ShippedFilesTest {
                 .hasSize(2)
                 .allSatisfy(
                         rule -> assertThat(((Map<?, ?>) rule).get("from"))
-                                .as("an empty list means everybody")
+                                .as("an empty list would admit all sources")
                                 .hasToString(
                                         "[{podSelector={matchLabels={app.kubernetes.io/name=daybook, app.kubernetes.io/instance=try}}}]"));
     }

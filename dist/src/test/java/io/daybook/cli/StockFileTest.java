@@ -90,7 +90,7 @@ class StockFileTest {
         assertThat(opened.stock()).isTrue();
         assertThat(opened.notes()).noneMatch(note -> note.contains("the key is unknown"));
         assertThat(problems(opened))
-                .as("protection that does not exist, and keys for which 1 is no value")
+                .as("unsupported security settings, and keys for which 1 is an invalid value")
                 .hasSize(7)
                 .filteredOn(problem -> problem.contains("enables"))
                 .hasSize(3);

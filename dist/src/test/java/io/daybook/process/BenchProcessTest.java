@@ -155,7 +155,7 @@ class BenchProcessTest {
             }
         }
 
-        assertThat(servers()).as("nor did any start after that").isEmpty();
+        assertThat(servers()).as("no server was started afterwards").isEmpty();
     }
 
     /** Waits until the second bookie is being started, so that the cluster is only partly up. */

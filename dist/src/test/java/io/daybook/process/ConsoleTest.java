@@ -212,7 +212,7 @@ class ConsoleTest {
                                     ? record.formatted(3, 3) + "event: error\ndata: {\"detail\":\"the proxy ends\"}\n\n"
                                     : "7".equals(context.queryParam("from"))
                                             ? record.formatted(7, 7) + "event: end\ndata: {}\n\n"
-                                            : "event: error\ndata: {\"detail\":\"that was let go\"}\n\n");
+                                            : "event: error\ndata: {\"detail\":\"the records were truncated\"}\n\n");
                 })
                 .open()) {
             browser.get("http://" + failing.address() + "/console/#/streams/orders");

@@ -113,7 +113,7 @@ class OverloadTest {
             assertThat(bookie.process().isAlive()).isTrue();
             assertThat(untypedFailures).isEmpty();
             assertThat(refusals)
-                    .as("refusals, without which it was not overloaded")
+                    .as("rejected requests, which prove that the bookie was overloaded")
                     .isNotEmpty();
             assertThat(read).as("entries read").hasPositiveValue();
             assertThat(residentMax(bookie)).isLessThan(MEMORY_LIMIT_BYTES * 11 / 10);

@@ -111,7 +111,7 @@ class JournalFormatTest {
         assertThat(JournalFormat.recordLedger(bytes, 64)).isEqualTo(ledger);
         assertThat(JournalFormat.recordEntry(bytes, 64)).isEqualTo(entry);
         assertThat(JournalFormat.readGroupHeader(bytes, 0, number, JournalFormat.mask(number + 1, salt), crc))
-                .as("as stale bytes of a recycled file")
+                .as("a stale group in a recycled file is rejected")
                 .isNull();
         group.release();
     }

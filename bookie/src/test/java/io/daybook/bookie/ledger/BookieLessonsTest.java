@@ -28,7 +28,7 @@ final class BookieLessonsTest {
     void rg16ADamagedEntryIsNeverReportedAsAbsent() {
         Lesson.<String>of(planted -> PlantedProgram.play(planted, DamagedEntry.class))
                 .holds("")
-                .fails("R27 is taken away", "DAMAGED_IS_ABSENT", "answers for a damaged entry");
+                .fails("R27 is violated", "DAMAGED_IS_ABSENT", "responses for a damaged entry");
     }
 
     static final class DamagedEntry implements Runnable {
@@ -48,7 +48,7 @@ final class BookieLessonsTest {
             bench.settle();
 
             assertThat(List.of(plain.status, fence.look.status))
-                    .as("answers for a damaged entry")
+                    .as("responses for a damaged entry")
                     .doesNotContain(Status.OK, Status.NO_SUCH_ENTRY, Status.NO_SUCH_LEDGER);
             assertThat(whole.status).isEqualTo(Status.OK);
         }
@@ -62,7 +62,7 @@ final class BookieLessonsTest {
     void rg30AnAddThatAFenceMissedIsNeverAcknowledgedEvenIfTheLedgerIsEvicted() {
         Lesson.<String>of(planted -> PlantedProgram.play(planted, RacingFence.class))
                 .holds("")
-                .fails("R15 is taken away", "EFFECT_AFTER_CHECK", "what the fence saw of an acknowledged add");
+                .fails("R15 is violated", "EFFECT_AFTER_CHECK", "the fencing read of an acknowledged entry");
     }
 
     static final class RacingFence implements Runnable {
@@ -88,7 +88,7 @@ final class BookieLessonsTest {
 
                 assertThat(fence.durable).isEqualTo(Status.OK);
                 assertThat(add.status == Status.OK ? fence.look.status : Status.OK)
-                        .as("what the fence saw of an acknowledged add, race %d", race)
+                        .as("the fencing read of an acknowledged entry, race %d", race)
                         .isEqualTo(Status.OK);
                 LedgerBench.RecordedAdd late = bench.add(7, 2, "c");
                 bench.settle();
@@ -105,7 +105,7 @@ final class BookieLessonsTest {
     void rg31AFenceOutlivesEvictionAndRestart() {
         Lesson.<String>of(planted -> PlantedProgram.play(planted, RestartedFence.class))
                 .holds("")
-                .fails("R24 is taken away", "FENCE_IN_MEMORY", "a late add in life 1");
+                .fails("R24 is violated", "FENCE_IN_MEMORY", "a late add in life 1");
     }
 
     static final class RestartedFence implements Runnable {
@@ -147,12 +147,12 @@ final class BookieLessonsTest {
                     assertThat(known.refused).isEqualTo(Status.UNAUTHORIZED);
                     assertThat(writer.status).isEqualTo(Status.OK);
                     assertThat(unknown.refused)
-                            .as("a stranger's fence of a ledger that is new here")
+                            .as("a fence with a wrong key on an unknown ledger")
                             .isEqualTo(Status.UNAUTHORIZED);
                     assertThat(first.status).isEqualTo(Status.OK);
                 })
                 .holds(true)
-                .fails("first touch is not checked", false, "a stranger's fence");
+                .fails("the key is not checked on first access", false, "a fence with a wrong key");
     }
 
     /** A way of handling the deletion of a ledger on a bookie. */
@@ -186,10 +186,10 @@ final class BookieLessonsTest {
                     }
                 })
                 .holds(bench -> {
-                    LedgerBench.Outcome buried = new LedgerBench.Outcome();
-                    bench.loop.enter(() -> bench.registry.ledger(7).markDeleted(buried));
+                    LedgerBench.Outcome markedDeleted = new LedgerBench.Outcome();
+                    bench.loop.enter(() -> bench.registry.ledger(7).markDeleted(markedDeleted));
                     bench.settle();
-                    assertThat(buried.status).isEqualTo(Status.OK);
+                    assertThat(markedDeleted.status).isEqualTo(Status.OK);
                 })
                 .fails(
                         "a deleted ledger is forgotten",

@@ -173,9 +173,7 @@ final class IdentityTest {
                 })
                 .holds(false)
                 .fails("the loss is accepted", true, "Expecting code to raise a throwable");
-        assertThat(start(BOOKIE, LAYOUT).loss())
-                .as("known to have lost something")
-                .isTrue();
+        assertThat(start(BOOKIE, LAYOUT).loss()).as("the data loss is recorded").isTrue();
     }
 
     @Test
@@ -219,7 +217,7 @@ final class IdentityTest {
                                 .node("/ledgers/cookies/b1:3181")
                                 .data())
                         .ledgerDirs())
-                .as("what stock software shows")
+                .as("the directories that BookKeeper tools display")
                 .containsExactly("/mnt/data");
         assertThat(start(BOOKIE, elsewhere)).isEqualTo(new Identity(BOOKIE, 1, false, elsewhere));
     }

@@ -326,7 +326,9 @@ final class AccessMatrixTest {
             idlers.add(new SimPeer(world, world.node("idler")));
             idlers.get(i).connect(ADDRESS);
         }
-        assertThat(idlers.get(64).closed()).as("the 65th of one machine").isTrue();
+        assertThat(idlers.get(64).closed())
+                .as("the 65th connection from one host is closed")
+                .isTrue();
         connectAs("user/read");
         assertThat(idlers.get(0).closed()).isFalse();
 

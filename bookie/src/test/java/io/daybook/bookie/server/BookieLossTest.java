@@ -476,7 +476,7 @@ final class BookieLossTest {
         node.restart();
         start();
         world.runFor(Duration.ofMinutes(5));
-        assertThat(read(1, 2)).as("an entry of a ledger that is whole").isEqualTo(Status.NO_SUCH_ENTRY);
+        assertThat(read(1, 2)).as("a missing entry of an undamaged ledger").isEqualTo(Status.NO_SUCH_ENTRY);
         Path log = FOLDER.resolve("data/entries/entries-000000000001.log");
         node.crash();
         node.disk().flipBit(log, 60);

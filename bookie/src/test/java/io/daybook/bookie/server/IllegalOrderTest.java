@@ -128,7 +128,7 @@ final class IllegalOrderTest {
                 assertThat(innocent.statuses).containsOnly(Status.OK);
                 for (Peer peer : others) {
                     assertThat(peer.closed || peer.statuses.size() >= peer.sent)
-                            .as("%d answers to %d requests", peer.statuses.size(), peer.sent)
+                            .as("%d responses to %d requests", peer.statuses.size(), peer.sent)
                             .isTrue();
                     assertThat(peer.statuses).doesNotContain(Status.UNKNOWN_STATE);
                 }
@@ -266,7 +266,7 @@ final class IllegalOrderTest {
 
         void await(int answers) {
             assertThat(world.runUntil(() -> statuses.size() >= answers, Duration.ofSeconds(5)))
-                    .as("the one that behaves is served")
+                    .as("the well-behaved client gets its responses")
                     .isTrue();
         }
 

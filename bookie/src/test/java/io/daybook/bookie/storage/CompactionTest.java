@@ -74,7 +74,7 @@ final class CompactionTest {
         checkLedgerOne(fixture);
         assertThat(fixture.index.ledger(2)).isNull();
         assertThat(fixture.index.filesOf(2))
-                .as("what is remembered of a ledger that is nowhere")
+                .as("the index lists no files for a deleted ledger")
                 .isNull();
     }
 
@@ -177,7 +177,9 @@ final class CompactionTest {
 
         fixture.compact(true);
 
-        assertThat(files(fixture)).as("files of which most was deleted").doesNotContain(before.get(before.size() - 1));
+        assertThat(files(fixture))
+                .as("files with mostly deleted data are compacted")
+                .doesNotContain(before.get(before.size() - 1));
         for (long entry = 0; entry < 40; entry++) {
             assertThat(fixture.bytes(1, entry)).isEqualTo(body(1, entry, 1, 4000));
         }

@@ -76,7 +76,9 @@ final class DiskFailureTest {
         assertThat(fixture.failures).isEmpty();
         assertThat(before).isBetween(10, 50);
         assertThat(damaged(fixture)).isEqualTo(before);
-        assertThat(fixture.bytes(3, 30)).as("absence is certain still").isNull();
+        assertThat(fixture.bytes(3, 30))
+                .as("a missing entry is still reported as absent")
+                .isNull();
         assertThat(fixture.load(8).fenced()).isTrue();
         assertThat(fixture.store.directories()).containsExactly(DISKS.get(0), DISKS.get(2));
     }

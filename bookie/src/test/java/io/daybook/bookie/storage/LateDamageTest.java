@@ -66,7 +66,9 @@ final class LateDamageTest {
             fixture.start();
 
             assertThat(fixture.store.suspect()).isFalse();
-            assertThat(fixture.load(9)).as("a ledger that never was here").isNull();
+            assertThat(fixture.load(9))
+                    .as("a ledger that this bookie never stored")
+                    .isNull();
         }
     }
 }

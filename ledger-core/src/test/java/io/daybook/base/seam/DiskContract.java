@@ -132,7 +132,7 @@ public abstract class DiskContract {
         assertThat(on(file::size)).isEqualTo(4L);
         assertThat(read(file, 0, 100)).isEqualTo("0123");
         on(() -> file.write(6, text("x")));
-        assertThat(read(file, 0, 100)).as("what was cut does not come back").isEqualTo("0123\0\0x");
+        assertThat(read(file, 0, 100)).as("truncated data does not reappear").isEqualTo("0123\0\0x");
         close(file);
     }
 

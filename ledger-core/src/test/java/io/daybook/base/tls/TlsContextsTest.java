@@ -122,7 +122,7 @@ class TlsContextsTest {
                 .hasMessageContaining("wrong.pem");
     }
 
-    private static void look(TlsContexts contexts) {
+    private static void checkForChanges(TlsContexts contexts) {
         CompletableFuture.runAsync(contexts::reload, contexts.executor()).join();
     }
 
@@ -135,21 +135,23 @@ class TlsContextsTest {
 
             Path file = config.certificate();
             Files.setLastModifiedTime(file, FileTime.from(Instant.EPOCH));
-            look(contexts);
-            assertThat(contexts.server()).as("only the time is another").isSameAs(first);
+            checkForChanges(contexts);
+            assertThat(contexts.server())
+                    .as("only the modification time has changed")
+                    .isSameAs(first);
 
             String good = Files.readString(file);
             for (String broken : new String[] {"", good.substring(0, good.length() / 2), "-----BEGIN"}) {
                 TestAuthority.write(folder, "bookie-b1.pem", broken);
-                look(contexts);
+                checkForChanges(contexts);
                 assertThat(contexts.server()).isSameAs(first);
             }
             Files.delete(file);
-            look(contexts);
+            checkForChanges(contexts);
             assertThat(contexts.server()).as("without the file").isSameAs(first);
             authority.issue(
                     "bookie/b1", builder -> builder.notAfter(Instant.now().minus(Duration.ofHours(1))));
-            look(contexts);
+            checkForChanges(contexts);
             assertThat(contexts.server()).as("expired").isSameAs(first);
             new TestAuthority(Files.createDirectory(folder.resolve("foreign")), "foreign").issue("bookie/b1", b -> b);
             Files.copy(
@@ -157,11 +159,13 @@ class TlsContextsTest {
                     file,
                     StandardCopyOption.REPLACE_EXISTING,
                     StandardCopyOption.COPY_ATTRIBUTES);
-            look(contexts);
-            assertThat(contexts.server()).as("of a foreign authority").isSameAs(first);
+            checkForChanges(contexts);
+            assertThat(contexts.server())
+                    .as("a certificate from another CA is not loaded")
+                    .isSameAs(first);
 
             authority.issue("bookie/b1", CertificateBuilder::copy);
-            look(contexts);
+            checkForChanges(contexts);
             assertThat(contexts.server()).isNotSameAs(first);
             assertThat(contexts.credentials().chain()).doesNotContain(old);
         }

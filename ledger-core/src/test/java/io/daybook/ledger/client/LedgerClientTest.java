@@ -473,7 +473,7 @@ final class LedgerClientTest {
         assertThat(stock.stream()
                         .filter(name -> cluster.bookies.fake(name).ledger(ledger).fenced)
                         .count())
-                .as("bookies that still know the fence; two of three keep the writer from an ack quorum")
+                .as("bookies that are still fenced; two of three deny the writer an ack quorum")
                 .isGreaterThanOrEqualTo(2);
     }
 

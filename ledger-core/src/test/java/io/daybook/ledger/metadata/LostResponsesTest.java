@@ -157,7 +157,7 @@ final class LostResponsesTest {
                     .isNotNull();
             assertThat(world.await(ledgers(store).deleted(LEDGER, loop))).isTrue();
             assertThat(world.await(ledgers(store).create(LEDGER, record(), loop)))
-                    .as("an id never comes back (R3)")
+                    .as("the id of a deleted ledger is never reused (R3)")
                     .isNull();
             assertThat(world.await(ledgers(store).compareAndSet(LEDGER, record(), 0, loop)))
                     .isInstanceOf(CasOutcome.Gone.class);

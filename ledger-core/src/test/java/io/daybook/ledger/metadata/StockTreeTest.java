@@ -193,7 +193,7 @@ final class StockTreeTest {
         assertThat(afterChange).isPositive();
         assertThat(calls[0]).isGreaterThan(afterChange);
         assertThat(world.metadata().node("/ledgers/00/0000"))
-                .as("other ledgers live there")
+                .as("the parent node still contains other ledgers")
                 .isNotNull();
         watch.close();
     }

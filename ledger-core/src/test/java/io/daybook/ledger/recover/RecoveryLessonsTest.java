@@ -48,7 +48,7 @@ final class RecoveryLessonsTest {
     void rg03AStaleConfirmedIdNeverLeadsARecoveryBelowTheLastFragment() {
         Lesson.<String>of(bug -> PlantedProgram.play(bug, StaleConfirmedId.class))
                 .holds("")
-                .fails("R48 step 4 is taken away", "STARTS_BELOW", "a fragment at 0 would start below 5");
+                .fails("R48 step 4 is violated", "STARTS_BELOW", "a fragment at 0 would start below 5");
     }
 
     /**
@@ -149,8 +149,8 @@ final class RecoveryLessonsTest {
     void rg14TwoConcurrentClosesNeverOverwriteEachOther() {
         Lesson.<String>of(bug -> PlantedProgram.play(bug, AllPairsOfEnds.class))
                 .holds("")
-                .fails("R9 is taken away", "CLOSES_OVER_RECOVERY", "written again after the end")
-                .fails("R6 is taken away", "SEALS_BLINDLY", "written again after the end");
+                .fails("R9 is violated", "CLOSES_OVER_RECOVERY", "written again after the end")
+                .fails("R6 is violated", "SEALS_BLINDLY", "written again after the end");
     }
 
     static final class AllPairsOfEnds implements Runnable {

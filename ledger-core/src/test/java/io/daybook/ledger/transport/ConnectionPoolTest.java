@@ -266,7 +266,7 @@ final class ConnectionPoolTest extends PoolFixture {
         assertThat(world.await(call(read(5), Response.Read.class, TIMEOUT))
                         .tag()
                         .v3())
-                .as("once the late answer came the key is free again")
+                .as("after the late response, the same read uses v2 again")
                 .isFalse();
     }
 

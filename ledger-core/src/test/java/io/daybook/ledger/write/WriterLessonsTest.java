@@ -104,7 +104,7 @@ final class WriterLessonsTest {
     void rg06AReplacementIsCommittedBeforeItReceivesEntries() {
         Lesson.<String>of(bug -> PlantedProgram.play(bug, FailureAfterTheAckQuorum.class))
                 .holds("")
-                .fails("R46a is taken away", "LIST_BEFORE_COMMIT", "acknowledged copies of entry 1");
+                .fails("R46a is violated", "LIST_BEFORE_COMMIT", "acknowledged copies of entry 1");
     }
 
     static final class FailureAfterTheAckQuorum implements Runnable {
@@ -140,7 +140,7 @@ final class WriterLessonsTest {
     void rg07AfterTwoFailuresInOneMomentNothingIsAcknowledgedWithTooFewCopies() {
         Lesson.<String>of(bug -> PlantedProgram.play(bug, TwoFailuresInOneMoment.class))
                 .holds("")
-                .fails("R46 step 6 is taken away", "KEEPS_ACKS", "acknowledged copies of entry 1");
+                .fails("R46 step 6 is violated", "KEEPS_ACKS", "acknowledged copies of entry 1");
     }
 
     static final class TwoFailuresInOneMoment implements Runnable {
@@ -171,7 +171,7 @@ final class WriterLessonsTest {
     void rg08AChangeThatLostARaceIsRetried() {
         Lesson.<String>of(bug -> PlantedProgram.play(bug, LostRace.class))
                 .holds("")
-                .fails("R10 is taken away", "GIVES_UP_AFTER_A_LOST_RACE", "acknowledged after the change");
+                .fails("R10 is violated", "GIVES_UP_AFTER_A_LOST_RACE", "acknowledged after the change");
     }
 
     static final class LostRace implements Runnable {
@@ -239,7 +239,7 @@ final class WriterLessonsTest {
                     cluster.world.runFor(Duration.ofMinutes(1));
                 })
                 .holds(true)
-                .fails("answers come on another loop", false, "completed on the writer's loop");
+                .fails("responses arrive on another loop", false, "completed on the writer's loop");
     }
 
     /**

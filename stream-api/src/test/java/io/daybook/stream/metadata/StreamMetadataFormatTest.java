@@ -118,7 +118,7 @@ class StreamMetadataFormatTest {
         nodes.keySet().removeAll(written.removedPages());
         List<Integer> numbers = StreamMetadataFormat.pages(written.record());
         assertThat(numbers)
-                .as("only what the record names is there")
+                .as("exactly the pages that the metadata lists exist")
                 .containsExactlyInAnyOrderElementsOf(nodes.keySet());
         StreamMetadata read = StreamMetadataFormat.decode(
                 written.record(),

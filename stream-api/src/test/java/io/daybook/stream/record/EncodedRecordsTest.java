@@ -164,7 +164,7 @@ class EncodedRecordsTest {
                     .isInstanceOf(StreamException.TooLarge.class)
                     .hasMessageContaining("over the limit of " + MANY);
             assertThat(passes(with(bomb, bomb.bytes(), 1, MANY - 1)))
-                    .as("a claim that is too small")
+                    .as("a declared length that is too small")
                     .isFalse();
         }
     }
