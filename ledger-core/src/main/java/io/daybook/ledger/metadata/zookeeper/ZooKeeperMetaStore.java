@@ -128,7 +128,11 @@ public final class ZooKeeperMetaStore implements MetaStore {
             return loop.failed(new MetaException(
                     Kind.REFUSED, "cannot log in to ZooKeeper with " + FileReason.of(unreadable), unreadable));
         }
-        return Async.withTimeout(loop, connectTimeout, "connecting", store.start())
+        Promise<Void> ready = store.whenReady();
+        // Loading the client and resolving names has its own timeout, so that a busy machine leaves the servers their
+        // time.
+        return Async.withTimeout(loop, connectTimeout, "starting", store.session.start())
+                .thenCompose(started -> Async.withTimeout(loop, connectTimeout, "connecting", ready))
                 .thenApply(connected -> store)
                 .recoverWith(Exception.class, failure -> {
                     store.close();
@@ -150,7 +154,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
     }
 
     /** Completes when the first session is connected and the ACL for new nodes is known. */
-    private Promise<Void> start() {
+    private Promise<Void> whenReady() {
         Promise<Void> connected = session.loop().promise();
         session.watch(
                 state -> {
@@ -160,7 +164,6 @@ public final class ZooKeeperMetaStore implements MetaStore {
                     }
                 },
                 session.loop());
-        session.start();
         return uri.credentials() == null ? connected : connected.thenCompose(done -> followRootAcl());
     }
 

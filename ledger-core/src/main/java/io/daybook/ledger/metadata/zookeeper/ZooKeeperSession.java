@@ -126,8 +126,9 @@ final class ZooKeeperSession {
         curator.getConnectionStateListenable().addListener((client, state) -> post(loop, () -> onStateChanged(state)));
     }
 
-    void start() {
-        loop.execute(curator::start);
+    /** Completes when the server names are resolved and the first connection attempt has begun. */
+    CompletableFuture<Void> start() {
+        return CompletableFuture.runAsync(curator::start, loop);
     }
 
     /**
