@@ -41,12 +41,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Slow clients of a proxy with little memory, over real connections. */
+/** Tests a proxy with a small memory limit against slow clients, over real connections. */
 class BoundedMemoryTest {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private static final long RESPONSES_BYTES = 8 << 20;
-    // Each byte takes six as JSON, so that a single record fills the buffers of a connection.
+    // JSON escapes each of these bytes as six characters, so a single record fills the buffers of a connection.
     private static final String LARGE_RECORD = "\u0001".repeat(1_000_000);
     private static final int RECORDS = 4;
 
@@ -113,7 +113,7 @@ class BoundedMemoryTest {
         Awaiting.until("all memory is free", () -> proxies.metric(url, "daybook.proxy.memory.used.bytes") == 0);
     }
 
-    /** Sends a request, and neither sends nor reads anything more. */
+    /** Sends a request and then stalls: the socket neither sends nor reads anything more. */
     private Socket stall(String method, String path, String headers, String body) throws IOException {
         Socket socket = new Socket();
         clients.add(socket);
@@ -239,7 +239,7 @@ class BoundedMemoryTest {
         Awaiting.real(ended);
     }
 
-    /** Takes as long as the timeouts, which {@code MemoryBudgetTest} checks in virtual time. */
+    /** This test waits for the real timeouts. {@code MemoryBudgetTest} checks them in virtual time. */
     @Test
     @Tag("long")
     void aPageIsRejectedUntilAStalledClientIsDisconnected() throws Exception {

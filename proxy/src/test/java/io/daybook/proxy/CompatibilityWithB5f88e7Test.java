@@ -71,7 +71,7 @@ final class CompatibilityWithB5f88e7Test {
     void theCompiledProgramRuns() throws Exception {
         URL jar = getClass().getResource("b5f88e7/program.jar");
 
-        // The program uses the default namespace, as no other test of this module does.
+        // The program uses the default namespace, which no other test in this module uses.
         try (RunningProxies proxies = new RunningProxies(NamespaceConfig.DEFAULT);
                 URLClassLoader loader =
                         new URLClassLoader(new URL[] {jar}, getClass().getClassLoader())) {
@@ -248,7 +248,7 @@ final class CompatibilityWithB5f88e7Test {
         }
     }
 
-    /** The printable characters of the log files in a directory. */
+    /** Returns the printable characters of the log files in a directory. */
     private String contents(String path) throws IOException {
         StringBuilder contents = new StringBuilder();
         try (Stream<Path> files = Files.list(directory.resolve(path))) {

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Streams go from one proxy to another, and their writers with them. */
+/** Tests the handover of streams between proxies while writers keep appending. */
 class HandingOverTest {
     private static final int STREAMS = 30;
     private static final ProxyCalls CALLS = new ProxyCalls();
@@ -57,21 +57,23 @@ class HandingOverTest {
     }
 
     @Test
-    void aDrainedProxyHasNoStreamsAndItsWritersGoOn() throws Exception {
-        // The test counts streams, so it cannot use proxies that own those of other tests.
+    void aDrainedProxyHasNoStreamsAndItsWritersContinue() throws Exception {
+        // The test counts streams, so it needs proxies that no other test uses.
         try (RunningProxies own = new RunningProxies()) {
             drainAndResume(own.start(ProxyConfig.DEFAULT), own.start(ProxyConfig.DEFAULT));
         }
     }
 
     private static void drainAndResume(String first, String second) {
-        assertThat(CALLS.states(first).join()) // so that each has heard of the other
+        // Listing the states also makes the proxies discover each other.
+        assertThat(CALLS.states(first).join())
                 .extracting(ProxyState::address)
                 .containsExactly(first, second);
         CALLS.states(second).join();
         try (Daybook daybook = Daybook.connect(first.replace("http:", "daybook:"))) {
             daybook.createIfMissing("s0");
-            CALLS.fetch(first, "s0").join(); // the others are where their names and the proxies' ports say
+            // The owners of the other streams depend on the hashes of the stream names and the proxies' ports.
+            CALLS.fetch(first, "s0").join();
             List<LogWriter> writers = new ArrayList<>();
             for (int i = 0; i < STREAMS; i++) {
                 daybook.createIfMissing("s" + i);
@@ -83,7 +85,8 @@ class HandingOverTest {
 
             assertThat(CALLS.drain(first, false).join()).matches(proxy -> proxy.draining() && proxy.streams() == 0);
             assertThat(streams(second)).isEqualTo(STREAMS);
-            awaitOpenSegment(daybook, "s0", 1); // nobody who appends now waits until there is one
+            // The new owner opens a segment in advance, so the next append does not have to wait for one.
+            awaitOpenSegment(daybook, "s0", 1);
             for (LogWriter writer : writers) {
                 assertThat(writer.append("after").firstOffset()).isEqualTo(1);
             }
@@ -108,7 +111,7 @@ class HandingOverTest {
     }
 
     @Test
-    void aStreamIsHandedToProxiesOfTheClusterAlone() {
+    void aStreamIsHandedOnlyToProxiesOfTheCluster() {
         assertThatThrownBy(() -> CALLS.give(first, "s", "http://127.0.0.1:1").join())
                 .extracting(Futures::cause)
                 .isInstanceOf(StreamException.Unavailable.class)
@@ -117,7 +120,7 @@ class HandingOverTest {
     }
 
     @Test
-    void anAppendOfOneCallReachesTheOwnerThroughAnyProxy() {
+    void aUnaryAppendReachesTheOwnerThroughAnyProxy() {
         CALLS.states(first).join();
         CALLS.states(second).join();
         try (Daybook daybook = Daybook.connect(first.replace("http:", "daybook:"))) {
@@ -140,7 +143,7 @@ class HandingOverTest {
     }
 
     @Test
-    void appendsStayInOrderWhereARateHoldsThemUp() throws Exception {
+    void appendsStayInOrderUnderARateLimit() throws Exception {
         ProxyConfig slow = new ProxyConfig(
                 new HostPort("127.0.0.1", 0), "127.0.0.1", new Limits(Duration.ofMinutes(1), 20_000, 0));
         try (RunningProxies alone = new RunningProxies();
@@ -150,7 +153,8 @@ class HandingOverTest {
             List<CompletableFuture<AppendResult>> results = new ArrayList<>();
             for (int i = 0; i < 40; i++) {
                 String text = i % 3 == 0 ? "" : "x".repeat(1_500);
-                results.add(writer.append(LogRecord.of(text))); // alone, so that each is a request
+                // Send each record separately, so that it becomes its own request.
+                results.add(writer.append(LogRecord.of(text)));
                 if (i % 8 == 7) {
                     results.get(i).join();
                 }
@@ -162,7 +166,7 @@ class HandingOverTest {
     }
 
     @Test
-    void changesOfNamesAreHeardOfAlsoWhenAProxyEnds() throws Exception {
+    void aWatchKeepsReportingAfterAProxyStops() throws Exception {
         String ending = proxies.start(ProxyConfig.DEFAULT);
         try (Daybook daybook =
                 Daybook.connect((ending + "," + first).replace("http://", "").replaceFirst("^", "daybook://"))) {

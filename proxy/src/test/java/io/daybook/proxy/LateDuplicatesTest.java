@@ -28,8 +28,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * The Java client talks to a relay that records its requests. The tests then deliver the recorded requests again, as a
- * proxy that was paused would apply them.
+ * Tests that late duplicates of requests are harmless. The Java client connects through a relay that records its
+ * requests, and the tests replay them later, as a paused proxy would.
  */
 class LateDuplicatesTest {
     private static final List<AggregatedHttpRequest> RECORDED = new CopyOnWriteArrayList<>();
@@ -84,7 +84,7 @@ class LateDuplicatesTest {
     }
 
     @Test
-    void changesOfAnOldStreamSpareTheNewOne() {
+    void lateChangesDoNotAffectANewStreamWithTheSameName() {
         daybook.createIfMissing("reused");
         append("reused");
         relayed.truncate("reused", StartPosition.offset(1));
@@ -103,7 +103,7 @@ class LateDuplicatesTest {
     }
 
     @Test
-    void aTruncationAtTheTailSparesLaterRecords() {
+    void aLateTruncationAtTheTailKeepsNewerRecords() {
         daybook.createIfMissing("truncated");
         append("truncated");
         assertThat(relayed.truncate("truncated", StartPosition.tail()).head()).isEqualTo(1);

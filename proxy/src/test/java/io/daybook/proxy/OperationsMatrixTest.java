@@ -82,17 +82,21 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every operation of a proxy, by everybody who may try it. */
+/** Tests the authorization of every proxy operation against every kind of caller. */
 class OperationsMatrixTest {
     private static final byte[] SECRET = TokenKey.newSecret();
     private static final TokenKey KEY = TokenKey.secret(SECRET);
     private static final HttpClient HTTP = HttpClient.newHttpClient();
-    private static final String STREAM = "orders/none"; // what is permitted fails, since there is no such stream
+    // This stream does not exist, so even a permitted operation changes nothing.
+    private static final String STREAM = "orders/none";
 
     private static RunningProxies proxies;
     private static String url;
 
-    /** What an operation needs, and a request of it; a permission of null: it is enough to be somebody. */
+    /**
+     * An operation's required permission, with a sample request. A null permission means that any authenticated caller
+     * is allowed.
+     */
     private record Row(@Nullable Permission needs, boolean everywhere, Message request) {}
 
     private static final Map<String, Row> CALLS = new LinkedHashMap<>();
@@ -183,7 +187,7 @@ class OperationsMatrixTest {
                 GiveRequest.newBuilder().setStream(STREAM).build());
     }
 
-    /** By method and path below /v1/streams. */
+    /** The HTTP operations, by method and path below /v1/streams. */
     private static final Map<String, Row> REQUESTS = new LinkedHashMap<>();
 
     static {
@@ -237,9 +241,9 @@ class OperationsMatrixTest {
         }
     }
 
-    // ---- asking
+    // ---- sending requests
 
-    /** What came of a call: OK when it was let in and goes on. */
+    /** Records the status of a call. The status is OK if the call was accepted and is still running. */
     private static final class Outcome extends ClientCall.Listener<Object> {
         final CompletableFuture<Status.Code> first = new CompletableFuture<>();
         final CompletableFuture<Status.Code> end = new CompletableFuture<>();
@@ -261,7 +265,8 @@ class OperationsMatrixTest {
         return links.calls(url).build(DataStub.class).getChannel();
     }
 
-    @SuppressWarnings("unchecked") // a row has the request of its call
+    // The cast is safe, because each row holds a request of its method's type.
+    @SuppressWarnings("unchecked")
     private static Outcome call(MethodDescriptor<?, ?> method, Row row, @Nullable Secret token) {
         ClientCall<Object, Object> call = channel(token)
                 .newCall(
@@ -319,14 +324,18 @@ class OperationsMatrixTest {
                 .containsExactlyInAnyOrderElementsOf(served);
     }
 
-    /** Each operation by nobody, by the wrong one, elsewhere, too late, after a revocation, and by the right one. */
+    /**
+     * Tries each operation with no token, without the permission, with a rule for other streams, with an expired token,
+     * with a revoked token, and with the right permission.
+     */
     @Test
-    void onlyWhoMayIsLetIn() throws Exception {
+    void onlyAuthorizedCallersAreAccepted() throws Exception {
         Map<Permission, Secret> all = new LinkedHashMap<>();
         Map<Permission, Secret> allButOne = new LinkedHashMap<>();
         for (Permission each : Permission.values()) {
             Set<Permission> others = EnumSet.complementOf(EnumSet.of(each));
-            boolean describes = each == Permission.DESCRIBE; // which comes with any other
+            // Every other permission includes DESCRIBE.
+            boolean describes = each == Permission.DESCRIBE;
             allow("but-" + each, "orders", describes ? Set.of() : others);
             allow("but-" + each, "", describes ? Set.of() : others);
             allButOne.put(each, token("but-" + each));
@@ -366,7 +375,8 @@ class OperationsMatrixTest {
             cases++;
             Secret right = row.needs() == null ? elsewhere : all.get(row.needs());
             Outcome permitted = call(method, row, right);
-            if (method == AdminGrpc.getWatchMethod()) { // which says nothing until a stream is made
+            if (method == AdminGrpc.getWatchMethod()) {
+                // Create streams until the watch reports a change.
                 await(() -> send("PUT /orders-old%2F" + created.incrementAndGet(), elsewhere) == 201
                         && permitted.first.isDone());
             }
@@ -398,17 +408,19 @@ class OperationsMatrixTest {
         assertThat(cases).isGreaterThanOrEqualTo(200);
     }
 
-    /** What some operations need besides. */
+    /** Returns {@code permission} together with the other permissions that some of its operations need. */
     private static Set<Permission> companions(Permission permission) {
         return switch (permission) {
-            case CREATE -> Set.of(Permission.CREATE, Permission.TRUNCATE); // to change how a stream is kept
-            case DELETE -> Set.of(Permission.DELETE, Permission.CREATE); // to give it another name
+            // Changing a stream's settings also needs TRUNCATE.
+            case CREATE -> Set.of(Permission.CREATE, Permission.TRUNCATE);
+            // Renaming a stream also needs CREATE.
+            case DELETE -> Set.of(Permission.DELETE, Permission.CREATE);
             default -> Set.of(permission);
         };
     }
 
     @Test
-    void whatIsOpenEndsWithTheRightToIt() throws Exception {
+    void openSessionsEndWhenTheirPermissionIsRemoved() throws Exception {
         allow("victim", "", EnumSet.allOf(Permission.class));
         allow("loser", "", EnumSet.allOf(Permission.class));
         allow("maker", "", EnumSet.allOf(Permission.class));

@@ -45,7 +45,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who gets no encrypted connection with a proxy, on either side (S-2), and what happens when certificates change. */
+/**
+ * Tests which TLS connections proxies and their clients reject, and how they handle replaced
+ * certificates.
+ */
 class ProxyTlsTest {
     private static final byte[] HELLO_OF_TLS_1_1 =
             HexFormat.of().parseHex("160301002d01000029" + "0302" + "00".repeat(32) + "00" + "0002002f" + "0100");
@@ -55,7 +58,8 @@ class ProxyTlsTest {
 
     private static TestAuthority authority;
     private static TestAuthority foreign;
-    private static ProxyServer strict; // its clients must show certificates
+    // A proxy that requires client certificates.
+    private static ProxyServer strict;
     private static final List<ProxyServer> proxies = new ArrayList<>();
 
     @BeforeAll
@@ -70,7 +74,7 @@ class ProxyTlsTest {
         proxies.forEach(ProxyServer::close);
     }
 
-    /** One that serves nothing yet, and says so to whoever gets through. */
+    /** Starts a proxy without a namespace. It responds with "starting" to any client that completes the handshake. */
     private static ProxyServer proxy(TlsConfig files, ClientAuth clients) {
         ProxyServer proxy = ProxyServer.listen(ProxyConfig.DEFAULT.withTls(new ServerTls(files, clients)));
         proxies.add(proxy);
@@ -79,11 +83,11 @@ class ProxyTlsTest {
 
     // ---- clients
 
-    /** Shows a certificate whether it is asked for such a one or not. */
-    private static final class Shown extends X509ExtendedKeyManager {
+    /** A key manager that presents its certificate even if the server asks for a different issuer. */
+    private static final class FixedKeyManager extends X509ExtendedKeyManager {
         private final TlsCredentials credentials;
 
-        Shown(TlsCredentials credentials) {
+        FixedKeyManager(TlsCredentials credentials) {
             this.credentials = credentials;
         }
 
@@ -123,7 +127,7 @@ class ProxyTlsTest {
         }
     }
 
-    private static SSLSocket socket(ProxyServer proxy, @Nullable TlsCredentials shown) throws Exception {
+    private static SSLSocket socket(ProxyServer proxy, @Nullable TlsCredentials presented) throws Exception {
         KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
         trusted.load(null, null);
         trusted.setCertificateEntry(
@@ -132,14 +136,14 @@ class ProxyTlsTest {
         TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
         trust.init(trusted);
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(shown == null ? null : new KeyManager[] {new Shown(shown)}, trust.getTrustManagers(), null);
+        context.init(presented == null ? null : new KeyManager[] {new FixedKeyManager(presented)}, trust.getTrustManagers(), null);
         return (SSLSocket) context.getSocketFactory()
                 .createSocket("127.0.0.1", proxy.address().port());
     }
 
-    /** The first line of the answer to a request over TLS. */
-    private static String ask(ProxyServer proxy, @Nullable TlsCredentials shown, String version) throws Exception {
-        try (SSLSocket socket = socket(proxy, shown)) {
+    /** Sends a request over TLS, and returns the first line of the response. */
+    private static String request(ProxyServer proxy, @Nullable TlsCredentials presented, String version) throws Exception {
+        try (SSLSocket socket = socket(proxy, presented)) {
             socket.setSoTimeout(10_000);
             socket.setEnabledProtocols(new String[] {version});
             socket.getOutputStream()
@@ -154,7 +158,7 @@ class ProxyTlsTest {
         return TlsCredentials.load(TlsConfig.of(file, authority.file()));
     }
 
-    /** Our own way of loading would refuse it. */
+    /** Loads a weak certificate directly, because Daybook's own loader would reject it. */
     private static TlsCredentials weak() throws Exception {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
         generator.initialize(1024);
@@ -165,7 +169,7 @@ class ProxyTlsTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> aProxyTurnsAwayAClientWhoseCertificateIs() throws Exception {
+    Stream<DynamicTest> aProxyRejectsAClientWhoseCertificateIs() throws Exception {
         Instant now = Instant.now();
         return Stream.of(
                 client("expired", load(authority.issue("client/old", b -> b.notAfter(now.minusSeconds(60))))),
@@ -178,21 +182,21 @@ class ProxyTlsTest {
                 client("missing", null));
     }
 
-    private static DynamicTest client(String name, @Nullable TlsCredentials shown) {
+    private static DynamicTest client(String name, @Nullable TlsCredentials presented) {
         return DynamicTest.dynamicTest(
                 name,
-                () -> assertThatThrownBy(() -> ask(strict, shown, "TLSv1.3")).isInstanceOf(IOException.class));
+                () -> assertThatThrownBy(() -> request(strict, presented, "TLSv1.3")).isInstanceOf(IOException.class));
     }
 
     @TestFactory
-    Stream<DynamicTest> aProxyTurnsAwayWhoSpeaks() {
+    Stream<DynamicTest> aProxyRejectsAClientThatSpeaks() {
         byte[] garbage = new byte[300];
         Arrays.fill(garbage, (byte) 0x5a);
         return Stream.of(
                 DynamicTest.dynamicTest(
                         "TLS 1.2",
                         () -> assertThatThrownBy(
-                                        () -> ask(strict, load(authority.issue("client/o", b -> b)), "TLSv1.2"))
+                                        () -> request(strict, load(authority.issue("client/o", b -> b)), "TLSv1.2"))
                                 .isInstanceOf(IOException.class)),
                 raw("TLS 1.1", HELLO_OF_TLS_1_1),
                 raw(
@@ -218,7 +222,7 @@ class ProxyTlsTest {
 
     // ---- proxies
 
-    private static String ask(ProxyServer proxy, TlsConfig client) {
+    private static String request(ProxyServer proxy, TlsConfig client) {
         try (ProxyLinks links = ProxyLinks.over(ProxyTls.open(client), () -> null)) {
             return links.web(proxy.url())
                     .get("/v1/streams")
@@ -230,7 +234,7 @@ class ProxyTlsTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> aClientTurnsAwayAProxyWhoseCertificateIs() {
+    Stream<DynamicTest> aClientRejectsAProxyWhoseCertificateIs() {
         Instant now = Instant.now();
         return Stream.of(
                 server("expired", authority.issue("proxy/old", b -> b.notAfter(now.minusSeconds(60)))),
@@ -245,13 +249,13 @@ class ProxyTlsTest {
     private static DynamicTest server(String name, Path file) {
         return DynamicTest.dynamicTest(name, () -> {
             ProxyServer wrong = proxy(TlsConfig.of(file, authority.file()), ClientAuth.NONE);
-            assertThatThrownBy(() -> ask(wrong, authority.peer("client/app")))
+            assertThatThrownBy(() -> request(wrong, authority.peer("client/app")))
                     .hasStackTraceContaining("SSLHandshakeException");
         });
     }
 
     @Test
-    void aClientThatWantsTlsSendsNothingToWhoHasNone() {
+    void aTlsClientSendsNothingToAPlaintextProxy() {
         ProxyServer plain = ProxyServer.listen(ProxyConfig.DEFAULT);
         proxies.add(plain);
         try (ProxyLinks links = ProxyLinks.over(ProxyTls.open(authority.peer("client/app")), () -> null)) {
@@ -264,7 +268,7 @@ class ProxyTlsTest {
         }
     }
 
-    // ---- who gets one
+    // ---- certificate renewal
 
     @Test
     void newConnectionsGetTheNewCertificateWhileOldOnesStay() throws Exception {
@@ -283,7 +287,7 @@ class ProxyTlsTest {
             authority.issue("proxy/renewed", b -> b.notAfter(Instant.now().plus(Duration.ofDays(700))));
             Instant renewed = Instant.now().plus(Duration.ofDays(600));
             Awaiting.until(
-                    "the proxy serves the new certificate", () -> served(proxy).isAfter(renewed));
+                    "the proxy serves the new certificate", () -> certificateExpiry(proxy).isAfter(renewed));
 
             assertThat(before.web(proxy.url())
                             .get("/v1/streams")
@@ -293,11 +297,11 @@ class ProxyTlsTest {
                             .code())
                     .isEqualTo(503);
         }
-        assertThat(ask(strict, client)).isEqualTo("503");
+        assertThat(request(strict, client)).isEqualTo("503");
     }
 
-    /** Until when the certificate counts that a proxy shows now. */
-    private static Instant served(ProxyServer proxy) throws Exception {
+    /** Returns the expiry time of the certificate that a proxy currently presents. */
+    private static Instant certificateExpiry(ProxyServer proxy) throws Exception {
         try (SSLSocket socket = socket(proxy, null)) {
             return ((X509Certificate) socket.getSession().getPeerCertificates()[0])
                     .getNotAfter()

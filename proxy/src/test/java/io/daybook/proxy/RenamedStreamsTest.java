@@ -29,7 +29,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** What was opened stays with its stream when that gets another name, and another stream the old one. */
+/**
+ * Tests that open writers, readers and handles stay with their stream when it is renamed and a new stream takes the old
+ * name.
+ */
 class RenamedStreamsTest {
     private static RunningProxies proxies;
     private static String url;
@@ -66,7 +69,10 @@ class RenamedStreamsTest {
         return texts;
     }
 
-    /** Gives {@code name} to another stream, which has the record "other" when this is done. */
+    /**
+     * Renames the stream {@code name} to {@code next}, and creates a new stream called {@code name} with the record
+     * "other".
+     */
     private static void rename(String name, String next) {
         daybook.rename(name, next);
         daybook.createIfMissing(name);
@@ -76,7 +82,7 @@ class RenamedStreamsTest {
     }
 
     @Test
-    void aWriter() {
+    void aWriterFollowsItsStream() {
         daybook.createIfMissing("written");
         StreamWriter writer = namespace.openWriter("written").join();
         append(writer, "a");
@@ -93,7 +99,7 @@ class RenamedStreamsTest {
     }
 
     @Test
-    void aWriterThatAsksBeforeItAppends() {
+    void aWriterFollowsItsStreamIfItsFirstCallIsNotAnAppend() {
         daybook.createIfMissing("asked");
         StreamWriter writer = namespace.openWriter("asked").join();
         append(writer, "a");
@@ -107,7 +113,7 @@ class RenamedStreamsTest {
     }
 
     @Test
-    void aReaderWhoseProxyEnds() {
+    void aReaderFollowsItsStreamAfterItsProxyStops() {
         String ending = proxies.start(ProxyConfig.DEFAULT);
         daybook.createIfMissing("followed");
         StreamWriter writer = namespace.openWriter("followed").join();
@@ -125,7 +131,7 @@ class RenamedStreamsTest {
     }
 
     @Test
-    void aStream() {
+    void aHandleFollowsItsStream() {
         daybook.createIfMissing("found");
         LogStream stream = namespace.open("found").join();
         append(stream.openWriter(WriterOptions.DEFAULT).join(), "a");
@@ -146,7 +152,7 @@ class RenamedStreamsTest {
     }
 
     @Test
-    void aStreamThatIsGoneIsNotTakenForAnother() {
+    void aDeletedStreamIsNotConfusedWithItsSuccessor() {
         daybook.createIfMissing("gone");
         LogStream stream = namespace.open("gone").join();
         daybook.delete("gone");
@@ -162,7 +168,7 @@ class RenamedStreamsTest {
     }
 
     @Test
-    void aClientOfAnyLanguageIsToldTheNewName() {
+    void aPlainGrpcClientReceivesTheNewName() {
         daybook.createIfMissing("told");
         long id = daybook.describe("told").id().value();
         rename("told", "told-2");

@@ -27,7 +27,7 @@ public final class RunningProxies implements AutoCloseable {
         this.namespace = namespace;
     }
 
-    /** Starts one more; returns its URL. */
+    /** Starts another proxy and returns its URL. */
     public String start(ProxyConfig config) {
         ProxyProcess proxy = ProxyProcess.start(
                 new ProxyProcess.Config(SharedCluster.uri(), ClientConfig.DEFAULT, namespace, config));
@@ -40,7 +40,7 @@ public final class RunningProxies implements AutoCloseable {
         return namespace;
     }
 
-    /** The rules of the proxies, of which one must be running. */
+    /** Returns the access rules of the namespace. At least one proxy must be running. */
     public AccessStore access() {
         return proxies.values().iterator().next().access();
     }
@@ -50,7 +50,7 @@ public final class RunningProxies implements AutoCloseable {
         return "http://" + Objects.requireNonNull(proxies.get(url)).adminAddress();
     }
 
-    /** What all proxies count, as text. */
+    /** Returns the metrics of all proxies as text. */
     public String metrics() {
         return proxies.values().stream()
                 .map(proxy -> proxy.metrics().read().toString())
@@ -65,7 +65,7 @@ public final class RunningProxies implements AutoCloseable {
                 .sum();
     }
 
-    /** Ends the proxy at {@code url}, which gives its streams back. */
+    /** Stops the proxy at {@code url} gracefully, which releases its streams. */
     public void stop(String url) {
         proxies.remove(url).close();
     }

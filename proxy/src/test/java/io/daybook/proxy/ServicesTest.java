@@ -55,7 +55,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** What a gRPC client can ask beyond the first program. */
+/**
+ * Tests the advanced features of the gRPC API: encoded records, forwarded and independent sessions, and resolving
+ * positions.
+ */
 class ServicesTest {
     private static RunningProxies proxies;
     private static String first;
@@ -87,7 +90,7 @@ class ServicesTest {
     }
 
     @Test
-    void recordsMayComeAsTheyWillBeStoredAndBeReadSo() {
+    void recordsCanBeAppendedAndReadInTheirStoredForm() {
         daybook.createIfMissing("encoded");
         AppendRequest request = Messages.append(EncodedRecords.encode(records(1_000), Codec.LZ4), AppendOptions.DEFAULT)
                 .setStream("encoded")
@@ -116,14 +119,14 @@ class ServicesTest {
     }
 
     @Test
-    void encodedRecordsThatNobodyCouldReadAreRefusedWithASentence() {
+    void undecodableRecordsAreRejectedWithAReason() {
         daybook.createIfMissing("refused");
         Encoded whole = Messages.append(EncodedRecords.encode(records(100), Codec.LZ4), AppendOptions.DEFAULT)
                 .getEncoded();
         assertRefused(whole, message -> message.setChecksum(1), "checksum");
         assertRefused(whole, message -> message.setCount(99), "after the last record");
         assertRefused(whole, message -> message.setLength(2_000_000_000), "over the limit of 8388608");
-        assertRefused(whole, message -> message.setCodec("GZIP"), "it is NONE, LZ4 or ZSTD");
+        assertRefused(whole, message -> message.setCodec("GZIP"), "use NONE, LZ4 or ZSTD");
         assertRefused(whole, message -> message.setFirstTxid(7), "txids from 7 to 0");
         assertThatThrownBy(() -> data.append(AppendRequest.newBuilder()
                         .setStream("refused")
@@ -145,8 +148,8 @@ class ServicesTest {
                 .hasMessageContaining(sentence);
     }
 
-    /** What one session was answered; the last word is the reason of its end. */
-    private static final class Answers implements StreamObserver<AppendResponse> {
+    /** Collects the responses of a session, followed by the reason why it ended. */
+    private static final class SessionResponses implements StreamObserver<AppendResponse> {
         private final BlockingQueue<String> words = new LinkedBlockingQueue<>();
 
         @Override
@@ -180,35 +183,36 @@ class ServicesTest {
     }
 
     @Test
-    void whoCannotReachTheOwnerHasAnotherProxyHandOnWhatHeSends() throws Exception {
+    void aSessionIsForwardedIfTheClientCannotReachTheOwner() throws Exception {
         ProxyCalls calls = new ProxyCalls();
-        calls.states(first).join(); // so that each has heard of the other
+        // Listing the states makes the proxies discover each other.
+        calls.states(first).join();
         calls.states(second).join();
         daybook.createIfMissing("elsewhere");
         calls.fetch(second, "elsewhere").join();
         DataGrpc.DataStub sessions = GrpcClients.newClient(first, DataGrpc.DataStub.class);
 
-        Answers told = new Answers();
+        SessionResponses told = new SessionResponses();
         sessions.appendSession(told).onNext(request("elsewhere", "a"));
         assertThat(told.next()).isEqualTo("OWNED " + second);
 
-        Answers answers = new Answers();
-        StreamObserver<AppendRequest> session = sessions.appendSession(answers);
+        SessionResponses responses = new SessionResponses();
+        StreamObserver<AppendRequest> session = sessions.appendSession(responses);
         for (int i = 0; i < 40; i++) {
             session.onNext(request("elsewhere", "" + i).toBuilder()
                     .setAvoid(i == 0 ? second : "")
                     .build());
         }
         for (int i = 0; i < 40; i++) {
-            assertThat(answers.next()).isEqualTo("" + i);
+            assertThat(responses.next()).isEqualTo("" + i);
         }
         assertThat(daybook.describe("elsewhere").owner()).isEqualTo(new StreamOwner("", second, 0));
 
-        // nothing behind a refusal is stored
+        // No append after a rejected one is stored.
         session.onNext(
                 request("elsewhere", "refused").toBuilder().setExpectedOffset(7).build());
         session.onNext(request("elsewhere", "behind"));
-        assertThat(answers.next()).startsWith("CONDITION_FAILED");
+        assertThat(responses.next()).startsWith("CONDITION_FAILED");
         assertThat(data.tail(TailRequest.newBuilder().setStream("elsewhere").build())
                         .getTail())
                 .as("what only the owner knows, from another proxy")
@@ -216,7 +220,7 @@ class ServicesTest {
     }
 
     @Test
-    void aProxyGoesOnThoughAnOwnerHasAnAddressThatLeadsNowhere() throws Exception {
+    void aProxyKeepsWorkingIfAnOwnersAddressIsUnreachable() throws Exception {
         HostPort anyPort = new HostPort("127.0.0.1", 0);
         String nowhere = proxies.start(new ProxyConfig(anyPort, "127.0.0.1:1", Limits.idle(Duration.ofMinutes(10))));
         daybook.createIfMissing("nowhere");
@@ -224,16 +228,17 @@ class ServicesTest {
                 .fetch("http://127.0.0.1" + nowhere.substring(nowhere.lastIndexOf(':')), "nowhere")
                 .join();
 
-        Answers told = new Answers();
+        SessionResponses told = new SessionResponses();
         DataGrpc.DataStub sessions = GrpcClients.newClient(first, DataGrpc.DataStub.class);
         sessions.appendSession(told).onNext(request("nowhere", "a"));
         assertThat(told.next()).isEqualTo("OWNED " + nowhere);
-        Answers answers = new Answers();
-        sessions.appendSession(answers)
+        SessionResponses responses = new SessionResponses();
+        sessions.appendSession(responses)
                 .onNext(request("nowhere", "a").toBuilder().setAvoid(nowhere).build());
         proxies.stop(nowhere);
 
-        answers.next(); // the stream is free now, or with another proxy
+        // After this response, the stream has no owner or is owned by another proxy.
+        responses.next();
         try (LogWriter writer = daybook.openWriter("nowhere")) {
             writer.append("b");
         }
@@ -242,17 +247,17 @@ class ServicesTest {
     @Test
     void oneBadRequestOfAnIndependentSessionHarmsNoOther() throws Exception {
         daybook.createIfMissing("independent");
-        BlockingQueue<AppendResponse> answers = new LinkedBlockingQueue<>();
+        BlockingQueue<AppendResponse> responses = new LinkedBlockingQueue<>();
         StreamObserver<AppendRequest> session = GrpcClients.newClient(second, DataGrpc.DataStub.class)
                 .appendSession(new StreamObserver<>() {
                     @Override
                     public void onNext(AppendResponse response) {
-                        answers.add(response);
+                        responses.add(response);
                     }
 
                     @Override
                     public void onError(Throwable thrown) {
-                        answers.add(AppendResponse.getDefaultInstance());
+                        responses.add(AppendResponse.getDefaultInstance());
                     }
 
                     @Override
@@ -264,12 +269,12 @@ class ServicesTest {
         session.onNext(AppendRequest.getDefaultInstance());
         session.onNext(request("", "c"));
 
-        assertThat(answers.poll(30, TimeUnit.SECONDS).hasFailure()).isFalse();
-        Failure refused = answers.poll(30, TimeUnit.SECONDS).getFailure();
+        assertThat(responses.poll(30, TimeUnit.SECONDS).hasFailure()).isFalse();
+        Failure refused = responses.poll(30, TimeUnit.SECONDS).getFailure();
         assertThat(refused.getCode()).isEqualTo("CONDITION_FAILED");
         assertThat(refused.getMessage()).contains("expected offset 9");
-        assertThat(answers.poll(30, TimeUnit.SECONDS).getFailure().getCode()).isEqualTo("INVALID");
-        assertThat(answers.poll(30, TimeUnit.SECONDS).hasFailure()).isFalse();
+        assertThat(responses.poll(30, TimeUnit.SECONDS).getFailure().getCode()).isEqualTo("INVALID");
+        assertThat(responses.poll(30, TimeUnit.SECONDS).hasFailure()).isFalse();
         session.onCompleted();
         assertThat(daybook.describe("independent").tail()).isEqualTo(2);
     }
@@ -310,7 +315,7 @@ class ServicesTest {
     }
 
     @Test
-    void positionsAndDoubtfulAppendsAreResolvedAndTheEndIsKnownAlsoOfASealedStream() {
+    void resolvesPositionsUnknownAppendsAndTheTailOfASealedStream() {
         daybook.createIfMissing("resolved");
         data.append(request("resolved", "a"));
         data.append(request("resolved", "b"));
@@ -344,9 +349,9 @@ class ServicesTest {
                 .matches(end -> end.getSealed() && end.getTail() == 2 && end.getHead() == 0);
     }
 
-    /** The client cannot know whether a proxy dislikes the records or does not know how they are encoded. */
+    /** The client cannot tell whether a proxy rejects the records themselves or does not support their encoding. */
     @Test
-    void whatIsRefusedEncodedIsTriedOnceMoreAsRecords() {
+    void aRejectedEncodedAppendIsRetriedAsPlainRecords() {
         daybook.create("fenced", StreamConfig.DEFAULT.withFenceRequired(true));
         StreamWriter writer = daybook.async().openWriter("fenced").join();
         assertThatThrownBy(

@@ -78,7 +78,10 @@ abstract class ClientContract {
         return Awaiting.real(future);
     }
 
-    /** Asserts on the failure as a stage receives it, so a wrapped exception does not pass for its cause. */
+    /**
+     * Asserts on the exception exactly as a callback of the future receives it, so that an unexpected wrapper fails the
+     * test.
+     */
     static AbstractThrowableAssert<?, Throwable> assertThatFailureOf(CompletableFuture<?> future) {
         Throwable failure = await(future.handle((value, thrown) -> thrown));
         return assertThat(failure);

@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Keeps the contract complete when the API grows. */
+/** Checks that the contract tests and both clients cover every method of the API. */
 class ContractCoverageTest {
     private static final Map<Class<?>, String> IMPLEMENTATIONS = Map.of(
             Namespace.class, "ProxyNamespace",
@@ -37,7 +37,7 @@ class ContractCoverageTest {
             StreamReader.class, "ProxyReader",
             StreamCursor.class, "ProxyCursor");
 
-    /** Default methods that are complete, because they only call other methods. */
+    /** Default methods that need no override, because they only call other methods. */
     private static final Set<String> INHERITED = Set.of(
             "Namespace.createIfMissing(String)",
             "Namespace.createIfMissing(String, StreamConfig)",
@@ -51,7 +51,7 @@ class ContractCoverageTest {
             "StreamReader.publisher()",
             "StreamCursor.close()");
 
-    /** The manual must explain each of these. */
+    /** The methods that the proxy client does not support. The manual must explain each of them. */
     private static final Set<String> UNSUPPORTED = Set.of("Namespace.find(StreamId)", "Namespace.processes()");
 
     private static Stream<Method> apiMethods(Class<?> type) {

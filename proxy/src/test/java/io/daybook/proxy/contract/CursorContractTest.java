@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Cursors, and readers that consume with one. */
+/** The contract of cursors and of readers that use a cursor, for both clients. */
 class CursorContractTest extends ClientContract {
     private static final CursorOptions TAKE_OVER = CursorOptions.DEFAULT.withTakeOver(true);
 

@@ -29,7 +29,7 @@ import java.util.concurrent.Flow;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Settings, metrics, threads and closing. */
+/** The contract of settings, metrics, threads and closing, for both clients. */
 class LifecycleContractTest extends ClientContract {
 
     @Test

@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** Creating, finding, changing and deleting streams. */
+/** The contract of creating, finding, changing and deleting streams, for both clients. */
 class NamespaceContractTest extends ClientContract {
     private static final StreamConfig WEEKLY = StreamConfig.DEFAULT.withRetention(Retention.of(Duration.ofDays(7)));
 

@@ -178,7 +178,7 @@ class ReaderContractTest extends ClientContract {
             delivered.add(new WeakReference<>(awaitedRecord(reader, writer)));
         }
 
-        // The last one may still be on a stack.
+        // The last record may still be referenced from a thread's stack.
         Awaiting.until("the delivered records are garbage", () -> {
             System.gc();
             return delivered.subList(0, 3).stream().allMatch(records -> records.refersTo(null));

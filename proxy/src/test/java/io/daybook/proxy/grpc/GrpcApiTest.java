@@ -449,7 +449,10 @@ class GrpcApiTest {
         awaitOpenReaders(0);
     }
 
-    /** A gRPC library would report the deadline by itself, so this test speaks HTTP/2. */
+    /**
+     * A gRPC library would report the expired deadline itself, so this test uses plain HTTP/2 to see the proxy's
+     * response.
+     */
     @Test
     void theProxyReportsAnExpiredTimeLimitAsDeadlineExceeded() {
         create("expired");
@@ -475,7 +478,7 @@ class GrpcApiTest {
 
     /** The proxy stops reading commits while they wait for a cursor that another call holds. */
     @Test
-    void aStalledSessionLeavesRoomOnItsConnection() throws Exception {
+    void aStalledSessionDoesNotBlockItsConnection() throws Exception {
         create("stalled");
         Received<CursorRequest, CursorResponse> holder = hold("stalled", CursorRequest.newBuilder());
         holder.next();
@@ -599,7 +602,7 @@ class GrpcApiTest {
 
             for (Received<?, ?> call : List.of(poll, watch, session)) {
                 assertThat(call.end()).isEqualTo(Status.Code.UNAVAILABLE);
-                // From the proxy itself, not from a lost connection.
+                // The status must come from the proxy itself, not from a lost connection.
                 assertThat(call.failure).hasMessageMatching("this proxy is (shutting down|stopping);.*");
             }
         } finally {

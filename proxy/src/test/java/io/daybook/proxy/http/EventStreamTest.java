@@ -36,7 +36,10 @@ class EventStreamTest {
 
     private record Event(String name, String id, String data) {}
 
-    /** One response. Its last event id starts empty, which is stricter than browsers are. */
+    /**
+     * Parses one event stream response. The last event id starts empty for each response, which is stricter than
+     * browsers are.
+     */
     private static final class Events implements AutoCloseable {
         final HttpResponse<InputStream> response;
         private final BufferedReader lines;
@@ -53,7 +56,10 @@ class EventStreamTest {
             lines = new BufferedReader(new InputStreamReader(response.body(), StandardCharsets.UTF_8));
         }
 
-        /** Reads to the next empty line. Returns null at the end, and an event without data if none is dispatched. */
+        /**
+         * Reads up to the next empty line. Returns null at the end of the response, and an event without data if the
+         * block dispatches no event.
+         */
         Event block() throws IOException {
             String name = "message";
             String id = lastEventId;

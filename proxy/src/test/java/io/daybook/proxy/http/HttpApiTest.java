@@ -69,7 +69,7 @@ class HttpApiTest {
     }
 
     @Test
-    void makesFindsAndDeletesStreams() throws Exception {
+    void createsListsAndDeletesStreams() throws Exception {
         assertThat(send("PUT", url + "/things%2Fa%3Ab", "").statusCode()).isEqualTo(201);
         HttpResponse<String> again = send("PUT", url + "/things%2Fa%3Ab", "");
         assertThat(again.statusCode()).isEqualTo(409);
@@ -152,7 +152,7 @@ class HttpApiTest {
     }
 
     @Test
-    void tellsInWhichLedgersAStreamIs() throws Exception {
+    void describesTheLedgersOfAStream() throws Exception {
         send("PUT", url + "/kept", "");
         appendText("kept", "one");
 
@@ -191,7 +191,7 @@ class HttpApiTest {
     }
 
     @Test
-    void aTailIsLiveAndGoesOnBehindTheLastEventAClientHas() throws Exception {
+    void anEventStreamIsLiveAndResumesAfterTheLastEventId() throws Exception {
         send("PUT", url + "/live", "");
         appendText("live", "one\ntwo");
         HttpRequest tail = HttpRequest.newBuilder(URI.create(url + "/live/records"))
@@ -212,7 +212,7 @@ class HttpApiTest {
     }
 
     @Test
-    void truncatesAndSaysWhereTheStreamBegins() throws Exception {
+    void truncatesAndReportsTheNewHead() throws Exception {
         send("PUT", url + "/old", "");
         appendText("old", "a\nb\nc");
         assertThat(send("POST", url + "/old:truncate", "{\"before\":2}").body()).contains("\"head\":2,\"tail\":3");
@@ -222,7 +222,7 @@ class HttpApiTest {
     }
 
     @Test
-    void aProxyThatDoesNotOwnTheStreamAsksTheOneThatDoes() throws Exception {
+    void aProxyForwardsRequestsToTheOwner() throws Exception {
         send("PUT", url + "/shared", "");
         new ProxyCalls().fetch(url.replace("/v1/streams", ""), "shared").join();
         appendText("shared", "here");
@@ -233,7 +233,7 @@ class HttpApiTest {
     }
 
     @Test
-    void wrongRequestsAreToldWhatIsWrong() throws Exception {
+    void invalidRequestsGetAnExplanation() throws Exception {
         send("PUT", url + "/strict", "");
         String records = url + "/strict/records";
         assertThat(send("GET", url + "/strict/nothing", "").statusCode()).isEqualTo(404);

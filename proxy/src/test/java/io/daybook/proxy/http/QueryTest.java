@@ -59,7 +59,7 @@ class QueryTest {
                 "utm_source=%FF",
                 "&&"
             })
-    void ignoresWhatMeansNothing(String query) {
+    void ignoresUnrelatedParameters(String query) {
         assertThat(start(query)).isEqualTo(StartPosition.head());
     }
 
@@ -78,7 +78,7 @@ class QueryTest {
     }
 
     @Test
-    void requestsThatCannotBeUndoneIgnoreNothing() {
+    void irreversibleRequestsRejectAllUnknownParameters() {
         assertThatThrownBy(() -> Query.parse("/?idd=1", Route.RENAME_STREAM)).hasMessageContaining("'idd'");
         assertThatThrownBy(() -> Query.parse("/?_=1", Route.DELETE_STREAM)).hasMessageContaining("accepts id");
     }

@@ -6,7 +6,10 @@ import io.daybook.stream.StreamException;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A real commit waits for the holder before it fails. {@link HttpStandardTest} covers the other remedies. */
+/**
+ * Tests the one message that is slow to provoke over HTTP, because a real commit waits for the cursor's holder before
+ * it fails. {@link HttpStandardTest} covers the other messages.
+ */
 class RemediesTest {
     @Test
     void aCommitOfAHeldCursorNamesTakeOver() {

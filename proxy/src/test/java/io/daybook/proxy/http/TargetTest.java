@@ -19,7 +19,7 @@ class TargetTest {
     }
 
     @Test
-    void findsNothingElsewhere() {
+    void returnsNullForOtherPaths() {
         for (String path : new String[] {
             "/", "/v1", "/v1/streamsx", "/v1/streams//records", "/v1/streams/a/b", "/v1/streams/a/records/"
         }) {
@@ -28,7 +28,7 @@ class TargetTest {
     }
 
     @Test
-    void refusesNamesThatAreNoText() {
+    void rejectsNamesThatAreNotUtf8() {
         for (String name : new String[] {"%", "%2", "%zz", "%FF", "%-1"}) {
             assertThatThrownBy(() -> Target.parse("/v1/streams/" + name))
                     .as(name)

@@ -63,7 +63,7 @@ class ProxyAdminTest {
     }
 
     @Test
-    void answersUnderTheNamesOfItsMachine() throws Exception {
+    void acceptsTheHostNamesOfItsMachine() throws Exception {
         AdminSettings everywhere = new AdminSettings(new HostPort("0.0.0.0", 0), null, List.of("proxy-1.monitoring"));
         try (ProxyAdmin admin = ProxyAdmin.open(everywhere, "proxy-1.example", new Metrics(), null, false)) {
             HostPort address = admin.address();
@@ -75,7 +75,10 @@ class ProxyAdminTest {
         }
     }
 
-    /** What the server at this port says to who calls it {@code host}; Java's HTTP client would not lie about it. */
+    /**
+     * Returns the status for a request with the given Host header. It uses a socket, because Java's HTTP client does
+     * not allow setting that header.
+     */
     private static String status(int port, String host) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.getOutputStream()

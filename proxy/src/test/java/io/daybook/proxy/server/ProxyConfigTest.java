@@ -23,7 +23,7 @@ class ProxyConfigTest {
     }
 
     @Test
-    void withoutSettingsThisMachineAloneIsServed() {
+    void listensOnLoopbackByDefault() {
         ProxyConfig config = read(Map.of());
 
         assertThat(config.bind().toString()).isEqualTo("127.0.0.1:3180");
@@ -31,9 +31,9 @@ class ProxyConfigTest {
     }
 
     @Test
-    void othersAreServedOverTlsOrIfSomebodySaysOtherwise() {
+    void otherAddressesNeedTlsOrUnsafePlaintext() {
         Map<String, String> settings = new HashMap<>(Map.of("proxy.bind", "10.0.0.7"));
-        assertThatThrownBy(() -> read(settings)).hasMessageContaining("is 10.0.0.7, where others could listen in");
+        assertThatThrownBy(() -> read(settings)).hasMessageContaining("is 10.0.0.7, which would expose plaintext traffic to the network");
 
         settings.putAll(Map.of("proxy.tls.certificate", "p1.pem", "proxy.tls.authorities", "authority.pem"));
         assertThat(read(settings).tls().on()).isTrue();
@@ -42,7 +42,7 @@ class ProxyConfigTest {
     }
 
     @Test
-    void whoListensEverywhereIsFoundByTheNameOfItsMachine() {
+    void aWildcardBindAdvertisesTheHostName() {
         Map<String, String> settings = new HashMap<>(Map.of("proxy.bind", "0.0.0.0", "proxy.unsafe-plaintext", "true"));
         assertThat(read(settings).advertised()).isNotEqualTo("0.0.0.0").isNotEmpty();
 
@@ -69,14 +69,14 @@ class ProxyConfigTest {
     }
 
     @Test
-    void anAddressThatIsNoneStopsNobodyWhoAsksThere() {
+    void aMalformedAdvertisedAddressOnlyFailsCallsToIt() {
         assertThatThrownBy(() ->
                         new ProxyCalls().state("http://[10.0.0.7:3180]:3180").join())
                 .hasMessageContaining("no proxy answers at http://[10.0.0.7:3180]:3180");
     }
 
     @Test
-    void programsOfBeforeSayHowLongStreamsStay() {
+    void theDeprecatedConstructorSetsTheIdleRelease() {
         ProxyConfig config = new ProxyConfig(new HostPort("127.0.0.1", 0), "127.0.0.1", Duration.ofSeconds(3));
 
         assertThat(config.idleRelease()).hasSeconds(3);

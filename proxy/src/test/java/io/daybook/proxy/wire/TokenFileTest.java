@@ -46,7 +46,7 @@ class TokenFileTest {
         Path file = Files.writeString(directory.resolve("token"), "canary\nsecond line");
 
         assertThatThrownBy(new TokenFile(file, clock)::get)
-                .hasMessageContaining("one word")
+                .hasMessageContaining("printable ASCII without spaces")
                 .message()
                 .doesNotContain("canary");
     }

@@ -303,7 +303,7 @@ final class AppendPipeline {
             inFlight.addFirst(waiting.withoutEncoding(first));
             return;
         }
-        boolean unknown = inDoubt > 0 && !Redirects.restsOnWhatIsStored(failure);
+        boolean unknown = inDoubt > 0 && !Redirects.isRaisedAfterDeduplication(failure);
         // A stream forgets idle producers, and a metadata restore can remove the appends of the previous writer.
         boolean producerLost = first.sequence() > 0
                 && (failure instanceof StreamException.UnknownProducer

@@ -3,18 +3,23 @@ package io.daybook.proxy.wire;
 import com.linecorp.armeria.client.ClientFactory;
 import com.linecorp.armeria.client.ClientFactoryBuilder;
 import com.linecorp.armeria.common.CommonPools;
-import io.daybook.base.seam.HostPort;
 import java.time.Duration;
 
-/** Armeria connections to proxies. Unlike Armeria's default ones, they stay usable during JVM shutdown. */
+/**
+ * Creates Armeria client factories for connections to proxies. Unlike Armeria's default factory, they stay usable
+ * during JVM shutdown.
+ */
 public final class Connections {
 
-    /** The plaintext connections that the whole process shares. */
-    public static final ClientFactory ALL = builder().build();
+    /** The factory for plaintext connections, shared by the whole process. */
+    public static final ClientFactory SHARED_PLAINTEXT = builder().build();
 
     private Connections() {}
 
-    /** The connection window is unlimited, so that a stalled call does not block the others. */
+    /**
+     * Returns a builder with the common settings. The HTTP/2 connection window is unlimited, so that one stalled call
+     * does not block the other calls.
+     */
     static ClientFactoryBuilder builder() {
         return ClientFactory.builder()
                 .workerGroup(CommonPools.workerGroup(), false)
@@ -24,8 +29,5 @@ public final class Connections {
                 .http2InitialConnectionWindowSize(Integer.MAX_VALUE);
     }
 
-    /** An alias of {@link HostPort#isInUrl}. */
-    public static boolean isAddress(String text) {
-        return HostPort.isInUrl(text);
-    }
+    
 }

@@ -21,23 +21,23 @@ public final class Failures {
     private static final Logger LOG = LoggerFactory.getLogger(Failures.class);
     private static final Metadata.Key<Failure> DETAIL =
             Metadata.Key.of("daybook-failure-bin", ProtoUtils.metadataMarshaller(Failure.getDefaultInstance()));
-    private static final int RETRY_MILLIS = 200;
+    private static final int RETRY_AFTER_MILLIS = 200;
 
     /**
-     * Clients accept 8 KiB of trailers by default. A message can quote a request of any size, and each of its bytes can
-     * take three when it is percent-encoded.
+     * The limit for a status message. Clients accept 8 KiB of trailers by default, a message can quote a request of any
+     * size, and percent-encoding can triple its length.
      */
     private static final int MESSAGE_BYTES_MAX = 1_500;
 
     private Failures() {}
 
-    // ---- to clients
+    // ---- from exceptions to gRPC statuses
 
     /** Returns the status that reports {@code thrown} to a client. Logs the failure if it is a bug. */
     public static StatusRuntimeException of(Throwable thrown) {
         Throwable failure = Futures.cause(thrown);
-        if (failure instanceof StatusRuntimeException ready) {
-            return ready;
+        if (failure instanceof StatusRuntimeException converted) {
+            return converted;
         }
         if (failure instanceof RejectedExecutionException) {
             return of(new StreamException.Unavailable(
@@ -46,7 +46,7 @@ public final class Failures {
         if (!(failure instanceof StreamException known)) {
             LOG.error("a call failed", failure);
             return Status.INTERNAL
-                    .withDescription("the proxy has failed, and its log says why; an append may be in the stream")
+                    .withDescription("internal error in the proxy; see its log. An append may have been stored")
                     .asRuntimeException();
         }
         Metadata trailers = new Metadata();
@@ -67,13 +67,15 @@ public final class Failures {
                 + new String(bytes, bytes.length - half, half, StandardCharsets.UTF_8);
     }
 
-    /** Returns the status of {@code known}, which reports a missing stream, with the name that the stream has now. */
-    public static StatusRuntimeException renamed(StreamException known, String name) {
-        Metadata trailers = new Metadata();
-        trailers.put(DETAIL, detail(known).toBuilder().setRenamed(name).build());
-        return status(known.code())
+    /**
+     * Returns the status for a request whose stream was renamed.
+     *
+     * @param missing the failure that reports the stream as missing
+     * @param name the current name of the stream
+     */
+    public static StatusRuntimeException renamed(StreamException missing, String name) { Metadata trailers = new Metadata(); trailers.put(DETAIL, detail(missing).toBuilder().setRenamed(name).build()); return status(missing.code())
                 .withDescription(
-                        "the stream has another name now: %s; send the request again with that name".formatted(name))
+                        "the stream was renamed to %s; retry the request with that name".formatted(name))
                 .asRuntimeException(trailers);
     }
 
@@ -83,7 +85,7 @@ public final class Failures {
                 .setNotApplied(known.outcome() == Outcome.NOT_APPLIED)
                 .setOwner(owner(known));
         if (status(known.code()).getCode() == Status.Code.UNAVAILABLE || known instanceof StreamException.Throttled) {
-            detail.setRetryAfterMs(RETRY_MILLIS);
+            detail.setRetryAfterMs(RETRY_AFTER_MILLIS);
         }
         long actual = actual(known);
         if (actual >= 0) {
@@ -96,8 +98,11 @@ public final class Failures {
         return detail.build();
     }
 
-    /** Returns the failure of one request of a session that continues. */
-    public static Failure inPlace(Throwable thrown) {
+    /**
+     * Converts the failure of a single request to a message that is sent in its response, so that the session can
+     * continue.
+     */
+    public static Failure toMessage(Throwable thrown) {
         StatusRuntimeException status = of(thrown);
         Failure detail = detail(status);
         return (detail == null ? Failure.newBuilder().setCode("INTERNAL") : detail.toBuilder())
@@ -149,7 +154,7 @@ public final class Failures {
         };
     }
 
-    // ---- from servers
+    // ---- from gRPC statuses to exceptions
 
     /** Returns the append whose outcome {@code thrown} reports as unknown, or null. */
     public static @Nullable AppendAttempt attempt(Throwable thrown) {
@@ -168,7 +173,10 @@ public final class Failures {
         return trailers == null ? null : trailers.get(DETAIL);
     }
 
-    /** Converts the failure of a call. One without a proxy's trailer becomes Unavailable with an unknown outcome. */
+    /**
+     * Converts the failure of a gRPC call to an exception. A failure without a proxy's trailer, such as a network
+     * error, becomes Unavailable with an unknown outcome.
+     */
     public static StreamException from(Throwable thrown) {
         Throwable cause = Futures.cause(thrown);
         if (cause instanceof StreamException known) {
@@ -176,9 +184,9 @@ public final class Failures {
         }
         Status status = Status.fromThrowable(cause);
         Failure detail = detail(cause);
-        String said = status.getDescription() == null ? status.getCode().name() : status.getDescription();
+        String description = status.getDescription() == null ? status.getCode().name() : status.getDescription();
         if (detail == null) {
-            return new StreamException.Unavailable(Outcome.UNKNOWN, "the proxy does not answer: " + said, cause);
+            return new StreamException.Unavailable(Outcome.UNKNOWN, "the proxy did not respond: " + description, cause);
         }
         Outcome outcome = detail.getNotApplied() ? Outcome.NOT_APPLIED : Outcome.UNKNOWN;
         StreamOwner owner = detail.getOwner().isEmpty() ? null : new StreamOwner("", detail.getOwner(), 0);
@@ -186,39 +194,39 @@ public final class Failures {
         StreamException.Code code;
         try {
             code = StreamException.Code.valueOf(detail.getCode());
-        } catch (IllegalArgumentException later) {
-            return new StreamException.Unsupported(said, cause);
+        } catch (IllegalArgumentException unknownCode) {
+            return new StreamException.Unsupported(description, cause);
         }
         return switch (code) {
-            case OWNERSHIP_LOST -> new StreamException.OwnershipLost(outcome, owner, said);
+            case OWNERSHIP_LOST -> new StreamException.OwnershipLost(outcome, owner, description);
             case OWNED ->
                 owner == null
-                        ? new StreamException.Unavailable(outcome, said, cause)
-                        : new StreamException.Owned(owner, said);
-            case NOT_FOUND -> new StreamException.NotFound(said);
-            case ALREADY_EXISTS -> new StreamException.AlreadyExists(said);
-            case DELETED -> new StreamException.Deleted(outcome, said);
-            case SEALED -> new StreamException.SealedStream(outcome, said);
-            case CLOSED, UNAVAILABLE, INTERRUPTED -> new StreamException.Unavailable(outcome, said, cause);
-            case INVALID -> new StreamException.Invalid(said);
-            case TOO_LARGE -> new StreamException.TooLarge(said);
-            case THROTTLED -> new StreamException.Throttled(said);
-            case CONDITION_FAILED -> new StreamException.ConditionFailed(actual, said);
-            case TXID_OUT_OF_ORDER -> new StreamException.TxidOutOfOrder(said);
-            case LIMIT_EXCEEDED -> new StreamException.LimitExceeded(said);
-            case OFFSET_TRUNCATED -> new StreamException.OffsetTruncated(actual, said);
-            case OFFSET_BEYOND_TAIL -> new StreamException.OffsetBeyondTail(actual, said);
-            case CORRUPT -> new StreamException.Corrupt(said, cause);
-            case DATA_LOSS -> new StreamException.DataLost(said);
-            case READ_STALLED -> new StreamException.ReadStalled(said, cause);
-            case UNSUPPORTED -> new StreamException.Unsupported(said, cause);
-            case FENCE_REJECTED -> new StreamException.FenceRejected(actual, said);
-            case PRODUCER_FENCED -> new StreamException.ProducerFenced(said);
-            case UNKNOWN_PRODUCER -> new StreamException.UnknownProducer(said);
-            case SEQUENCE_GAP -> new StreamException.SequenceGap(actual, said);
-            case CURSOR_FENCED -> new StreamException.CursorFenced(said);
-            case UNAUTHENTICATED -> new StreamException.Unauthenticated(outcome, said);
-            case DENIED -> new StreamException.Denied(outcome, said);
+                        ? new StreamException.Unavailable(outcome, description, cause)
+                        : new StreamException.Owned(owner, description);
+            case NOT_FOUND -> new StreamException.NotFound(description);
+            case ALREADY_EXISTS -> new StreamException.AlreadyExists(description);
+            case DELETED -> new StreamException.Deleted(outcome, description);
+            case SEALED -> new StreamException.SealedStream(outcome, description);
+            case CLOSED, UNAVAILABLE, INTERRUPTED -> new StreamException.Unavailable(outcome, description, cause);
+            case INVALID -> new StreamException.Invalid(description);
+            case TOO_LARGE -> new StreamException.TooLarge(description);
+            case THROTTLED -> new StreamException.Throttled(description);
+            case CONDITION_FAILED -> new StreamException.ConditionFailed(actual, description);
+            case TXID_OUT_OF_ORDER -> new StreamException.TxidOutOfOrder(description);
+            case LIMIT_EXCEEDED -> new StreamException.LimitExceeded(description);
+            case OFFSET_TRUNCATED -> new StreamException.OffsetTruncated(actual, description);
+            case OFFSET_BEYOND_TAIL -> new StreamException.OffsetBeyondTail(actual, description);
+            case CORRUPT -> new StreamException.Corrupt(description, cause);
+            case DATA_LOSS -> new StreamException.DataLost(description);
+            case READ_STALLED -> new StreamException.ReadStalled(description, cause);
+            case UNSUPPORTED -> new StreamException.Unsupported(description, cause);
+            case FENCE_REJECTED -> new StreamException.FenceRejected(actual, description);
+            case PRODUCER_FENCED -> new StreamException.ProducerFenced(description);
+            case UNKNOWN_PRODUCER -> new StreamException.UnknownProducer(description);
+            case SEQUENCE_GAP -> new StreamException.SequenceGap(actual, description);
+            case CURSOR_FENCED -> new StreamException.CursorFenced(description);
+            case UNAUTHENTICATED -> new StreamException.Unauthenticated(outcome, description);
+            case DENIED -> new StreamException.Denied(outcome, description);
         };
     }
 }

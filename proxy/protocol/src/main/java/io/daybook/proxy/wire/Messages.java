@@ -52,7 +52,8 @@ import java.util.function.Supplier;
 
 /** Converts between protobuf messages and the values of the stream API. Record content is not copied into messages. */
 public final class Messages {
-    private static final int ENCODED_BYTES_MAX = 8 << 20; // after decompression; the same limit as for a whole request
+    // The maximum size of encoded records after decompression. It equals the limit for a whole request.
+    private static final int ENCODED_BYTES_MAX = 8 << 20;
 
     private Messages() {}
 
@@ -123,7 +124,11 @@ public final class Messages {
                 message.hasValue() ? message.getValue().toByteArray() : null);
     }
 
-    /** Returns the records to append. Throws Invalid if they are encoded and a reader could not decode them. */
+    /**
+     * Returns the records of an append request.
+     *
+     * @throws StreamException.Invalid if the request has pre-encoded records that a reader could not decode
+     */
     public static List<LogRecord> records(AppendRequest request) {
         if (request.hasEncoded() && request.getRecordsCount() > 0) {
             throw new StreamException.Invalid("a request has either records or encoded ones; send two requests");
@@ -145,7 +150,7 @@ public final class Messages {
             codec = message.getCodec().isEmpty() ? Codec.NONE : Codec.valueOf(message.getCodec());
         } catch (IllegalArgumentException unknown) {
             throw new StreamException.Invalid(
-                    "there is no codec '%s'; it is NONE, LZ4 or ZSTD".formatted(message.getCodec()));
+                    "unknown codec '%s'; use NONE, LZ4 or ZSTD".formatted(message.getCodec()));
         }
         boolean txids = message.hasFirstTxid();
         return EncodedRecords.checked(
@@ -244,14 +249,18 @@ public final class Messages {
         }
         if (request.hasProducer()) {
             Producer producer = request.getProducer();
-            long who = producer.hasNumber() ? producer.getNumber() : producerId(producer.getName());
+            long numericId = producer.hasNumber() ? producer.getNumber() : producerId(producer.getName());
             options = options.withProducer(
-                    checked(() -> new ProducerSequence(who, producer.getEpoch(), producer.getSequence())));
+                    checked(() -> new ProducerSequence(numericId, producer.getEpoch(), producer.getSequence())));
         }
         return options;
     }
 
-    /** Converts the name of a producer. Throws Invalid if it is empty, since unrelated clients would share it. */
+    /**
+     * Converts a producer's name to its numeric id.
+     *
+     * @throws StreamException.Invalid if the name is empty, because unrelated clients would then share an id
+     */
     public static long producerId(String name) {
         if (name.isEmpty()) {
             throw new StreamException.Invalid(
@@ -260,7 +269,7 @@ public final class Messages {
         return ProducerSequence.idOf(name);
     }
 
-    /** Returns an append request that does not name its stream yet. */
+    /** Returns a builder for an append request. The caller must still set the stream. */
     public static AppendRequest.Builder append(List<LogRecord> records, AppendOptions options) {
         AppendRequest.Builder request = of(options);
         if (records instanceof EncodedRecords encoded) {
@@ -334,10 +343,10 @@ public final class Messages {
         };
     }
 
-    public static ResolveResponse of(PositionToken place) {
+    public static ResolveResponse of(PositionToken token) {
         return ResolveResponse.newBuilder()
-                .setOffset(place.offset())
-                .setToken(place.toString())
+                .setOffset(token.offset())
+                .setToken(token.toString())
                 .build();
     }
 
@@ -350,7 +359,11 @@ public final class Messages {
                 .build();
     }
 
-    /** Converts an attempt. Throws Invalid if it has no stream id. */
+    /**
+     * Converts the protobuf form of an append attempt.
+     *
+     * @throws StreamException.Invalid if it has no stream id
+     */
     public static AppendAttempt attempt(Attempt message) {
         if (message.getStream() == 0) {
             throw new StreamException.Invalid("the attempt has no stream id; send Failure.attempt unchanged");
@@ -444,7 +457,11 @@ public final class Messages {
                 .build();
     }
 
-    /** Converts a complete configuration. Throws Invalid if it is not valid. */
+    /**
+     * Converts a configuration in which all fields are set.
+     *
+     * @throws StreamException.Invalid if the configuration is not valid
+     */
     public static StreamConfig config(Config config) {
         try {
             return new StreamConfig(
@@ -463,8 +480,8 @@ public final class Messages {
                             config.getRetentionWaits(),
                             DataSize.bytes(config.getRetentionWaitsSizeMax())),
                     config.getFenceRequired());
-        } catch (IllegalArgumentException refused) {
-            throw new StreamException.Invalid(String.valueOf(refused.getMessage()));
+        } catch (IllegalArgumentException invalid) {
+            throw new StreamException.Invalid(String.valueOf(invalid.getMessage()));
         }
     }
 

@@ -45,10 +45,10 @@ public final class ProxyLinks implements AutoCloseable {
 
     /** Returns plaintext connections. {@code token} is called for each request, and may return null. */
     public static ProxyLinks plain(Supplier<@Nullable Secret> token) {
-        return new ProxyLinks(Connections.ALL, null, token);
+        return new ProxyLinks(Connections.SHARED_PLAINTEXT, null, token);
     }
 
-    /** Returns connections that use {@code tls}, and take ownership of it. */
+    /** Returns TLS connections. The result takes ownership of {@code tls}. */
     public static ProxyLinks over(ProxyTls tls, Supplier<@Nullable Secret> token) {
         return new ProxyLinks(tls.protect(Connections.builder()).build(), tls, token);
     }
@@ -63,12 +63,15 @@ public final class ProxyLinks implements AutoCloseable {
         return scheme + address;
     }
 
-    /** Returns whether {@code url} is well-formed and has this scheme. A TLS client never follows a plaintext URL. */
+    /**
+     * Returns whether {@code url} is well-formed and has the scheme of these connections. A TLS client therefore never
+     * follows a redirect to a plaintext URL.
+     */
     public boolean reaches(String url) {
         try {
             return url.startsWith(scheme)
                     && !Endpoint.parse(url.substring(scheme.length())).host().isEmpty();
-        } catch (IllegalArgumentException noAddress) {
+        } catch (IllegalArgumentException malformed) {
             return false;
         }
     }
@@ -103,9 +106,9 @@ public final class ProxyLinks implements AutoCloseable {
     }
 
     private HttpResponse addToken(HttpClient next, ClientRequestContext context, HttpRequest request) throws Exception {
-        Secret known = token.get();
-        if (known != null) {
-            context.setAdditionalRequestHeader(HttpHeaderNames.AUTHORIZATION, "Bearer " + known.reveal());
+        Secret currentToken = token.get();
+        if (currentToken != null) {
+            context.setAdditionalRequestHeader(HttpHeaderNames.AUTHORIZATION, "Bearer " + currentToken.reveal());
         }
         return next.execute(context, request);
     }

@@ -1,11 +1,11 @@
 package io.daybook.proxy.wire;
 
 /**
- * How a proxy is doing.
+ * The load and status of a proxy.
  *
- * @param address its URL
- * @param streams how many it owns
- * @param bytesPerSecond appended to them in the last minute
- * @param draining whether it takes no streams
+ * @param address the URL of the proxy
+ * @param streams the number of streams that the proxy owns
+ * @param bytesPerSecond the append throughput of those streams over the last minute
+ * @param draining whether the proxy is draining, and therefore accepts no streams
  */
 public record ProxyState(String address, int streams, long bytesPerSecond, boolean draining) {}

@@ -22,23 +22,23 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS for Armeria servers and connections. New connections use the current content of the files; existing ones are not
- * affected. The Java client does not use this class. Thread-safe.
+ * Configures TLS on Armeria servers and clients. New connections use the current certificate files, and existing
+ * connections are not affected by changes. The Java client does not use this class. Thread-safe.
  *
  * @hidden
  */
 @Internal
 public final class ProxyTls implements AutoCloseable {
-    private static final String[] NEW_ONLY = {"TLSv1.3"};
-    private static final String[] NEW_AND_OLD = {"TLSv1.3", "TLSv1.2"};
+    private static final String[] TLS_1_3_ONLY = {"TLSv1.3"};
+    private static final String[] TLS_1_2_AND_1_3 = {"TLSv1.3", "TLSv1.2"};
 
     private final TlsContexts contexts;
     private final String[] versions;
     private final TlsProvider provider = new TlsProvider() {
         @Override
         public @Nullable TlsKeyPair keyPair(String host) {
-            TlsCredentials now = contexts.credentials();
-            return now.key() == null ? null : TlsKeyPair.of(now.key(), now.chain());
+            TlsCredentials current = contexts.credentials();
+            return current.key() == null ? null : TlsKeyPair.of(current.key(), current.chain());
         }
 
         @Override
@@ -49,10 +49,13 @@ public final class ProxyTls implements AutoCloseable {
 
     private ProxyTls(TlsContexts contexts, boolean oldVersions) {
         this.contexts = contexts;
-        this.versions = oldVersions ? NEW_AND_OLD : NEW_ONLY;
+        this.versions = oldVersions ? TLS_1_2_AND_1_3 : TLS_1_3_ONLY;
     }
 
-    /** Reads the files and watches them for changes. Throws TlsException, which names the file. */
+    /**
+     * Loads the certificate files and watches them for changes. If a file is unusable, throws a TlsException that names
+     * it.
+     */
     public static ProxyTls open(TlsConfig files) {
         return new ProxyTls(TlsContexts.open(files, "proxy"), files.oldVersions());
     }
@@ -64,7 +67,7 @@ public final class ProxyTls implements AutoCloseable {
                         provider,
                         ServerTlsConfig.builder()
                                 .clientAuth(clients)
-                                .tlsCustomizer(this::common)
+                                .tlsCustomizer(this::customize)
                                 .build());
     }
 
@@ -74,10 +77,10 @@ public final class ProxyTls implements AutoCloseable {
                 .tlsEngineType(TlsEngineType.JDK)
                 .tlsProvider(
                         provider,
-                        ClientTlsConfig.builder().tlsCustomizer(this::common).build());
+                        ClientTlsConfig.builder().tlsCustomizer(this::customize).build());
     }
 
-    private void common(SslContextBuilder context) {
+    private void customize(SslContextBuilder context) {
         context.protocols(versions).trustManager(contexts.trust());
     }
 
@@ -94,7 +97,7 @@ public final class ProxyTls implements AutoCloseable {
                         : new Identity(name, "", certificate.getNotBefore().getTime(), Long.MAX_VALUE, false);
             }
             return null;
-        } catch (SSLPeerUnverifiedException nobody) {
+        } catch (SSLPeerUnverifiedException noCertificate) {
             return null;
         }
     }

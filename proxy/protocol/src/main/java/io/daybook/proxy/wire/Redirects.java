@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 public final class Redirects {
     private Redirects() {}
 
-    /** Returns whether the owner of a stream with this address is a proxy. */
+    /**
+     * Returns whether a stream's owner is a proxy, given the owner's address. Other owners are processes that write
+     * directly.
+     */
     public static boolean isProxy(String address) {
         return address.startsWith("http://") || address.startsWith("https://");
     }
@@ -26,7 +29,7 @@ public final class Redirects {
      * Returns the URL of the proxy that owns the stream, if {@code thrown} names one and guarantees that nothing was
      * stored. Otherwise returns the empty string.
      */
-    public static String proxyBehind(Throwable thrown) {
+    public static String redirectTarget(Throwable thrown) {
         if (!(Futures.cause(thrown) instanceof StreamException failure) || failure.outcome() != Outcome.NOT_APPLIED) {
             return "";
         }
@@ -34,8 +37,11 @@ public final class Redirects {
         return owner != null && isProxy(owner.address()) ? owner.address() : "";
     }
 
-    /** Returns whether the owner raises {@code refusal} only after checking that the append is not a duplicate. */
-    public static boolean restsOnWhatIsStored(StreamException refusal) {
+    /**
+     * Returns whether the owner raises {@code refusal} only after checking that the append is not a duplicate. Such a
+     * failure proves that no earlier attempt of the same append was stored.
+     */
+    public static boolean isRaisedAfterDeduplication(StreamException refusal) {
         return switch (refusal.code()) {
             case CONDITION_FAILED, TXID_OUT_OF_ORDER, FENCE_REJECTED, PRODUCER_FENCED, UNKNOWN_PRODUCER, SEQUENCE_GAP ->
                 true;

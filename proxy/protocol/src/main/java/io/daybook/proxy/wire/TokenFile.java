@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Supplies the bearer token in a file that another process renews. The file is read at most once a second, and only
- * while the token is in use. Thread-safe.
+ * Supplies a bearer token from a file that another process renews. The file is read on demand, at most once per second.
+ * Thread-safe.
  */
 public final class TokenFile implements Supplier<@Nullable Secret> {
     /** The maximum length of a token. Tokens that list many groups have tens of kilobytes. */
@@ -25,9 +25,9 @@ public final class TokenFile implements Supplier<@Nullable Secret> {
 
     private final Path file;
     private final Clock clock;
-    private volatile @Nullable Read last;
+    private volatile @Nullable CachedToken cached;
 
-    private record Read(Secret token, long nanos) {}
+    private record CachedToken(Secret token, long nanos) {}
 
     public TokenFile(Path file, Clock clock) {
         this.file = file;
@@ -41,7 +41,7 @@ public final class TokenFile implements Supplier<@Nullable Secret> {
      */
     @Override
     public Secret get() {
-        Read previous = last;
+        CachedToken previous = cached;
         long now = clock.nanos();
         if (previous != null && now - previous.nanos() < REREAD_INTERVAL_NANOS) {
             return previous.token();
@@ -51,11 +51,11 @@ public final class TokenFile implements Supplier<@Nullable Secret> {
             throw unusable("the file is empty");
         }
         if (text.length() > TOKEN_LENGTH_MAX || !text.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
-            throw unusable("it must be one word of at most %d KiB of ASCII".formatted(TOKEN_LENGTH_MAX >> 10));
+            throw unusable("it must contain at most %d KiB of printable ASCII without spaces".formatted(TOKEN_LENGTH_MAX >> 10));
         }
         // A shell redirection leaves the file empty until the new token has been issued.
         Secret token = text.isEmpty() && previous != null ? previous.token() : Secret.of(text);
-        last = new Read(token, now);
+        cached = new CachedToken(token, now);
         return token;
     }
 

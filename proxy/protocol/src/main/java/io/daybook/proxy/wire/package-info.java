@@ -1,4 +1,7 @@
-/** What proxies and their clients say to each other: {@code daybook.proto}, and what its messages mean in {@code io.daybook.stream}. */
+/**
+ * The gRPC protocol that proxies and their clients share: conversions between the messages of {@code daybook.proto} and
+ * the types of {@code io.daybook.stream}, and connection settings.
+ */
 @NullMarked
 package io.daybook.proxy.wire;
 

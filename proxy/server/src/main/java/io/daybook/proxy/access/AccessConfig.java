@@ -10,15 +10,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which tokens a proxy accepts: section {@code proxy.tokens}.
+ * The settings for token authentication, from the section {@code proxy.tokens}.
  *
- * @param keys files with verification keys
+ * @param keys the files with verification keys
  * @param audience the required {@code aud} claim
  * @param lifeMax the longest accepted lifetime of a token
- * @param issuer the required {@code iss} claim, or empty; if there are neither {@code keys} nor a {@code jwksUrl}, it
- *     is also the URL from which the keys are discovered
+ * @param issuer the required {@code iss} claim, or empty. If neither {@code keys} nor {@code jwksUrl} is set, the keys
+ *     are discovered from this URL.
  * @param jwksUrl the URL of a JWK set, or null
- * @param authorities the certificate authorities of the identity provider, or null for those of the JVM
+ * @param authorities the CA certificates for connections to the identity provider, or null for the JVM's defaults
  * @param refreshInterval how often the provider's keys are downloaded
  * @param ticketLife the longest lifetime of a {@link Ticket}
  */
@@ -34,7 +34,7 @@ public record AccessConfig(
     private static final String SECURE_URL = "must be an https URL, or an http URL of a loopback address";
     private static final Duration LIFETIME_LIMIT = Duration.ofDays(366);
 
-    /** Accepts no tokens. */
+    /** The configuration that disables token authentication. */
     public static final AccessConfig NONE = new AccessConfig(List.of(), "daybook", Duration.ofHours(24));
 
     public AccessConfig {
@@ -54,7 +54,7 @@ public record AccessConfig(
         this(keys, audience, lifeMax, "", null, null, Duration.ofMinutes(1), Duration.ofHours(1));
     }
 
-    /** Reads the section; problems are recorded there. */
+    /** Parses the settings. Invalid values are reported to {@code section} instead of being thrown. */
     public static AccessConfig from(ConfigSection section) {
         List<Path> keys = section.paths("keys", NONE.keys);
         if (keys.stream().anyMatch(key -> key.startsWith("https:") || key.startsWith("http:"))) {

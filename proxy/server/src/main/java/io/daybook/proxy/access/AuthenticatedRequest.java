@@ -17,16 +17,16 @@ public final class AuthenticatedRequest implements AutoCloseable {
 
     private final Authenticator authenticator;
     private final Credential credential;
-    private final String from;
-    private final Consumer<StreamException> end;
+    private final String remoteAddress;
+    private final Consumer<StreamException> onAccessLost;
     private final Set<RequiredPermission> granted = ConcurrentHashMap.newKeySet();
 
     AuthenticatedRequest(
-            Authenticator authenticator, Credential credential, String from, Consumer<StreamException> end) {
+            Authenticator authenticator, Credential credential, String remoteAddress, Consumer<StreamException> onAccessLost) {
         this.authenticator = authenticator;
         this.credential = credential;
-        this.from = from;
-        this.end = end;
+        this.remoteAddress = remoteAddress;
+        this.onAccessLost = onAccessLost;
     }
 
     /** Returns the caller. */
@@ -35,32 +35,35 @@ public final class AuthenticatedRequest implements AutoCloseable {
     }
 
     /**
-     * Authorizes operations. The request is ended if the caller loses one of these permissions later.
+     * Checks that the caller has all of {@code permissions}. If the caller loses one of them later, the request is
+     * aborted.
      *
      * @throws StreamException.Denied if the rules or the caller's ticket do not permit one of them
      */
     public void authorize(List<RequiredPermission> permissions) {
         String ticketStream = credential.ticketStream();
-        // Also for operations that require no permission.
+        // A ticket allows only reading its stream. Even operations that require no permission are denied.
         if (ticketStream != null
                 && !permissions.equals(List.of(RequiredPermission.of(Permission.READ, ticketStream)))) {
             throw denied("this ticket only allows reading stream '%s'; send a bearer token".formatted(ticketStream));
         }
-        for (RequiredPermission each : permissions) {
-            if (granted.contains(each)) {
+        for (RequiredPermission permission : permissions) {
+            if (granted.contains(permission)) {
                 continue;
             }
-            if (!each.isMet(authenticator.rules(), identity())) {
+            if (!permission.isMet(authenticator.rules(), identity())) {
                 throw denied("%s may not %s; %sask an administrator for an access rule"
-                        .formatted(identity().principal(), each, listingHint(each)));
+                        .formatted(identity().principal(), permission, listingHint(permission)));
             }
-            granted.add(each);
+            granted.add(permission);
         }
     }
 
-    /** Names longer prefixes that the caller may list, or returns an empty string. */
+    /**
+     * Returns a hint for the error message that names longer prefixes which the caller may list, or an empty string.
+     */
     private String listingHint(RequiredPermission denied) {
-        if (!denied.below() || denied.permission() != Permission.DESCRIBE) {
+        if (!denied.isPrefix() || denied.permission() != Permission.DESCRIBE) {
             return "";
         }
         StreamRules rules = authenticator.rules();
@@ -80,7 +83,7 @@ public final class AuthenticatedRequest implements AutoCloseable {
     /**
      * Issues a ticket with which the caller can read {@code stream}.
      *
-     * @throws StreamException.Denied if the caller may not read it, or has itself sent a ticket
+     * @throws StreamException.Denied if the caller may not read the stream, or has authenticated with a ticket
      */
     public Ticket issueTicket(String stream) {
         if (credential.ticketStream() != null || identity().trusted()) {
@@ -92,23 +95,26 @@ public final class AuthenticatedRequest implements AutoCloseable {
 
     private StreamException denied(String message) {
         return authenticator.audited(
-                identity().principal(), from, new StreamException.Denied(Outcome.NOT_APPLIED, message));
+                identity().principal(), remoteAddress, new StreamException.Denied(Outcome.NOT_APPLIED, message));
     }
 
-    /** Ends the request if it would no longer be accepted. What it has sent so far may have been applied. */
+    /**
+     * Aborts the request if its credential or permissions are no longer valid. The outcome is reported as unknown,
+     * because part of the request may have been applied.
+     */
     void recheck(long nowMillis) {
         boolean expired = !identity().trusted() && credential.hasExpired(nowMillis);
         if (expired || !authenticator.hasTrustedKey(credential)) {
             // Expiry and key rotation are routine: they are not audited, and clients retry with their new token.
             if (authenticator.release(this)) {
                 String reason = expired ? "the token has expired" : "the key of the token is no longer trusted";
-                end.accept(new StreamException.Unavailable(Outcome.UNKNOWN, reason + "; retry with a new token", null));
+                onAccessLost.accept(new StreamException.Unavailable(Outcome.UNKNOWN, reason + "; retry with a new token", null));
             }
             return;
         }
         StreamException denial = lostAccess();
         if (denial != null && authenticator.release(this)) {
-            end.accept(authenticator.audited(identity().principal(), from, denial));
+            onAccessLost.accept(authenticator.audited(identity().principal(), remoteAddress, denial));
         }
     }
 
@@ -116,11 +122,11 @@ public final class AuthenticatedRequest implements AutoCloseable {
         if (!authenticator.rules().knows(identity())) {
             return Authenticator.revoked(Outcome.UNKNOWN);
         }
-        for (RequiredPermission each : granted) {
-            if (!each.isMet(authenticator.rules(), identity())) {
+        for (RequiredPermission permission : granted) {
+            if (!permission.isMet(authenticator.rules(), identity())) {
                 return new StreamException.Denied(
                         Outcome.UNKNOWN,
-                        "%s may no longer %s".formatted(identity().principal(), each));
+                        "%s may no longer %s".formatted(identity().principal(), permission));
             }
         }
         return null;

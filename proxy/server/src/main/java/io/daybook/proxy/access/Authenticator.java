@@ -25,51 +25,51 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Authenticates requests, and ends those in flight whose callers have lost access. Authentication is off unless tokens
- * or client certificates are configured. When it is on, everything that no rule permits is denied. Thread-safe.
+ * Authenticates requests, and aborts requests in flight whose callers have lost access. Authentication is off unless
+ * tokens or client certificates are configured. When it is on, everything that no rule permits is denied. Thread-safe.
  */
 public final class Authenticator implements AutoCloseable {
-    /** Has authentication off. */
+    /** An authenticator with authentication turned off. */
     public static final Authenticator DISABLED = new Authenticator(AccessConfig.NONE, false, SystemClock.INSTANCE);
 
     private static final Logger LOG = LoggerFactory.getLogger(Authenticator.class);
     private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(1);
 
-    /** What needs the namespace's key from the metadata store. */
-    private record Keyed(NamespaceTokens tokens, CredentialVerifier verifier) {}
+    /** The components that can be created only after the namespace's key has been read from the metadata store. */
+    private record TokenServices(NamespaceTokens tokens, CredentialVerifier verifier) {}
 
     private final AccessConfig config;
-    private final boolean certificates;
+    private final boolean acceptsCertificates;
     private final Clock clock;
     private final TrustedKeys keys;
     private final AuditLog audit = new AuditLog();
     private final Set<AuthenticatedRequest> inFlight = ConcurrentHashMap.newKeySet();
     private final List<Runnable> closers = new CopyOnWriteArrayList<>();
     private volatile StreamRules rules = StreamRules.NONE;
-    private volatile @Nullable Keyed keyed;
+    private volatile @Nullable TokenServices tokenServices;
 
     /**
      * Creates an authenticator that reads the key files now, and authenticates requests after {@link #start}.
      *
-     * @param certificates whether callers can authenticate with TLS client certificates
+     * @param acceptsCertificates whether callers can authenticate with TLS client certificates
      * @throws IllegalArgumentException if a key file cannot be used
      */
-    public Authenticator(AccessConfig config, boolean certificates, Clock clock) {
+    public Authenticator(AccessConfig config, boolean acceptsCertificates, Clock clock) {
         this.config = config;
-        this.certificates = certificates;
+        this.acceptsCertificates = acceptsCertificates;
         this.clock = clock;
         this.keys = new TrustedKeys(config, clock);
     }
 
     /** Returns whether callers must authenticate. */
     public boolean isEnabled() {
-        return certificates || config.acceptsTokens();
+        return acceptsCertificates || config.acceptsTokens();
     }
 
     /**
-     * Starts to follow the rules in {@code store} and the token keys. It does not wait for an identity provider.
+     * Starts watching the rules in {@code store} and reloading the token keys. Does not wait for the identity provider.
      *
-     * @return completes when requests can be authenticated; fails if the metadata store cannot be read
+     * @return a future that completes when requests can be authenticated, or fails if the metadata store cannot be read
      */
     public CompletableFuture<Void> start(AccessStore store) {
         if (!isEnabled()) {
@@ -77,7 +77,7 @@ public final class Authenticator implements AutoCloseable {
         }
         keys.start();
         closers.add(keys::close);
-        // A thread of its own, so that tokens expire on time even while a key file is slow to read.
+        // Use a dedicated thread, so that tokens expire on time even while a key file is slow to read.
         ThreadLoop loop = ThreadLoop.start("db-access", SystemClock.INSTANCE);
         PeriodicTask rechecks = new PeriodicTask(loop, "checking open requests", RECHECK_INTERVAL, () -> {
             recheck();
@@ -100,10 +100,10 @@ public final class Authenticator implements AutoCloseable {
 
     void useProxyKey(byte[] secret) {
         NamespaceTokens tokens = new NamespaceTokens(secret);
-        keyed = new Keyed(tokens, new CredentialVerifier(config, keys, tokens, clock));
+        tokenServices = new TokenServices(tokens, new CredentialVerifier(config, keys, tokens, clock));
     }
 
-    /** Ends the requests in flight that would no longer be accepted. */
+    /** Aborts the requests in flight whose credentials or permissions are no longer valid. */
     void recheck() {
         long now = clock.millis();
         for (AuthenticatedRequest each : inFlight) {
@@ -116,13 +116,14 @@ public final class Authenticator implements AutoCloseable {
     }
 
     /**
-     * Downloads the identity provider's keys if {@code authorization} needs one that is not known yet. An adapter waits
-     * for this before {@link #authenticate}, so that the first token of a new key is accepted.
+     * Downloads the identity provider's keys if {@code authorization} needs a key that is not known yet. The proxy
+     * waits for this before calling {@link #authenticate}, so that even the first token signed with a new key is
+     * accepted.
      *
-     * @return completes normally, on any thread; usually it is already complete
+     * @return a future that never fails and may complete on any thread; usually it is already complete
      */
     public CompletableFuture<Void> awaitKeys(@Nullable String authorization) {
-        Keyed ready = keyed;
+        TokenServices ready = tokenServices;
         return ready != null && config.downloadsKeys() && ready.verifier().needsNewerKeys(authorization)
                 ? keys.requestDownload()
                 : CompletableFuture.completedFuture(null);
@@ -133,38 +134,38 @@ public final class Authenticator implements AutoCloseable {
      *
      * @param authorization the Authorization header, or null
      * @param certified the identity in the connection's client certificate, or null
-     * @param from the caller's address, for the audit log
-     * @param end called at most once, on any thread, when the caller loses access
+     * @param remoteAddress the caller's address, for the audit log
+     * @param onAccessLost called at most once, on any thread, when the caller loses access
      * @throws StreamException.Unauthenticated if the caller has no valid credential
      * @throws StreamException.Unavailable if the proxy cannot verify the credential at the moment
      */
     public AuthenticatedRequest authenticate(
-            @Nullable String authorization, @Nullable Identity certified, String from, Consumer<StreamException> end) {
-        CredentialVerifier verifier = keyed().verifier();
+            @Nullable String authorization, @Nullable Identity certified, String remoteAddress, Consumer<StreamException> onAccessLost) {
+        CredentialVerifier verifier = tokenServices().verifier();
         Credential credential;
         try {
             credential = authorization == null && certified != null
                     ? new Credential(certified, null, null)
                     : verifier.verify(authorization);
         } catch (StreamException.Unauthenticated rejected) {
-            throw audited("?", from, rejected);
+            throw audited("?", remoteAddress, rejected);
         }
         if (!rules.knows(credential.identity())) {
-            throw audited(credential.identity().principal(), from, revoked(Outcome.NOT_APPLIED));
+            throw audited(credential.identity().principal(), remoteAddress, revoked(Outcome.NOT_APPLIED));
         }
-        AuthenticatedRequest request = new AuthenticatedRequest(this, credential, from, end);
+        AuthenticatedRequest request = new AuthenticatedRequest(this, credential, remoteAddress, onAccessLost);
         inFlight.add(request);
         return request;
     }
 
-    /** Returns the token with which this proxy authenticates to others, or null if it needs none. */
+    /** Returns the token with which this proxy authenticates to other proxies, or null if it needs none. */
     public @Nullable Secret proxyToken() {
-        Keyed ready = keyed;
+        TokenServices ready = tokenServices;
         return ready == null ? null : ready.tokens().proxyToken(clock.millis());
     }
 
-    private Keyed keyed() {
-        Keyed ready = keyed;
+    private TokenServices tokenServices() {
+        TokenServices ready = tokenServices;
         if (ready == null) {
             throw new StreamException.Unavailable(Outcome.NOT_APPLIED, "this proxy is starting; retry shortly", null);
         }
@@ -177,11 +178,11 @@ public final class Authenticator implements AutoCloseable {
     }
 
     boolean hasTrustedKey(Credential credential) {
-        return keyed().verifier().hasTrustedKey(credential);
+        return tokenServices().verifier().hasTrustedKey(credential);
     }
 
     Ticket issueTicket(Credential caller, String stream) {
-        return keyed().tokens().issueTicket(caller, stream, config.ticketLife(), clock.millis());
+        return tokenServices().tokens().issueTicket(caller, stream, config.ticketLife(), clock.millis());
     }
 
     StreamRules rules() {
@@ -192,18 +193,18 @@ public final class Authenticator implements AutoCloseable {
         return keys;
     }
 
-    /** Returns whether the request was still in flight. */
+    /** Stops tracking a request, and returns whether it was still tracked. */
     boolean release(AuthenticatedRequest request) {
         return inFlight.remove(request);
     }
 
     /** Writes a denial to the audit log, and returns it. */
-    StreamException audited(String principal, String from, StreamException denial) {
-        audit.denied(principal, from, String.valueOf(denial.getMessage()), clock.nanos());
+    StreamException audited(String principal, String remoteAddress, StreamException denial) {
+        audit.denied(principal, remoteAddress, String.valueOf(denial.getMessage()), clock.nanos());
         return denial;
     }
 
-    /** Stops following rules and keys. */
+    /** Stops watching the rules and reloading the keys. */
     @Override
     public void close() {
         new Closing("access control", closers).close();

@@ -4,11 +4,12 @@ import io.daybook.namespace.access.Identity;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a caller has proved with a token, a ticket or a certificate.
+ * A verified token, ticket or client certificate.
  *
- * @param keyFingerprint the key that signed the caller's token, which must stay trusted; null for certificates and
- *     other proxies
- * @param ticketStream the only stream that may be read, if the caller has sent a ticket
+ * @param identity the authenticated caller
+ * @param keyFingerprint the fingerprint of the key that signed the caller's token; the credential is valid only while
+ *     that key is trusted. Null for certificates and for other proxies.
+ * @param ticketStream for a ticket, the only stream that may be read; otherwise null
  */
 record Credential(
         Identity identity,

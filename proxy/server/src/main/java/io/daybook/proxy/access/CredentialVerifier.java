@@ -52,7 +52,7 @@ final class CredentialVerifier {
      * Verifies a bearer token or a ticket. Revocations are not checked here.
      *
      * @throws StreamException.Unauthenticated if there is no valid credential
-     * @throws StreamException.Unavailable if the key may be one that cannot be downloaded at the moment
+     * @throws StreamException.Unavailable if the signing key is unknown and the identity provider is unreachable
      */
     Credential verify(@Nullable String authorization) {
         Secret token = parameter(authorization, "Bearer");
@@ -110,10 +110,11 @@ final class CredentialVerifier {
         if (proxy != null) {
             return proxy;
         }
-        // In this order, so that a download that completes in between does not cause a permanent rejection.
+        // Read the status before the keys. In the opposite order, a download that completes in between would cause a
+        // permanent rejection.
         boolean incomplete = keys.isProviderFailing();
         List<TokenKey> trusted = keys.keys();
-        if (incomplete && !signed.namesOneOf(trusted) && signed.mayNeedNewerKey(trusted)) {
+        if (incomplete && !signed.hasKeyIdIn(trusted) && signed.mayNeedNewerKey(trusted)) {
             throw keysUnavailable();
         }
         TokenVerifier.Verified result = verifier.verify(signed, trusted, now);

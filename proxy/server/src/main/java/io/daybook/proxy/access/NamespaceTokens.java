@@ -16,18 +16,22 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Issues and verifies what proxies sign with their namespace's key: the tokens with which they authenticate to each
- * other, and {@link Ticket}s. Tickets use a derived key, so that neither kind can pass for the other. Thread-safe.
+ * Issues and verifies the tokens that proxies sign with their namespace's key: the tokens with which proxies
+ * authenticate to each other, and {@link Ticket}s. Tickets use a derived key, so that one kind cannot be used as the
+ * other. Thread-safe.
  */
 final class NamespaceTokens {
     private static final Duration PROXY_TOKEN_LIFETIME = Duration.ofMinutes(5);
     private static final TokenVerifier PROXY_TOKENS = new TokenVerifier("daybook-proxies", "", PROXY_TOKEN_LIFETIME);
     private static final TokenVerifier TICKETS = new TokenVerifier("daybook-tickets", "", Duration.ofDays(2));
-    private static final String STREAM = "stream";
-    private static final String KEY = "key";
+    private static final String STREAM_CLAIM = "stream";
+    private static final String KEY_CLAIM = "key";
 
-    /** When the caller's own credential was issued. Revocations of a principal are compared with this. */
-    private static final String CREDENTIAL_ISSUED = "since";
+    /**
+     * The claim that holds the issue time of the caller's original credential. Revocations of a principal are compared
+     * with that time.
+     */
+    private static final String CREDENTIAL_ISSUED_CLAIM = "since";
 
     private record ProxyToken(Secret text, long renewAtMillis) {}
 
@@ -52,7 +56,7 @@ final class NamespaceTokens {
         return current.text();
     }
 
-    /** Verifies the token of another proxy. Returns null if the namespace's key has not signed it. */
+    /** Verifies the token of another proxy. Returns null if the token was not signed with the namespace's key. */
     @Nullable
     Credential verifyProxyToken(SignedToken signed, long nowMillis) {
         if (signed.findSigner(List.of(proxyKey)) == null) {
@@ -66,18 +70,18 @@ final class NamespaceTokens {
     }
 
     Ticket issueTicket(Credential caller, String stream, Duration lifetime, long nowMillis) {
-        Identity who = caller.identity();
-        long expires = Math.min(who.endsMillis(), nowMillis + lifetime.toMillis()) / 1_000 * 1_000;
+        Identity identity = caller.identity();
+        long expires = Math.min(identity.endsMillis(), nowMillis + lifetime.toMillis()) / 1_000 * 1_000;
         if (expires <= nowMillis) {
             throw new StreamException.Unauthenticated(Outcome.NOT_APPLIED, "the token has expired; get a new one");
         }
         Map<String, Object> claims = new LinkedHashMap<>();
-        claims.put(STREAM, stream);
-        claims.put(CREDENTIAL_ISSUED, who.issuedMillis());
+        claims.put(STREAM_CLAIM, stream);
+        claims.put(CREDENTIAL_ISSUED_CLAIM, identity.issuedMillis());
         if (caller.keyFingerprint() != null) {
-            claims.put(KEY, caller.keyFingerprint());
+            claims.put(KEY_CLAIM, caller.keyFingerprint());
         }
-        Token token = new Token(who.token(), who.principal(), TICKETS.audience(), nowMillis, expires);
+        Token token = new Token(identity.token(), identity.principal(), TICKETS.audience(), nowMillis, expires);
         return new Ticket(token.signed(ticketKey, claims), expires);
     }
 
@@ -89,13 +93,13 @@ final class NamespaceTokens {
             throw invalidTicket();
         }
         Map<String, Object> claims = verified.claims();
-        if (!(claims.get(STREAM) instanceof String stream) || !(claims.get(CREDENTIAL_ISSUED) instanceof Long issued)) {
+        if (!(claims.get(STREAM_CLAIM) instanceof String stream) || !(claims.get(CREDENTIAL_ISSUED_CLAIM) instanceof Long issued)) {
             throw invalidTicket();
         }
         Token token = verified.token();
         return new Credential(
                 new Identity(token.principal(), token.id(), issued, token.expiresMillis(), false),
-                claims.get(KEY) instanceof String fingerprint ? fingerprint : null,
+                claims.get(KEY_CLAIM) instanceof String fingerprint ? fingerprint : null,
                 stream);
     }
 

@@ -8,9 +8,9 @@ import io.daybook.namespace.access.StreamRules;
  * A permission that an operation requires.
  *
  * @param stream the name of the stream, or a prefix of names
- * @param below whether {@code stream} is a prefix, and the permission is required for all streams that have it
+ * @param isPrefix whether {@code stream} is a prefix; the permission is then required for all streams with that prefix
  */
-public record RequiredPermission(Permission permission, String stream, boolean below) {
+public record RequiredPermission(Permission permission, String stream, boolean isPrefix) {
 
     /** Requires {@code permission} for one stream. */
     public static RequiredPermission of(Permission permission, String stream) {
@@ -22,16 +22,16 @@ public record RequiredPermission(Permission permission, String stream, boolean b
         return new RequiredPermission(permission, prefix, true);
     }
 
-    boolean isMet(StreamRules rules, Identity who) {
-        return below ? rules.permitAll(who, permission, stream) : rules.permit(who, permission, stream);
+    boolean isMet(StreamRules rules, Identity identity) {
+        return isPrefix ? rules.permitAll(identity, permission, stream) : rules.permit(identity, permission, stream);
     }
 
     /** Returns a phrase for error messages, such as {@code read stream 'orders'}. */
     @Override
     public String toString() {
-        String which = below && stream.isEmpty()
+        String scope = isPrefix && stream.isEmpty()
                 ? "all streams"
-                : below ? "all streams that begin with '%s'".formatted(stream) : "stream '%s'".formatted(stream);
-        return "%s %s".formatted(permission.word(), which);
+                : isPrefix ? "all streams that begin with '%s'".formatted(stream) : "stream '%s'".formatted(stream);
+        return "%s %s".formatted(permission.word(), scope);
     }
 }

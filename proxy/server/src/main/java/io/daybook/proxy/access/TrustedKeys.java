@@ -24,11 +24,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The keys that verify callers' tokens, kept up to date from files and from an identity provider. A source that fails
- * keeps its previous keys, and does not affect the others.
+ * The keys that verify callers' tokens, reloaded periodically from files and from an identity provider. A source that
+ * fails keeps its previous keys, and does not affect the other sources.
  *
- * <p>Thread safety: all methods may be called from any thread. Files are read on a thread of this object, and a lock
- * that is never held during I/O guards the keys of each source.
+ * <p>Thread safety: all methods may be called from any thread. Files are reloaded on a dedicated thread. This object's
+ * monitor guards the keys, and is never held during I/O.
  */
 final class TrustedKeys implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TrustedKeys.class);
@@ -36,7 +36,7 @@ final class TrustedKeys implements AutoCloseable {
     private static final Duration FILE_INTERVAL = Duration.ofSeconds(5);
     private static final Duration DOWNLOAD_TIMEOUT = Duration.ofSeconds(5);
 
-    /** The least time between downloads that tokens cause, and the backoff after a failed one. */
+    /** The minimum time between downloads that are triggered by tokens, and the backoff after a failed download. */
     static final Duration DOWNLOAD_BACKOFF = Duration.ofSeconds(5);
 
     private record Snapshot(List<TokenKey> keys, Set<String> fingerprints) {}
@@ -125,10 +125,10 @@ final class TrustedKeys implements AutoCloseable {
     }
 
     /**
-     * Downloads the provider's keys because a token needs an unknown one. Anyone can send such tokens, so the rate is
-     * limited.
+     * Downloads the provider's keys because a token needs an unknown key. Anyone can send such tokens, so these
+     * downloads are rate-limited.
      *
-     * @return completes normally when no download is in flight
+     * @return a future that completes when no download is in flight, and never fails
      */
     synchronized CompletableFuture<Void> requestDownload() {
         if (download.isDone() && clock.nanos() - nextRequestedDownloadNanos >= 0) {
@@ -138,11 +138,11 @@ final class TrustedKeys implements AutoCloseable {
         return download.copy();
     }
 
-    /** Starts a download unless one is in flight. The result completes normally also if the download fails. */
+    /** Starts a download unless one is in flight. The returned future completes normally even if the download fails. */
     synchronized CompletableFuture<Void> download() {
         IssuerClient client = provider;
         if (client != null && download.isDone()) {
-            // The caller may be an event loop, and starting a request can resolve a name.
+            // Switch threads, because the caller may be an event loop and starting a request can block on a DNS lookup.
             download = CompletableFuture.completedFuture(client)
                     .thenComposeAsync(IssuerClient::fetchKeys)
                     .handle((keys, failure) -> {

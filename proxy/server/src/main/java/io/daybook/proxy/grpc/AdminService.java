@@ -24,7 +24,7 @@ import io.daybook.proxy.wire.Messages;
 import io.grpc.stub.StreamObserver;
 import java.util.OptionalLong;
 
-/** Translates the service {@code Admin}. */
+/** Implements the gRPC service {@code Admin} by delegating to the proxy's protocol-independent operations. */
 final class AdminService extends AdminGrpc.AdminImplBase {
 
     @Override

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One call of {@code Data.AppendSession}. Belongs to the event loop of the call. */
+/** Serves one {@code Data.AppendSession} call. Runs on the event loop of the call. */
 final class AppendSession implements StreamObserver<AppendRequest> {
     private final OpenCall<?, ?> call = OpenCall.current();
     private final ResponseQueue<AppendResponse> responses;
@@ -42,7 +42,7 @@ final class AppendSession implements StreamObserver<AppendRequest> {
             }
             response = appender.apply(request);
         } catch (RuntimeException refusal) {
-            // Earlier requests are still being stored, so the call stays open. Later ones must not be stored.
+            // Keep the call open, because earlier requests are still being stored. Later requests must not be stored.
             refused = true;
             response = CompletableFuture.failedFuture(refusal);
         }
@@ -84,7 +84,7 @@ final class AppendSession implements StreamObserver<AppendRequest> {
 
     private static AppendResponse failed(Throwable failure) {
         return AppendResponse.newBuilder()
-                .setFailure(Failures.inPlace(CallResults.status(failure)))
+                .setFailure(Failures.toMessage(CallResults.status(failure)))
                 .build();
     }
 

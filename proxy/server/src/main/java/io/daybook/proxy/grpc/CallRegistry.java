@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Authenticates calls, and keeps track of the open ones so that a shutdown can end them. Safe from any thread. */
+/** Authenticates gRPC calls, and tracks the open calls so that a shutdown can end them. Thread-safe. */
 final class CallRegistry implements ServerInterceptor {
     /** How long a call that does not wait for records may continue after a shutdown has started. */
     private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(1);

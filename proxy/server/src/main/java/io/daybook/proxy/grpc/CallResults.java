@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Sends the results of the service to gRPC clients. */
+/** Runs operations of the {@link StreamService} for gRPC calls, and sends their results to the client. */
 final class CallResults {
     private CallResults() {}
 

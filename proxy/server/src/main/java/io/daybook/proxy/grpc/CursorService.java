@@ -14,7 +14,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** Translates the service {@code Cursors}. */
+/** Implements the gRPC service {@code Cursors} by delegating to the proxy's protocol-independent operations. */
 final class CursorService extends CursorsGrpc.CursorsImplBase {
 
     @Override
@@ -34,7 +34,10 @@ final class CursorService extends CursorsGrpc.CursorsImplBase {
                 all -> page(all.stream().map(cursor -> message(cursor).build()).toList(), after));
     }
 
-    /** Returns as many of the sorted {@code cursors} with names after {@code after} as fit into a response. */
+    /**
+     * Returns one page of the sorted {@code cursors}. The page starts after the name {@code after}, and has as many
+     * cursors as fit into a response.
+     */
     static CursorList page(List<Cursor> cursors, String after) {
         CursorList.Builder page = CursorList.newBuilder();
         ResponseSize size = new ResponseSize();

@@ -17,17 +17,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of {@code Cursors.Hold}. Commits are passed to the cursor as they arrive, so that it can combine their
- * writes. Belongs to the event loop of the call.
+ * Serves one {@code Cursors.Hold} call. Commits are passed to the cursor as they arrive, so that it can combine their
+ * writes. Runs on the event loop of the call.
  */
 final class CursorSession implements StreamObserver<CursorRequest> {
     private final OpenCall<?, ?> call = OpenCall.current();
     private final ResponseQueue<CursorResponse> responses;
 
-    /** Steps that arrived before the cursor was acquired, in order. */
-    private final ArrayDeque<Consumer<StreamCursor>> early = new ArrayDeque<>();
+    /** Requests that arrived before the cursor was acquired, in arrival order. */
+    private final ArrayDeque<Consumer<StreamCursor>> waitingForCursor = new ArrayDeque<>();
 
-    private @Nullable CursorRequest first;
+    private @Nullable CursorRequest firstRequest;
     private @Nullable StreamCursor cursor;
     private boolean refused;
 
@@ -43,7 +43,7 @@ final class CursorSession implements StreamObserver<CursorRequest> {
         }
         CompletableFuture<CursorResponse> response;
         try {
-            response = first == null ? acquire(request) : commit(first, request);
+            response = firstRequest == null ? acquire(request) : commit(firstRequest, request);
         } catch (StreamException refusal) {
             refused = true;
             response = CompletableFuture.failedFuture(refusal);
@@ -52,7 +52,7 @@ final class CursorSession implements StreamObserver<CursorRequest> {
     }
 
     private CompletableFuture<CursorResponse> acquire(CursorRequest request) {
-        first = request;
+        firstRequest = request;
         if (request.getOffset() != 0 || request.getBack()) {
             throw new StreamException.Invalid(
                     "the first request only acquires the cursor; send the offset in a second request");
@@ -76,14 +76,17 @@ final class CursorSession implements StreamObserver<CursorRequest> {
         call.onEnd(held::close);
         if (!call.hasEnded()) {
             cursor = held;
-            early.forEach(step -> step.accept(held));
-            early.clear();
+            waitingForCursor.forEach(step -> step.accept(held));
+            waitingForCursor.clear();
             held.closed().whenCompleteAsync((released, lost) -> onClosed(lost), call.loop());
         }
         return response;
     }
 
-    /** If the client has asked for the release, the call already has its outcome and this one has no effect. */
+    /**
+     * Fails the call because the cursor was closed. If the client requested the release, the outcome of the call is
+     * already set, and this has no effect.
+     */
     private void onClosed(@Nullable Throwable lost) {
         Throwable failure = lost != null
                 ? lost
@@ -94,12 +97,12 @@ final class CursorSession implements StreamObserver<CursorRequest> {
 
     private CompletableFuture<CursorResponse> commit(CursorRequest held, CursorRequest request) {
         if (differs(request.getStream(), held.getStream()) || differs(request.getCursor(), held.getCursor())) {
-            throw new StreamException.Invalid("this call holds cursor '%s' of stream %s; start another call for another"
+            throw new StreamException.Invalid("this call holds cursor '%s' of stream %s; use a separate call for each cursor"
                     .formatted(held.getCursor(), held.getStream()));
         }
         long offset = Messages.unsigned("offset", request.getOffset());
-        boolean back = request.getBack();
-        return whenAcquired(acquired -> back ? acquired.reset(offset) : acquired.commit(offset))
+        boolean rewind = request.getBack();
+        return whenAcquired(acquired -> rewind ? acquired.reset(offset) : acquired.commit(offset))
                 .thenApply(
                         stored -> CursorResponse.newBuilder().setOffset(offset).build());
     }
@@ -108,20 +111,23 @@ final class CursorSession implements StreamObserver<CursorRequest> {
         return !repeated.isEmpty() && !repeated.equals(original);
     }
 
-    /** Never completes if the cursor cannot be acquired; that failure ends the call. */
+    /**
+     * Runs {@code step} once the cursor is acquired. If acquiring fails, the returned future never completes, and that
+     * failure ends the call.
+     */
     private CompletableFuture<Void> whenAcquired(Function<StreamCursor, CompletableFuture<Void>> step) {
         if (cursor != null) {
             return step.apply(cursor);
         }
-        CompletableFuture<StreamCursor> turn = new CompletableFuture<>();
-        early.add(turn::complete);
-        return turn.thenCompose(step);
+        CompletableFuture<StreamCursor> ready = new CompletableFuture<>();
+        waitingForCursor.add(ready::complete);
+        return ready.thenCompose(step);
     }
 
     @Override
     public void onCompleted() {
         responses.endWith(
-                first == null ? CompletableFuture.completedFuture(null) : whenAcquired(StreamCursor::release));
+                firstRequest == null ? CompletableFuture.completedFuture(null) : whenAcquired(StreamCursor::release));
     }
 
     @Override

@@ -22,7 +22,7 @@ import io.daybook.stream.PositionToken;
 import io.daybook.stream.StreamId;
 import io.grpc.stub.StreamObserver;
 
-/** Translates the service {@code Data}. */
+/** Implements the gRPC service {@code Data} by delegating to the proxy's protocol-independent operations. */
 final class DataService extends DataGrpc.DataImplBase {
 
     @Override
@@ -30,7 +30,7 @@ final class DataService extends DataGrpc.DataImplBase {
         CallResults.unary(
                 client,
                 (service, caller) -> {
-                    // Before the records are decompressed.
+                    // Authorize first, so that the records of an unauthorized caller are never decompressed.
                     caller.authorize(Action.APPEND, request.getStream());
                     return service.writes()
                             .append(

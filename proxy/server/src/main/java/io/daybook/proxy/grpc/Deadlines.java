@@ -13,12 +13,12 @@ import java.time.Duration;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Gives unary calls without a deadline a time limit. A deadline that the client has set is never changed. */
+/** Applies a default deadline to unary calls that have none. A deadline that the client has set is never changed. */
 final class Deadlines {
     private static final AttributeKey<Boolean> DEFAULTED = AttributeKey.valueOf(Deadlines.class, "defaulted");
     private static final String DEFAULT_TIMEOUT = ServiceLimits.REQUEST_TIMEOUT.toMillis() + "m";
 
-    /** Armeria takes a timeout of zero to mean none. */
+    /** Matches a timeout of zero, which Armeria treats as no timeout. */
     private static final Pattern ZERO = Pattern.compile("0+[a-zA-Z]");
 
     private Deadlines() {}
@@ -46,7 +46,7 @@ final class Deadlines {
                 : null;
     }
 
-    /** Replaces the default time limit of a call, if it has that. */
+    /** Changes the timeout of a call that uses the default deadline. Does nothing if the client has set a deadline. */
     static void replaceDefault(ServiceRequestContext context, Duration timeout) {
         if (context.hasAttr(DEFAULTED)) {
             context.setRequestTimeout(TimeoutMode.SET_FROM_NOW, timeout);

@@ -40,21 +40,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gRPC services of a proxy: those of {@code daybook.proto}, health checks and reflection. The last two need no
- * authentication, because they reveal nothing about streams.
- *
- * <p>Thread safety: safe from any thread.
+ * The gRPC services of a proxy: the services in {@code daybook.proto}, health checks and reflection. Health checks and
+ * reflection need no authentication, because they reveal nothing about streams. Thread-safe.
  */
 public final class GrpcApi {
     /**
-     * Cancelling a call is how a client closes a reader, and a load balancer uses one connection for many clients. The
-     * limit only stops a flood of resets.
+     * The limit on HTTP/2 stream resets per connection and time window. It only needs to stop floods, and is high
+     * because clients close readers by cancelling calls, and a load balancer uses one connection for many clients.
      */
     private static final int RESETS_MAX = 20_000;
 
     private static final int RESET_WINDOW_SECONDS = 10;
 
-    /** A stalled session holds one stream window of unread requests, so a connection needs many times that. */
+    /**
+     * A stalled session holds one stream window of unread requests, so the connection window must be many times larger.
+     */
     private static final int STREAM_WINDOW_BYTES = 1 << 20;
 
     private static final int CONNECTION_WINDOW_BYTES = 32 * STREAM_WINDOW_BYTES;
@@ -65,10 +65,10 @@ public final class GrpcApi {
     private final GrpcService grpc;
 
     /**
-     * Creates the services. They refuse calls with a retriable status until {@link #serve}.
+     * Creates the services. They reject calls with a retriable status until {@link #serve} is called.
      *
      * @param authenticator authenticates calls
-     * @param requestBudget bounds the memory of requests
+     * @param requestBudget limits the memory of requests
      */
     public GrpcApi(Authenticator authenticator, MemoryBudget requestBudget) {
         this.requestBudget = requestBudget;
@@ -136,7 +136,7 @@ public final class GrpcApi {
         }
         MethodDescriptor.MethodType type = method.getMethodDescriptor().getType();
         if (!type.clientSendsOneMessage()) {
-            // The limit applies to each message of a session, not to their sum.
+            // The size limit applies to each message of a session, not to their sum.
             context.setMaxRequestLength(0);
         }
         HttpResponse response = next.serve(
@@ -146,7 +146,10 @@ public final class GrpcApi {
                 : response;
     }
 
-    /** A session may have earlier requests in flight, so the outcome of its failure is unknown. */
+    /**
+     * Converts a rejection for lack of memory to a gRPC status. A session may have earlier requests in flight, so its
+     * outcome is reported as unknown.
+     */
     private static RuntimeException rejectCall(ServiceRequestContext context, StreamException throttled) {
         return Failures.of(
                 context.maxRequestLength() == 0
@@ -154,7 +157,7 @@ public final class GrpcApi {
                         : throttled);
     }
 
-    /** Reports failures that occur outside a call's handler as a gRPC status. A cancelled call is one of them. */
+    /** Converts failures that occur outside a call's handler, such as a cancellation, to a gRPC status. */
     private @Nullable HttpResponse onFailure(ServiceRequestContext context, Throwable failure) {
         if (method(context.path().substring(1)) == null) {
             return null;

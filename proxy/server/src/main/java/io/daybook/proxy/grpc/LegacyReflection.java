@@ -35,7 +35,8 @@ final class LegacyReflection {
                 .build();
     }
 
-    @SuppressWarnings("unchecked") // the method was found by the name of the descriptor that has these types
+    // The cast is safe, because the method was looked up by the name of a descriptor with these types.
+    @SuppressWarnings("unchecked")
     private static ServerCallHandler<ServerReflectionRequest, ServerReflectionResponse> handler(
             @Nullable ServerMethodDefinition<?, ?> v1) {
         return (ServerCallHandler<ServerReflectionRequest, ServerReflectionResponse>)

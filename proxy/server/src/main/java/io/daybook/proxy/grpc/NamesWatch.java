@@ -5,8 +5,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
 /**
- * One call of {@code Admin.Watch}. Changes that occur faster than the client reads share one response. Belongs to the
- * event loop of the call.
+ * Serves one {@code Admin.Watch} call, which notifies the client when streams are created, renamed or deleted. If
+ * changes occur faster than the client reads, they are combined into one response. Runs on the event loop of the call.
  */
 final class NamesWatch {
     private final OpenCall<?, ?> call = OpenCall.current();

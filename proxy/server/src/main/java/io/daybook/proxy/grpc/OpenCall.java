@@ -25,10 +25,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One authenticated call. It ends when its handler closes it, the client cancels it, its deadline passes, its caller
- * loses a permission, or the proxy shuts down. Whatever the handler sends after that is dropped.
+ * An authenticated gRPC call in progress. The call ends when its handler closes it, the client cancels it, its deadline
+ * passes, its caller loses a permission, or the proxy shuts down. Anything that the handler sends afterwards is
+ * dropped.
  *
- * <p>Thread safety: sending, closing and {@link #endAfter} are safe from any thread. Everything else belongs to the
+ * <p>Thread safety: sending, closing and {@link #endAfter} are allowed on any thread. Everything else must run on the
  * event loop of the call's connection.
  */
 final class OpenCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
@@ -84,7 +85,10 @@ final class OpenCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         };
     }
 
-    /** Replaces the charge for the bytes that have arrived. In a session, its {@link ResponseQueue} takes over. */
+    /**
+     * Updates the request's memory reservation to the size of the decoded message. For a session the reservation is
+     * cleared, because its {@link ResponseQueue} accounts for the requests.
+     */
     private void charge(MessageLite message) {
         boolean session = !getMethodDescriptor().getType().clientSendsOneMessage();
         try {
@@ -123,7 +127,7 @@ final class OpenCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
         }
     }
 
-    /** Returns {@code operation}, which is cancelled when this call ends. */
+    /** Cancels {@code operation} when this call ends, and returns the same future. */
     <T> CompletableFuture<T> cancelOnEnd(CompletableFuture<T> operation) {
         onEnd(() -> operation.cancel(false));
         return operation;

@@ -14,7 +14,7 @@ import io.daybook.proxy.wire.Messages;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 
-/** Translates the service {@code Proxies}. */
+/** Implements the gRPC service {@code Proxies} by delegating to the proxy's protocol-independent operations. */
 final class ProxyService extends ProxiesGrpc.ProxiesImplBase {
 
     @Override
@@ -37,7 +37,10 @@ final class ProxyService extends ProxiesGrpc.ProxiesImplBase {
                 names -> page(names, request.getAfter()));
     }
 
-    /** Returns as many of the sorted {@code names} after {@code after} as fit into a response. */
+    /**
+     * Returns one page of the sorted {@code names}. The page starts after the name {@code after}, and has as many names
+     * as fit into a response.
+     */
     static OwnedList page(List<String> names, String after) {
         OwnedList.Builder page = OwnedList.newBuilder();
         ResponseSize size = new ResponseSize();

@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Splits a page into responses that a client with default limits accepts. A page is limited by the content of its
- * records, but offsets, timestamps and headers make its encoding larger. There is at least one response. Not
- * thread-safe.
+ * Splits a page of records into one or more responses, each within the default message size limit of gRPC clients. One
+ * response is not always enough: the page size limit counts only the content of records, and offsets, timestamps and
+ * headers add to the encoded size. Not thread-safe.
  */
 final class ReadResponses {
     /** The largest encoding of a gap, with its tag and length. */
@@ -43,7 +43,7 @@ final class ReadResponses {
         this.until = until;
     }
 
-    /** Returns the memory of the responses to a call, which is freed when the call is over. */
+    /** Returns the memory reservation for the responses of a call. It is released when the call ends. */
     static ResponseMemory memory(OpenCall<?, ?> call) {
         return Responses.memory(call.context(), call.service(), ReadResponses::encodedSizeBound);
     }
@@ -75,7 +75,7 @@ final class ReadResponses {
                 .build();
     }
 
-    /** Returns the offset of the first record that was left out. */
+    /** Adds the records that fit, and returns the offset of the first record that was left out, if any. */
     private OptionalLong addRecords(ReadResponse.Builder response, ResponseSize size) {
         List<ReadRecord> records = page.records().records();
         for (; nextRecord < records.size(); nextRecord++) {
@@ -89,12 +89,13 @@ final class ReadResponses {
         return OptionalLong.empty();
     }
 
-    /** Returns the first offset of the first batch that was left out. */
+    /** Adds the batches that fit, and returns the first offset of the first batch that was left out, if any. */
     private OptionalLong addBatches(ReadResponse.Builder response, ResponseSize size) {
         List<StoredBatch> batches = page.records().batches();
         for (; nextBatch < batches.size(); nextBatch++) {
             StoredBatch batch = batches.get(nextBatch);
-            // The first batch can start before the page, so its offset is no place to continue at.
+            // Never leave out the first batch. It can start before the page does, so the client cannot continue at its
+            // offset.
             boolean beyondEnd = nextBatch > 0 && batch.firstOffset() >= until;
             if (beyondEnd || !size.tryAdd(batch.bytes().length)) {
                 return OptionalLong.of(batch.firstOffset());

@@ -14,7 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One call of {@code Data.ReadSession}: reads only as fast as the client. Belongs to the event loop of the call. */
+/**
+ * Serves one {@code Data.ReadSession} call. It applies back-pressure by reading the next page only after the previous
+ * one has been written to the client. Runs on the event loop of the call.
+ */
 final class ReadSession {
     private final OpenCall<?, ?> call = OpenCall.current();
     private final ServerCallStreamObserver<ReadResponse> client;

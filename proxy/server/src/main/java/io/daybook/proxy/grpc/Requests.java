@@ -25,7 +25,10 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.OptionalLong;
 
-/** Converts the fields of requests to the values of the service. Malformed values throw Invalid. */
+/**
+ * Converts the fields of gRPC requests to arguments of the service. A malformed value causes a
+ * {@link StreamException.Invalid}.
+ */
 final class Requests {
     private Requests() {}
 
@@ -37,9 +40,9 @@ final class Requests {
         return present ? OptionalLong.of(value) : OptionalLong.empty();
     }
 
-    /** Converts an unsigned 32-bit limit, for which 0 means {@code unset}. */
-    static long limit(int limit, int unset) {
-        return limit == 0 ? unset : Integer.toUnsignedLong(limit);
+    /** Converts an unsigned 32-bit limit. A limit of 0 is replaced by {@code defaultValue}. */
+    static long limit(int limit, int defaultValue) {
+        return limit == 0 ? defaultValue : Integer.toUnsignedLong(limit);
     }
 
     static PageQuery page(ReadRequest request) {
@@ -48,7 +51,7 @@ final class Requests {
                 Messages.start(request.getFrom()),
                 Messages.options(request),
                 limit(request.getLimit(), ServiceLimits.RECORDS_MAX),
-                // Only a page that waits can pass the tail.
+                // A read returns records beyond the current tail only if it waits, so to_tail just disables waiting.
                 request.getToTail() ? Duration.ZERO : wait,
                 Messages.unsigned("min_offset", request.getMinOffset()));
     }
@@ -90,7 +93,7 @@ final class Requests {
 
     static StreamSettings newSettings(ConfigureRequest request) {
         if (!request.hasAfter()) {
-            throw new StreamException.Invalid("after is required; set in it the fields that you want to change");
+            throw new StreamException.Invalid("after is required; it must contain the settings to change");
         }
         return settings(request.getAfter());
     }
@@ -105,7 +108,10 @@ final class Requests {
                 : Messages.checked(() -> options.withLease(millis("lease", request.getLease())));
     }
 
-    /** Converts a configuration. In a complete one, unset fields count as zero; daybook.proto explains why. */
+    /**
+     * Converts a configuration message to partial settings. If all fields that cannot be zero are set, the message is a
+     * complete configuration, and its unset fields count as zero. See daybook.proto for the reason.
+     */
     static StreamSettings settings(Config config) {
         boolean complete = config.hasEnsemble()
                 && config.hasWriteQuorum()

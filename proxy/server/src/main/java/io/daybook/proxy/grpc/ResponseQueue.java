@@ -9,12 +9,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The flow control of a session: sends responses in the order of their requests, and reads the next request only while
- * few enough are in flight and the client reads its responses. While memory for requests is scarce, only one is in
- * flight. The first failure ends the call.
+ * Implements response ordering and flow control for a bidirectional streaming call. Responses are sent in request
+ * order. The next request is read only while the requests in flight are below the limits and the client keeps reading
+ * responses. While request memory is scarce, only one request is in flight. The first failure ends the call.
  *
- * <p>Thread safety: belongs to the event loop of the call. A message that is sent from that loop would overtake those
- * that other threads have sent.
+ * <p>Thread safety: must be used only on the event loop of the call. If other threads also sent messages, a message
+ * from that loop could overtake theirs.
  */
 final class ResponseQueue<A> {
     /** How many responses may wait for a client that does not read them. */
@@ -29,7 +29,7 @@ final class ResponseQueue<A> {
     private long inFlightBytes;
     private int unread;
     private boolean requested;
-    private @Nullable CompletableFuture<?> last;
+    private @Nullable CompletableFuture<?> finalOutcome;
 
     private record InFlight<A>(CompletableFuture<A> response, int bytes) {}
 
@@ -49,7 +49,11 @@ final class ResponseQueue<A> {
         requestNext();
     }
 
-    /** Queues the response to the request that has just arrived, and has {@code bytes} bytes. */
+    /**
+     * Queues the response to the request that has just arrived.
+     *
+     * @param bytes the size of that request
+     */
     void add(CompletableFuture<A> response, int bytes) {
         requested = false;
         inFlight.add(new InFlight<>(response, bytes));
@@ -59,10 +63,13 @@ final class ResponseQueue<A> {
         requestNext();
     }
 
-    /** Ends the call with the outcome of {@code outcome}, after all queued responses. Only the first call counts. */
+    /**
+     * Ends the gRPC call with the result of {@code outcome}, after all queued responses. Later invocations have no
+     * effect.
+     */
     void endWith(CompletableFuture<?> outcome) {
-        if (last == null) {
-            last = outcome;
+        if (finalOutcome == null) {
+            finalOutcome = outcome;
             sendWhenDone(outcome);
         }
     }
@@ -80,8 +87,8 @@ final class ResponseQueue<A> {
             memory.resize(RequestMemory.COPIES * inFlightBytes);
             done.response().whenComplete(this::send);
         }
-        if (!call.hasEnded() && inFlight.isEmpty() && last != null && last.isDone()) {
-            last.whenComplete((result, failure) -> {
+        if (!call.hasEnded() && inFlight.isEmpty() && finalOutcome != null && finalOutcome.isDone()) {
+            finalOutcome.whenComplete((result, failure) -> {
                 if (failure == null) {
                     client.onCompleted();
                 } else {

@@ -6,10 +6,13 @@ import com.google.protobuf.MessageLite;
 final class ResponseSize {
     private static final int CLIENT_LIMIT_BYTES = 4 << 20;
 
-    /** For the message's frame and its fields that are not repeated; the longest is a name of 512 bytes. */
+    /**
+     * The space reserved for the message frame and the non-repeated fields, of which the longest is a name of 512
+     * bytes.
+     */
     private static final int RESERVED_BYTES = 1 << 10;
 
-    /** The tag of a field with a number below 16, and a length below 2^28. */
+    /** The overhead of one element of a repeated field: a tag for a field number below 16, and a length below 2^28. */
     private static final int ELEMENT_OVERHEAD_BYTES = 5;
 
     private long bytes = RESERVED_BYTES;

@@ -8,7 +8,10 @@ final class ApiHeaders {
     static final String END_OF_STREAM = "daybook-end-of-stream";
     static final String TIMESTAMP = "daybook-timestamp";
 
-    /** Sent by proxies of earlier releases, which forward requests over HTTP: how often this one was forwarded. */
+    /**
+     * The number of times that this request was forwarded. Only proxies of earlier releases send it, because they
+     * forward over HTTP.
+     */
     static final String HOPS = "daybook-hops";
 
     /** Sent with {@link #HOPS}: the quota name of the original client. */

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 record AppendBody(List<LogRecord> records, AppendOptions options, String producerName) {
     private record NamedProducer(String name, ProducerSequence sequence) {}
 
-    /** More than fit into the largest batch. The limit keeps a body of empty lines from filling the heap. */
+    /**
+     * The maximum number of records in a body. Even the largest batch holds fewer, so this limit only keeps a body of
+     * empty lines from filling the heap.
+     */
     private static final int RECORDS_MAX = 200_000;
 
     /**
@@ -115,7 +118,10 @@ record AppendBody(List<LogRecord> records, AppendOptions options, String produce
         records.add(record);
     }
 
-    /** Passes each line without its line feed, and its number. A final line feed does not start another line. */
+    /**
+     * Calls {@code consumer} with each line, without its line feed, and the line number. A final line feed does not
+     * start another line.
+     */
     private static void forEachLine(byte[] body, ObjIntConsumer<byte[]> consumer) {
         int start = 0;
         int number = 0;
@@ -161,7 +167,8 @@ record AppendBody(List<LogRecord> records, AppendOptions options, String produce
                     options = options.withProducer(producer.sequence());
                     producerName = producer.name();
                 }
-                // A page that was read can be appended as it is. These fields describe the stream that it came from.
+                // Accept and ignore these fields, so that the response of a read can be appended unchanged. They
+                // describe the source stream.
                 case "next", "nextString", "tail", "tailString" -> in.stringOrNumber(field);
                 case "endOfStream" -> in.bool(field);
                 default ->

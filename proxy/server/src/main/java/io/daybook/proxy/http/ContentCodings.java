@@ -32,7 +32,7 @@ final class ContentCodings {
     private static final int FLAG_COMMENT = 16;
     private static final int FLAGS_RESERVED = 0xE0;
 
-    /** In the order in which the client applied them. */
+    /** The codings, in the order in which the client applied them. */
     private final List<String> codings;
 
     private ContentCodings(List<String> codings) {
@@ -81,9 +81,10 @@ final class ContentCodings {
     }
 
     /**
-     * Removes all codings from {@code body}.
+     * Decompresses {@code body}.
      *
-     * @param onExpanded is told the size of each decompressed piece before it is stored, and may throw
+     * @param onExpanded called with the size of each decompressed chunk before the chunk is buffered; may throw to
+     *     abort
      * @throws HttpProblem with 400 if the data is corrupt or truncated, or 413 if it expands beyond {@code bytesMax}
      */
     byte[] decode(byte[] body, int bytesMax, IntConsumer onExpanded) {
@@ -133,7 +134,7 @@ final class ContentCodings {
         if ((flags & FLAGS_RESERVED) != 0) {
             throw new DataFormatException("the gzip header has unknown flags");
         }
-        // Modification time, extra flags and operating system.
+        // Skip the modification time, extra flags and operating system.
         in.get(new byte[6]);
         if ((flags & FLAG_EXTRA) != 0) {
             in.get(new byte[Short.toUnsignedInt(in.getShort())]);
@@ -179,7 +180,10 @@ final class ContentCodings {
             this.bytesMax = bytesMax;
         }
 
-        /** Inflates one compressed stream, leaves {@code in} behind it, and computes its checksum. */
+        /**
+         * Inflates one compressed stream and computes its checksum. Advances {@code in} to the first byte after the
+         * stream.
+         */
         void inflate(ByteBuffer in) throws DataFormatException {
             crc.reset();
             inflater.reset();

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/** Translates the requests that list, describe, commit and delete cursors. */
+/** Handles the HTTP requests that list, describe, commit and delete cursors. */
 final class CursorHandlers {
     private record Commit(long offset, boolean rewind, boolean takeOver) {}
 

@@ -4,7 +4,10 @@ import io.daybook.stream.ReadRecord;
 import io.daybook.stream.RecordHeader;
 import org.jspecify.annotations.Nullable;
 
-/** Upper bounds of the size of a record in a response, which are reserved before the record is encoded. */
+/**
+ * Computes upper bounds for the size of a record in a response, so that memory can be reserved before the record is
+ * encoded.
+ */
 final class EncodedSize {
     private static final int FIELDS_BYTES = 320;
     private static final int HEADER_FIELDS_BYTES = 48;

@@ -15,8 +15,9 @@ import java.util.concurrent.ThreadLocalRandom;
  * Encodes one response in the format {@code text/event-stream}; docs/http-events.md describes the events. All data is
  * JSON on one line, so line breaks in records cannot end an event.
  *
- * <p>No block is ended before the response has set an id: the standard has a client forget its last event id otherwise.
- * Only the ids of records have the optional space after the colon, so that a search for "id: " finds only those.
+ * <p>The response always sets an id before the blank line that ends its first block. Otherwise, according to the
+ * standard, the client would reset its last event id. Only the ids of records have the optional space after the colon,
+ * so that a search for "id: " finds only records.
  *
  * <p>Thread safety: not thread-safe.
  */
@@ -91,13 +92,19 @@ final class EventEncoder {
         return utf8(fields + failureEvents("{\"code\":\"" + failure.code() + "\",\"detail\":\"" + detail + "\"}"));
     }
 
-    /** Returns a whole response that makes the client reconnect with the id that it has sent, which may be empty. */
+    /**
+     * Returns a complete response body that reports a problem and makes the client reconnect with the same last event
+     * id, which may be empty.
+     */
     static byte[] retryLater(String lastEventId, String problemJson) {
         return utf8(
                 retryField() + (lastEventId.isEmpty() ? "" : "id:" + lastEventId + "\n") + failureEvents(problemJson));
     }
 
-    /** EventSource uses the name {@code error} for its own events. It is still sent for clients that rely on it. */
+    /**
+     * Encodes a failure as a {@code failure} event, and again as an {@code error} event for older clients. The first
+     * name is preferred, because EventSource uses {@code error} for its own events.
+     */
     private static String failureEvents(String json) {
         return "event: failure\ndata: " + json + "\n\nevent: error\ndata: " + json + "\n\n";
     }

@@ -16,13 +16,17 @@ import io.daybook.proxy.transport.CloseDelimitedResponse;
 import java.util.List;
 
 /**
- * Keeps EventSource reconnecting through temporary failures. It gives up permanently on any status other than 200, so a
- * request for an event stream gets a short event stream with the problem instead of status 429 or 5xx.
+ * A decorator that keeps a browser's EventSource reconnecting through temporary failures. EventSource gives up
+ * permanently on any status other than 200. A response with status 429 or 5xx is therefore replaced by a short event
+ * stream that describes the problem.
  */
 public final class EventSourceRetry {
     private EventSourceRetry() {}
 
-    /** A decorator for services that send each problem as one part with one line of JSON, as {@link Problems} does. */
+    /**
+     * Applies the decorator. The service must send each problem as a single chunk with one line of JSON, as
+     * {@link Problems} does.
+     */
     public static HttpResponse decorate(HttpService next, ServiceRequestContext context, HttpRequest request)
             throws Exception {
         HttpResponse response = next.serve(context, request);

@@ -35,7 +35,8 @@ import org.slf4j.LoggerFactory;
  * Serves one request that follows a stream as server-sent events. It reads the next page only when the previous one has
  * been written, so a slow client holds one page at most.
  *
- * <p>Thread safety: the static methods are safe from any thread. An instance belongs to its connection's event loop.
+ * <p>Thread safety: the static methods may be called from any thread. An instance is used only on its connection's
+ * event loop.
  */
 final class EventStream {
     /** The headers of every event stream. They keep caches and reverse proxies from holding events back. */
@@ -78,14 +79,15 @@ final class EventStream {
             ServiceRequestContext context, StreamService service, Caller caller, StreamRef stream, StartPosition from) {
         ResumePoint resume = ResumePoint.of(context);
         StartPosition resumeAt = resume.start();
-        // A client that asks for a truncated offset is refused, as for a page. All others are told of the gap.
+        // If the client explicitly requests a truncated offset, the read fails, as it does for a page. In all other
+        // cases the client receives a gap event.
         ReaderOptions options = resumeAt == null && from.kind() == StartPosition.Kind.OFFSET
                 ? ReaderOptions.DEFAULT
                 : ReaderOptions.skipping(Gap.Reason.TRUNCATED);
         FollowQuery query =
                 new FollowQuery(resumeAt == null ? from : resumeAt, options, PAGE_RECORDS, OptionalLong.empty(), false);
         ResponseMemory memory = Responses.memory(context, service, EncodedSize::json);
-        // Opening has its own time limits, whose failures let the client retry.
+        // Opening the reader has its own timeouts, which produce failures that the client can retry.
         context.clearRequestTimeout();
         CompletableFuture<LiveReader> opening = service.reads().follow(caller, stream, query, memory);
         context.log().whenComplete().thenRun(() -> {
@@ -122,7 +124,8 @@ final class EventStream {
         if (out.tryWrite(HttpData.wrap(encoder.failure(reason)))) {
             out.close();
         }
-        // A client cannot keep its request open by not reading. This has no effect on a completed response.
+        // Abort after a delay, so that a client cannot keep the request open by not reading. This has no effect on a
+        // completed response.
         context.eventLoop().withoutContext().schedule(() -> out.abort(), REVOKED_DRAIN_SECONDS, TimeUnit.SECONDS);
     }
 
@@ -138,7 +141,7 @@ final class EventStream {
         out.write(HEADERS.toBuilder()
                 .set(ApiHeaders.STREAM_ID, reader.position().stream().toString())
                 .build());
-        // A client that reconnects knows its position.
+        // A reconnecting client already knows its position, so it needs no position event.
         send(resume.reconnects() ? new byte[0] : encoder.position(), false);
         return writes.track(out);
     }

@@ -5,8 +5,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads back an integer that {@link JsonBytes#writeLong} wrote. A JavaScript client may have rounded the field {@code
- * NAME} on the way, so {@code NAMEString} takes precedence if both are present.
+ * Parses an integer that {@link JsonBytes#writeLong} wrote and a client has sent back. A JavaScript client may have
+ * rounded the field {@code NAME}, so {@code NAMEString} takes precedence if both are present.
  */
 final class ExactInteger {
     private final String name;

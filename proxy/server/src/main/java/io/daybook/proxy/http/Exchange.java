@@ -37,7 +37,7 @@ record Exchange(
         }
     }
 
-    /** Returns {@code operation}, which is cancelled if the client disconnects or the request times out. */
+    /** Cancels {@code operation} if the client disconnects or the request times out, and returns the same future. */
     <T> CompletableFuture<T> cancellable(CompletableFuture<T> operation) {
         context.log().whenComplete().thenRun(() -> {
             if (!operation.isDone()) {

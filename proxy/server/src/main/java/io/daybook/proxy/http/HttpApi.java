@@ -19,10 +19,8 @@ import io.netty.util.AttributeKey;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The HTTP adapter of {@link StreamService}. It routes a request, authenticates it, checks everything that its headers
- * say, and only then reads its body and calls a handler.
- *
- * <p>Thread safety: safe from any thread.
+ * The HTTP adapter of {@link StreamService}. It routes a request, authenticates it and validates its headers. Only then
+ * does it read the body and call a handler. Thread-safe.
  */
 public final class HttpApi implements HttpService {
     private static final AttributeKey<Boolean> RECEIVING_BODY = AttributeKey.valueOf(HttpApi.class, "RECEIVING_BODY");
@@ -55,7 +53,7 @@ public final class HttpApi implements HttpService {
         }
     }
 
-    /** Returns whether the request is still waiting for its body, so that it has had no effect. */
+    /** Returns whether the request is still waiting for its body, in which case it has had no effect yet. */
     static boolean isReceivingBody(ServiceRequestContext context) {
         return Boolean.TRUE.equals(context.attr(RECEIVING_BODY));
     }
@@ -77,8 +75,8 @@ public final class HttpApi implements HttpService {
     }
 
     /**
-     * Serves a request for as long as its caller is permitted. After that, an event stream ends with a failure event,
-     * and any other response that has started is aborted.
+     * Authenticates and serves a request. If the caller loses access in the meantime, an event stream ends with a
+     * failure event, and any other response that has already started is aborted.
      */
     private HttpResponse serveAuthenticated(
             ServiceRequestContext context, HttpRequest request, Route route, Target target) {
@@ -86,13 +84,13 @@ public final class HttpApi implements HttpService {
         HttpResponse response = HttpResponse.of(result);
         Caller caller = RequestCallers.authenticate(authenticator, context, revoked -> {
             if (!result.complete(Problems.of(revoked)) && !EventStream.revoke(context, revoked)) {
-                // Without a cause, which the server would log as a bug.
+                // Pass no cause, because the server would log it as a bug.
                 response.abort();
             }
         });
         context.log().whenComplete().thenRun(() -> {
             caller.close();
-            // Makes a handler that finishes later release its response.
+            // Cancel the result, so that a handler that finishes later releases its response.
             if (!result.isDone()) {
                 result.cancel(false);
             }
@@ -169,7 +167,10 @@ public final class HttpApi implements HttpService {
         };
     }
 
-    /** Streams change at any time, and a browser must not take the content of records for a web page. */
+    /**
+     * Adds headers that disable caching, because streams change at any time, and content sniffing, so that a browser
+     * never renders a record as a web page.
+     */
     private static ResponseHeaders withCommonHeaders(ResponseHeaders headers, Route route) {
         ResponseHeadersBuilder builder = headers.toBuilder().set(HttpHeaderNames.X_CONTENT_TYPE_OPTIONS, "nosniff");
         if (!headers.contains(HttpHeaderNames.CACHE_CONTROL)) {

@@ -3,7 +3,10 @@ package io.daybook.proxy.http;
 import com.linecorp.armeria.common.HttpHeaders;
 import com.linecorp.armeria.common.HttpStatus;
 
-/** A request that is rejected by a rule of HTTP, before it has had any effect. {@link Problems} renders it. */
+/**
+ * Thrown when a request is rejected at the HTTP level, before it has had any effect. {@link Problems} renders the
+ * response.
+ */
 final class HttpProblem extends RuntimeException {
     private static final long serialVersionUID = 1;
 

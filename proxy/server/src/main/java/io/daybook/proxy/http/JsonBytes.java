@@ -33,7 +33,9 @@ final class JsonBytes {
         return bytes.toByteArray();
     }
 
-    /** Returns the value that {@code writing} writes, followed by a line feed for the sake of terminals. */
+    /**
+     * Returns the value that {@code writing} writes, followed by a line feed so that it displays well in a terminal.
+     */
     static byte[] toLine(Writing writing) {
         return toBytes(out -> {
             writing.write(out);

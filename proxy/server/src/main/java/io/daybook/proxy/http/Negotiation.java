@@ -17,7 +17,10 @@ final class Negotiation {
     private static final Pattern WEIGHT = Pattern.compile("0(\\.\\d*)?|1(\\.0*)?|\\.\\d+");
     private static final Set<String> UTF_8 = Set.of("utf-8", "utf8");
 
-    /** A client may send one of these with every request, although they apply only to records and errors. */
+    /**
+     * The other media types of the API. A client may list one of them in the Accept header of every request, so a route
+     * with a single response type tolerates them.
+     */
     private static final List<String> OTHER_API_TYPES =
             List.of(MediaTypes.TEXT, MediaTypes.NDJSON, MediaTypes.EVENTS, MediaTypes.BINARY, MediaTypes.PROBLEM);
 
@@ -65,7 +68,7 @@ final class Negotiation {
     /**
      * Returns the best match, which may have weight 0, or null if no range matches any type.
      *
-     * @param strict whether a range with a parameter that the API does not define matches nothing
+     * @param strict whether to ignore ranges that have a parameter which the API does not define
      */
     private static @Nullable Match best(List<MediaRange> ranges, List<String> offered, boolean strict) {
         Match best = null;

@@ -13,7 +13,9 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Objects;
 
-/** Serves the OpenAPI description of the routes. It needs no authentication, because it is the same everywhere. */
+/**
+ * Serves the OpenAPI description of the HTTP API. It needs no authentication, because it is the same for every cluster.
+ */
 final class OpenApiDescription {
     static final String PATH = "/v1/openapi.json";
 

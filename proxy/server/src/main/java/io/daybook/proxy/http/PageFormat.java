@@ -30,7 +30,7 @@ final class PageFormat {
         if (page.records().endOfStream()) {
             headers.set(ApiHeaders.END_OF_STREAM, "true");
         }
-        // A client that follows links stops when there is none, so the last page has none.
+        // The last page has no link, which tells a client that follows links to stop.
         if (page.next() < page.tail()) {
             headers.set(HttpHeaderNames.LINK, "<%s>; rel=\"next\"".formatted(nextPage(exchange, page)));
         }

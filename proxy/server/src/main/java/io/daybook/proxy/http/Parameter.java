@@ -1,6 +1,6 @@
 package io.daybook.proxy.http;
 
-/** The query parameters of the HTTP API. {@link Route} says which request accepts which. */
+/** The query parameters of the HTTP API. {@link Route} lists the parameters that each request accepts. */
 public enum Parameter {
     ID("id"),
     PREFIX("prefix"),

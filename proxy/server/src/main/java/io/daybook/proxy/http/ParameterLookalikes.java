@@ -9,9 +9,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Recognizes query parameters that a client evidently expects to have an effect: the API's own parameters and fields,
- * the names that similar APIs use for them, abbreviations and misspellings. Case, punctuation and subscripts are
- * disregarded.
+ * Recognizes query parameter names that a client probably intended for this API, so that they can be rejected instead
+ * of ignored. These are the API's own parameters and fields, their synonyms in similar APIs, abbreviations and
+ * misspellings. The comparison ignores case, punctuation and array subscripts.
  */
 final class ParameterLookalikes {
     private static final List<String> BODY_FIELDS = List.of(
@@ -80,10 +80,13 @@ final class ParameterLookalikes {
             "create",
             "dryRun");
 
-    /** Shorter names are one edit away from too many unrelated words. */
+    /**
+     * Misspellings are detected only for names of this length or more. Shorter names are one edit away from too many
+     * unrelated words.
+     */
     private static final int MISSPELT_LENGTH_MIN = 5;
 
-    /** Shorter beginnings of a word collide with cache busters. */
+    /** The minimum length of an abbreviated word. Shorter ones would match the names of cache-busting parameters. */
     private static final int ABBREVIATION_LENGTH_MIN = 3;
 
     private static final Pattern WORD_START = Pattern.compile("(?=[A-Z])");
@@ -117,7 +120,10 @@ final class ParameterLookalikes {
         return SEPARATORS.matcher(name.toLowerCase(Locale.ROOT)).replaceAll("");
     }
 
-    /** Returns whether a name consists of the beginnings of the first words, such as expect or expOffset. */
+    /**
+     * Returns whether {@code name} is made of prefixes of the leading {@code words}. For example, "expect" and
+     * "expOffset" abbreviate "expectedOffset".
+     */
     private static boolean isAbbreviation(String name, List<String> words) {
         if (words.isEmpty()) {
             return false;

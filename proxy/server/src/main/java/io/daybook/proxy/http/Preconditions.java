@@ -7,7 +7,7 @@ import java.util.List;
 
 /**
  * Evaluates conditional headers (RFC 9110, section 13). No resource has an entity tag or a modification date, so a tag
- * never matches, and {@code *} only asks whether the resource exists.
+ * never matches, and {@code *} only tests whether the resource exists.
  */
 final class Preconditions {
     private static final String ADVICE = "; for a conditional request use the query parameter id or expectedOffset";
@@ -25,7 +25,8 @@ final class Preconditions {
                 throw new HttpProblem(
                         HttpStatus.PRECONDITION_FAILED, "If-Match cannot match, because there are no ETags" + ADVICE);
             }
-            // All other requests fail with 404 unless their resource exists.
+            // "If-Match: *" needs no check on most routes, which fail with 404 if the resource is missing. Only the two
+            // routes that create a resource differ.
             if (route == Route.CREATE_STREAM) {
                 throw new HttpProblem(
                         HttpStatus.PRECONDITION_FAILED,

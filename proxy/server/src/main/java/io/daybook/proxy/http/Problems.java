@@ -91,7 +91,7 @@ public final class Problems {
                     "the request timed out and may have been applied; an append with a producer is safe to retry",
                     Outcome.UNKNOWN);
         }
-        LOG.error("An HTTP request failed unexpectedly", failure);
+        LOG.error("an HTTP request failed unexpectedly", failure);
         return render(
                 HttpStatus.INTERNAL_SERVER_ERROR,
                 "INTERNAL",
@@ -184,7 +184,10 @@ public final class Problems {
         };
     }
 
-    /** Follows the gRPC status of {@code code}, except where HTTP has a more specific one. */
+    /**
+     * Returns the HTTP status for {@code code}. It is derived from the gRPC status, except where HTTP has a more
+     * specific one.
+     */
     private static HttpStatus status(StreamException.Code code) {
         if (code == StreamException.Code.TOO_LARGE) {
             return HttpStatus.REQUEST_ENTITY_TOO_LARGE;
@@ -221,7 +224,7 @@ public final class Problems {
                 HttpStatus status,
                 @Nullable String description,
                 @Nullable Throwable cause) {
-            // The server reports a method that it does not know with 405, which is for methods that it knows.
+            // Armeria reports an unknown method with 405, but the standard requires 501 for that case.
             return status.equals(HttpStatus.METHOD_NOT_ALLOWED)
                     ? render(
                             HttpStatus.NOT_IMPLEMENTED,

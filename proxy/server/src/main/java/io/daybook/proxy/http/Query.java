@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The query parameters of one request, checked against its route. A parameter that the route does not accept is
- * rejected if it {@linkplain ParameterLookalikes looks meant for this API}. Others, such as cache busters, are ignored.
+ * rejected if its name {@linkplain ParameterLookalikes resembles one of this API}. Other parameters, such as cache
+ * busters, are ignored.
  */
 final class Query {
     private final Map<Parameter, String> values;

@@ -27,14 +27,17 @@ import io.daybook.stream.StreamId;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** Translates the requests that append and read records. */
+/** Handles the HTTP requests that append and read records. */
 final class RecordHandlers {
     private static final int RECORDS_DEFAULT = 1_000;
 
-    /** What a record takes in memory besides its content, which matters for a body of short lines. */
+    /** The heap overhead of a record object. It is significant for a body with many short lines. */
     private static final int RECORD_OBJECT_BYTES = 48;
 
-    /** A record that was just appended through another proxy becomes readable here a moment later. */
+    /**
+     * How long a read of a single record waits, because a record that was just appended through another proxy becomes
+     * readable here slightly later.
+     */
     private static final Duration RECORD_WAIT = Duration.ofSeconds(1);
 
     private final StreamService service;
@@ -101,7 +104,7 @@ final class RecordHandlers {
                         Parameter.WAIT,
                         Parameter.MIN_OFFSET);
         if (exchange.context().method() == HttpMethod.HEAD) {
-            // The read only checks the stream and the position. The length of an event stream is unknown.
+            // For HEAD, read only to validate the stream and the position. An event stream has no Content-Length.
             return fetch(exchange, new PageQuery(from, ReaderOptions.DEFAULT, 1, Duration.ZERO, 0), memory(exchange))
                     .thenApply(page -> HttpResponse.of(EventStream.HEADERS.toBuilder()
                             .set(ApiHeaders.STREAM_ID, page.stream().toString())

@@ -23,7 +23,10 @@ public final class RecordJson {
     private static final String BASE64_SUFFIX = "Base64";
     private static final byte[] NO_BYTES = {};
 
-    /** More than fit into the largest batch. The limit keeps an array of empty headers from filling the heap. */
+    /**
+     * The maximum number of headers in a record. Even the largest batch holds fewer, so this limit only keeps an array
+     * of empty headers from filling the heap.
+     */
     private static final int HEADERS_MAX = 450_000;
 
     private RecordJson() {}
@@ -125,7 +128,8 @@ public final class RecordJson {
             }
         }
         require(hasValue, "a record needs the field text, or value in base64, such as {\"text\":\"hello\"}");
-        // Both together are a record as it was read. One alone is an attempt to choose it.
+        // A record with both fields was copied from a read response, and the fields are ignored. With only one of them,
+        // the client is trying to choose that value, which is not possible.
         require(
                 hasOffset == hasTimestamp,
                 "the stream assigns offset and timestamp; remove the field. For a conditional append use"

@@ -7,13 +7,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /**
- * Restates failures in the terms of the HTTP API. Their messages come from layers that know neither its fields nor the
- * names of producers. Codes and outcomes stay the same, and other failures pass through.
+ * Rewrites error messages so that their advice refers to the fields and routes of the HTTP API. The original messages
+ * come from lower layers, which know neither the HTTP API nor the names of producers. Codes and outcomes stay the same,
+ * and other failures pass through unchanged.
  */
 final class Remedies {
     private Remedies() {}
 
-    /** For a commit of a cursor. */
+    /** Rewrites the failures of a cursor commit. */
     static <T> CompletableFuture<T> forCommit(CompletableFuture<T> commit) {
         return restate(commit, failure -> {
             String message = String.valueOf(failure.getMessage());
@@ -28,7 +29,7 @@ final class Remedies {
         });
     }
 
-    /** For a request that needs {@code cursor} to exist. */
+    /** Rewrites the failure of a request whose {@code cursor} does not exist. */
     static <T> CompletableFuture<T> forCursor(CompletableFuture<T> request, String stream, String cursor) {
         return restate(request, failure -> {
             if (failure instanceof StreamException.NotFound missing && missing.isCursor()) {
@@ -42,7 +43,10 @@ final class Remedies {
         });
     }
 
-    /** For an append by the producer {@code name}, which the stream knows only by a hash. */
+    /**
+     * Rewrites the failures of an append by the producer {@code name}. The original messages contain only the hash of
+     * that name.
+     */
     static <T> CompletableFuture<T> forProducer(CompletableFuture<T> append, String name, ProducerSequence sent) {
         return restate(append, failure -> {
             String message = String.valueOf(failure.getMessage())

@@ -24,10 +24,13 @@ final class RequestBody {
     private static final Set<String> NDJSON_ALIASES =
             Set.of("application/ndjson", "application/jsonl", "application/jsonlines", "application/x-jsonlines");
 
-    /** What clients send by default. Where only JSON is possible, a body of these types is parsed as JSON. */
+    /**
+     * The content types that common clients send by default. On a route that accepts only JSON, such a body is parsed
+     * as JSON.
+     */
     private static final Set<String> UNTYPED = Set.of("", MediaTypes.FORM, MediaTypes.TEXT, MediaTypes.BINARY);
 
-    /** What clients send when they have nothing to send. */
+    /** The bodies that clients send when they mean to send no content. */
     private static final Set<String> EMPTY_BODIES = Set.of("", "{}", "null");
 
     private static final int EMPTY_BODY_BYTES_MAX = 16;
@@ -114,7 +117,7 @@ final class RequestBody {
         return type;
     }
 
-    /** Returns whether decoding may take too long for a thread that serves connections. */
+    /** Returns whether the body is compressed, in which case decoding is too slow for an event loop. */
     boolean isCompressed() {
         return !codings.isIdentity();
     }
@@ -138,7 +141,8 @@ final class RequestBody {
             return received;
         }
         byte[] content = codings.decode(received, BYTES_MAX, onExpanded);
-        // The server hides Transfer-Encoding from services, so gzip as a transfer coding shows only in the content.
+        // Armeria hides the Transfer-Encoding header from services, so a gzip transfer coding can only be detected from
+        // the content.
         if (type.equals(MediaTypes.TEXT) && ContentCodings.looksLikeGzip(content)) {
             throw new HttpProblem(
                     HttpStatus.BAD_REQUEST,
@@ -156,7 +160,7 @@ final class RequestBody {
                 && EMPTY_BODIES.contains(new String(content, StandardCharsets.ISO_8859_1).replaceAll("\\s", ""));
     }
 
-    /** JSON starts with a byte order mark or an ASCII character, which reveals UTF-16 and UTF-32. */
+    /** Detects UTF-16 and UTF-32 from the first bytes, which in JSON are a byte order mark or an ASCII character. */
     private static Charset detectJsonCharset(byte[] json) {
         if (json.length < 4) {
             return StandardCharsets.UTF_8;

@@ -12,22 +12,25 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a request for an event stream resumes, and which ids its client expects.
+ * The position at which a request for an event stream resumes, and the format of event ids that its client expects.
  *
  * <p>An id is the offset of the last record that the client has, or -1, optionally followed by {@code @} and the id of
  * the stream. The header {@code Last-Event-ID} overrides the query parameter {@code lastEventId}, because EventSource
  * reconnects with its original URL. An empty id is the same as none.
  *
  * @param start the position after the last event, or null if the request does not resume
- * @param reconnects whether the id came in the header
+ * @param reconnects whether the id came in the header, which means that this is an automatic reconnect
  */
 record ResumePoint(@Nullable StartPosition start, boolean reconnects, IdFormat format) {
-    /** The id of a client whose position has become meaningless. A request with it is refused. */
+    /**
+     * The event id that is sent to a client whose position was lost in a metadata restore. A request with this id is
+     * rejected.
+     */
     static final String INVALIDATED = "invalidated";
 
     private static final Pattern ID = Pattern.compile("(-1|\\d{1,19})(?:@(\\p{XDigit}{16}))?");
 
-    /** The ids that a response uses. */
+    /** The formats of event ids in a response. */
     enum IdFormat {
         /** Each record has its offset as id. A position event then sets the id to {@code OFFSET@STREAM}. */
         OFFSET_THEN_FULL,

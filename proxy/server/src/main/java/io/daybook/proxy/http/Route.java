@@ -187,7 +187,10 @@ public enum Route {
         return method.equals("GET");
     }
 
-    /** Returns whether the request cannot be undone, so that it must not run with a misspelt {@code id}. */
+    /**
+     * Returns whether every unknown query parameter is rejected. This applies to requests that cannot be undone, which
+     * must not run without their guard because {@code id} was misspelt.
+     */
     boolean rejectsUnknownParameters() {
         return method.equals("DELETE") || method.equals("PATCH") || template.contains(":");
     }

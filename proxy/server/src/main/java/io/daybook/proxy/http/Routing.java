@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the {@link Route} of a request, and responds to the methods that have none. */
+/** Finds the {@link Route} of a request, and builds the response to requests that have no route. */
 final class Routing {
     private Routing() {}
 
@@ -26,7 +26,10 @@ final class Routing {
         return null;
     }
 
-    /** Returns the response to a request without a route: to OPTIONS, or 404, 405 or 501. */
+    /**
+     * Returns the response to a request without a route: the allowed methods for OPTIONS, and otherwise 404, 405 or
+     * 501.
+     */
     static HttpResponse unrouted(HttpMethod method, String path, @Nullable Target target) {
         if (method == HttpMethod.TRACE || method == HttpMethod.CONNECT || method == HttpMethod.UNKNOWN) {
             return Problems.of(HttpStatus.NOT_IMPLEMENTED, "UNSUPPORTED", "the proxy does not implement this method");

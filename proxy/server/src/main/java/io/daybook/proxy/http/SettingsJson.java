@@ -115,7 +115,10 @@ final class SettingsJson {
         return DataSize.parse(text.matches("\\d+") ? text + "B" : text);
     }
 
-    /** A duration other than 0 needs its unit: seconds taken for milliseconds would delete records early. */
+    /**
+     * Parses a duration. Any value other than 0 needs a unit, because mistaking seconds for milliseconds would delete
+     * records too early.
+     */
     private static Duration duration(JsonInput in, String field) throws IOException {
         String text = in.stringOrNumber(field);
         Duration duration = text.equals("0") ? Duration.ZERO : Durations.parse(text);

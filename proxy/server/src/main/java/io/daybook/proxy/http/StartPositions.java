@@ -13,7 +13,8 @@ final class StartPositions {
             List.of(Parameter.FROM, Parameter.SINCE, Parameter.LAST, Parameter.CURSOR, Parameter.FROM_TXID);
     private static final int DATE_LENGTH = "2026-01-31".length();
 
-    // As seconds, these numbers are the years 2001 to 5138. As milliseconds, they are 1970 to 1973.
+    // The range of timestamps that are almost certainly in seconds by mistake. As seconds they are the years 2001 to
+    // 5138, and as milliseconds 1970 to 1973.
     private static final long EVIDENT_SECONDS_MIN = 1_000_000_000L;
     private static final long EVIDENT_SECONDS_MAX = 100_000_000_000L;
 
@@ -69,10 +70,10 @@ final class StartPositions {
             }
             return Instant.ofEpochMilli(millis);
         }
-        // RFC 3339 allows a space instead of the T. Any other space is the + of an offset that was not escaped.
+        // RFC 3339 allows a space instead of the T. Any other space is an unescaped "+" of the time zone offset.
         String text = value.indexOf(' ') == DATE_LENGTH ? value.replaceFirst(" ", "T") : value;
         try {
-            // Timestamps are whole milliseconds, and none before the time may be returned.
+            // Round up to whole milliseconds, so that no record before the requested time is returned.
             Instant time = OffsetDateTime.parse(text.replace(' ', '+')).toInstant();
             return Instant.ofEpochMilli(time.plusNanos(999_999).toEpochMilli());
         } catch (DateTimeParseException | ArithmeticException malformed) {

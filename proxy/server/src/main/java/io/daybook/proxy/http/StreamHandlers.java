@@ -17,7 +17,7 @@ import java.io.IOException;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/** Translates the requests that list, create, describe, change and delete streams. */
+/** Handles the HTTP requests that list, create, describe, change and delete streams. */
 final class StreamHandlers {
     private final StreamService service;
 
@@ -107,7 +107,10 @@ final class StreamHandlers {
         return service.writes().seal(exchange.caller(), exchange.stream()).thenApply(StreamHandlers::described);
     }
 
-    /** The response has only the new name, so that a rename that succeeded cannot fail while it is described. */
+    /**
+     * Renames a stream. The response contains only the new name, because describing the stream could fail after the
+     * rename has succeeded.
+     */
     CompletableFuture<HttpResponse> rename(Exchange exchange, byte[] body) {
         String name = JsonInput.parse(body, StreamHandlers::readName);
         StreamRef stream = exchange.stream();

@@ -16,16 +16,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A number of bytes that all requests of a proxy share for one purpose. Each request holds a {@link Reservation}.
+ * A memory limit that all requests of a proxy share for one purpose. Each request holds a {@link Reservation}.
  *
- * <p>Waiting reservations are served in arrival order. A reservation above half of the capacity is granted once that
- * half is free, so that a record of any size can be served; the budget is then overdrawn until it is released.
+ * <p>Waiting reservations are served in arrival order. A reservation larger than half of the capacity is granted as
+ * soon as half is free, so that a record of any size can be served. The budget can then exceed its capacity until that
+ * reservation is released.
  *
- * <p>Memory is <i>scarce</i> while more than half is in use. A request for memory then evicts the holders whose client
- * has made no progress for {@link #STALL_TIMEOUT}. At other times a client may pause for as long as it likes.
+ * <p>Memory is <i>scarce</i> while more than half is in use. A request for memory then evicts the reservations whose
+ * clients have made no progress for {@link #STALL_TIMEOUT}. At other times, a client may stall indefinitely.
  *
- * <p>Thread safety: safe from any thread. The state is locked because each connection's thread reserves directly.
- * Callbacks run outside the lock.
+ * <p>Thread safety: thread-safe. The state is guarded by a lock, because the threads of all connections reserve memory
+ * directly. Callbacks run outside the lock.
  */
 public final class MemoryBudget {
     /** How long a client may hold scarce memory without sending or receiving anything. */
@@ -40,7 +41,7 @@ public final class MemoryBudget {
     private final AtomicLong evictions = new AtomicLong();
 
     private final Map<Reservation, Waiter> waiters = new LinkedHashMap<>();
-    // Ordered by the time of the last progress.
+    // The reservations that are waiting for their client, ordered by the time of their last progress.
     private final Map<Reservation, Transfer> transfers = new LinkedHashMap<>();
     private long used;
 
@@ -48,7 +49,9 @@ public final class MemoryBudget {
 
     private record Transfer(long progressNanos, Runnable evict) {}
 
-    /** @param name what the memory is for, as used in metrics and messages */
+    /**
+     * @param name the purpose of the memory, as shown in metrics and messages
+     */
     public MemoryBudget(String name, long capacity, Clock clock) {
         this.name = name;
         this.capacity = capacity;
@@ -86,7 +89,7 @@ public final class MemoryBudget {
         metrics.counter("daybook.proxy.memory.evictions", evictions::get, "budget", name);
     }
 
-    /** Requires the lock. */
+    /** The caller must hold the budget's lock. */
     private boolean fits(Reservation reservation, long bytes) {
         return used - reservation.held + Math.min(bytes, capacity / 2) <= capacity;
     }
@@ -130,7 +133,7 @@ public final class MemoryBudget {
         stalled.forEach(transfer -> transfer.evict().run());
     }
 
-    /** The part of a budget that one request holds. Safe from any thread. A closed reservation stays empty. */
+    /** The part of a budget that one request holds. Once closed, a reservation stays empty. Thread-safe. */
     public final class Reservation implements AutoCloseable {
         private long held;
         private boolean closed;
@@ -152,7 +155,7 @@ public final class MemoryBudget {
             return tryResize(bytes, false);
         }
 
-        /** Changes the size to {@code bytes} unless that makes memory scarce. For work that is optional. */
+        /** Changes the size to {@code bytes} unless that would make memory scarce. Use this for optional work. */
         public boolean tryResizeIfPlentiful(long bytes) {
             return tryResize(bytes, true);
         }
@@ -177,7 +180,10 @@ public final class MemoryBudget {
             return granted;
         }
 
-        /** Changes the size to {@code bytes} even if that overdraws the budget. For memory that is in use already. */
+        /**
+         * Changes the size to {@code bytes} even if that exceeds the budget. Use this for memory that is already
+         * allocated.
+         */
         public void resize(long bytes) {
             synchronized (MemoryBudget.this) {
                 hold(closed ? 0 : bytes);
@@ -186,11 +192,11 @@ public final class MemoryBudget {
         }
 
         /**
-         * Changes the size to {@code bytes}, waiting if necessary. A reservation holds nothing while it waits, so that
-         * waiters cannot block each other.
+         * Changes the size to {@code bytes}, waiting if necessary. A reservation gives up its current memory while it
+         * waits, so that waiters cannot deadlock.
          *
-         * @return completes with false if {@code maxWait} passes, or the reservation is released, first; on {@code
-         *     loop} unless it is complete already
+         * @return a future of true if the memory was granted, or of false if {@code maxWait} passed or the reservation
+         *     was released first. Unless it is already complete, it completes on {@code loop}.
          */
         public CompletableFuture<Boolean> reserve(long bytes, Duration maxWait, Loop loop) {
             if (tryResize(bytes)) {
@@ -231,19 +237,22 @@ public final class MemoryBudget {
             }
         }
 
-        /** Counts a request that is rejected for lack of this memory, and returns its failure. */
+        /**
+         * Counts a rejection for lack of memory in this budget, and returns the exception with which to fail the
+         * request.
+         */
         public StreamException rejection() {
             rejections.incrementAndGet();
             return new StreamException.Throttled(
-                    "the proxy is overloaded: its memory for %s is in use; retry later or at another proxy"
+                    "the proxy is overloaded: its memory for %s is exhausted; retry later or at another proxy"
                             .formatted(name));
         }
 
         /**
-         * Records that the memory is now held until the client sends or receives something. Call it again after each
-         * progress.
+         * Marks this reservation as waiting for the client to send or receive data, which makes it subject to eviction.
+         * Call this again whenever the client makes progress.
          *
-         * @param evict disconnects the client, which must lead to {@link #close}; called on any thread
+         * @param evict disconnects the client, which must result in {@link #close}; may be called on any thread
          */
         public void awaitClient(Runnable evict) {
             synchronized (MemoryBudget.this) {
@@ -254,14 +263,14 @@ public final class MemoryBudget {
             }
         }
 
-        /** Records that the memory no longer depends on the client. */
+        /** Marks this reservation as no longer waiting for the client, so that it cannot be evicted. */
         public void clientDone() {
             synchronized (MemoryBudget.this) {
                 transfers.remove(this);
             }
         }
 
-        /** Returns the memory and stops waiting. The reservation can be used again. */
+        /** Returns the memory to the budget, and cancels any wait for memory. The reservation can be used again. */
         public void release() {
             Waiter waiter;
             synchronized (MemoryBudget.this) {
@@ -283,7 +292,7 @@ public final class MemoryBudget {
             release();
         }
 
-        /** Requires the lock. */
+        /** The caller must hold the budget's lock. */
         private void hold(long bytes) {
             used += bytes - held;
             held = bytes;

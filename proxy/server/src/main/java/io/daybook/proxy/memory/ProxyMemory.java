@@ -9,22 +9,27 @@ import io.netty.util.internal.PlatformDependent;
  * Divides a proxy's memory between its uses. The budgets are separate so that, for example, slow readers cannot hold up
  * appends.
  *
- * @param responses records that were read and are not yet written to their client, in their encoded size
- * @param requests request bodies, from their first byte until the response
- * @param readers what open stream readers prefetch; each counts as {@link #READER_BYTES}
- * @param sharedTails the newest records of followed streams; a cache, which drops records instead of waiting
+ * @param responses the budget for records that have been read but not yet written to their client, in their encoded
+ *     size
+ * @param requests the budget for request bodies, from their first byte until the response
+ * @param readers the budget for the read-ahead of open stream readers; each reader counts as {@link #READER_BYTES}
+ * @param sharedTails the size of the cache for the newest records of followed streams, which evicts records when it is
+ *     full
  */
 public record ProxyMemory(MemoryBudget responses, MemoryBudget requests, MemoryBudget readers, DataSize sharedTails) {
 
-    /** The charge for an open reader: 1 MiB of prefetched batches, a decoded batch, and the records taken from it. */
+    /** The memory reserved per open reader. It covers 1 MiB of prefetched batches, a decoded batch, and its records. */
     public static final long READER_BYTES = 2 << 20;
 
-    /** Returns the most that this JVM can afford: three quarters of its heap or direct memory limit, if lower. */
+    /**
+     * Returns the largest total that this JVM supports: three quarters of the heap limit or of the direct memory limit,
+     * whichever is lower.
+     */
     public static DataSize affordable() {
         return DataSize.bytes(Math.min(Runtime.getRuntime().maxMemory(), PlatformDependent.maxDirectMemory()) / 4 * 3);
     }
 
-    /** Divides {@code total}, or what is {@linkplain #affordable affordable} if that is less. */
+    /** Divides {@code total} into budgets, after capping it at {@link #affordable}. */
     public static ProxyMemory of(DataSize total, Clock clock) {
         long bytes = Math.min(total.bytes(), affordable().bytes());
         return new ProxyMemory(
@@ -34,7 +39,7 @@ public record ProxyMemory(MemoryBudget responses, MemoryBudget requests, MemoryB
                 DataSize.bytes(bytes / 6));
     }
 
-    /** Publishes the state of the budgets. */
+    /** Registers the metrics of the budgets. */
     public void register(Metrics metrics) {
         responses.register(metrics);
         requests.register(metrics);

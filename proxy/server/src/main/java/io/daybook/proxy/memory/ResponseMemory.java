@@ -7,11 +7,12 @@ import io.daybook.stream.StoredBatch;
 import java.util.function.ToLongFunction;
 
 /**
- * The memory of one response. A read reserves {@link #bytes} before it hands records to a protocol adapter. The adapter
- * resizes the reservation once it has encoded them, and releases it once they are written or the client is gone.
+ * The memory accounting for one response. A read reserves {@link #bytes} before it passes records to a protocol
+ * adapter. The adapter resizes the reservation after encoding the records, and releases it when they are written or the
+ * client disconnects.
  *
- * @param reservation of the {@linkplain ProxyMemory#responses budget for responses}
- * @param encodedSize an upper bound of a record's size in the adapter's format
+ * @param reservation a reservation in the {@linkplain ProxyMemory#responses budget for responses}
+ * @param encodedSize returns an upper bound on a record's size in the adapter's format
  */
 public record ResponseMemory(Reservation reservation, ToLongFunction<ReadRecord> encodedSize) {
     private static final int OBJECT_BYTES = 96;
@@ -31,7 +32,10 @@ public record ResponseMemory(Reservation reservation, ToLongFunction<ReadRecord>
         return bytes;
     }
 
-    /** Returns how many bytes of content to read at once. Smaller steps spread scarce memory over more clients. */
+    /**
+     * Returns how many bytes of content to read in one step. While memory is scarce, steps are small so that more
+     * clients are served.
+     */
     public long readSize(long wanted) {
         return reservation.budget().isScarce() ? Math.min(wanted, SCARCE_READ_BYTES) : wanted;
     }

@@ -224,7 +224,7 @@ final class OrderedAppends implements Appends {
         if (reroutes == REROUTES_MAX || !inFlight.stream().allMatch(Request::isCertainlyNotStored)) {
             return false;
         }
-        String currentOwner = Redirects.proxyBehind(failure);
+        String currentOwner = Redirects.redirectTarget(failure);
         if (owner != null && failure instanceof StreamException.Unavailable) {
             // This proxy cannot reach the owner either, so it waits for the stream to become free.
             stopForwarding();

@@ -382,7 +382,7 @@ public final class OwnedStreams implements AutoCloseable {
     }
 
     /** Returns the sorted names of the streams that this proxy owns. */
-    public CompletableFuture<List<String>> nameChanges() {
+    public CompletableFuture<List<String>> ownedNames() {
         return Async.on(
                 loop,
                 () -> loop.completed(

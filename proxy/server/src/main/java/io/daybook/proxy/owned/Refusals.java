@@ -31,7 +31,7 @@ public final class Refusals {
      * anything, but its stale state could make it reject an append that the current owner would accept.
      */
     static <T> CompletableFuture<T> confirmed(StreamWriter writer, Throwable refusal) {
-        if (!(refusal instanceof StreamException known) || !Redirects.restsOnWhatIsStored(known)) {
+        if (!(refusal instanceof StreamException known) || !Redirects.isRaisedAfterDeduplication(known)) {
             return CompletableFuture.failedFuture(refusal);
         }
         return writer.barrier().handle((tail, lost) -> {

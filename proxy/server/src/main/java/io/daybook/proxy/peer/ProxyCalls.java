@@ -58,11 +58,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 
-/** Calls other proxies over gRPC: forwards requests to them, reads their state, and moves streams. Safe from any thread. */
+/**
+ * The gRPC client for calls to other proxies. It forwards requests to them, reads their state, and moves streams
+ * between them. Thread-safe.
+ */
 public final class ProxyCalls implements OtherProxies, Forwarder {
     private static final Duration STATE_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Longer than a proxy waits for a process that writes to the stream directly. */
+    /** Must exceed the time that the other proxy waits for a direct writer to release the stream. */
     private static final Duration TAKE_TIMEOUT = Duration.ofSeconds(7);
 
     private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(30);
@@ -90,15 +93,15 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
     public CompletableFuture<Void> take(String address, String stream, boolean handed) {
         TakeRequest request =
                 TakeRequest.newBuilder().setStream(stream).setHanded(handed).build();
-        return this.<Proxy>manage(address, TAKE_TIMEOUT, (proxy, response) -> proxy.take(request, response))
+        return this.<Proxy>callProxiesService(address, TAKE_TIMEOUT, (proxy, response) -> proxy.take(request, response))
                 .thenApply(taken -> null);
     }
 
-    /** Makes the proxy at {@code address} the owner of a stream, also if another proxy owns it. */
+    /** Makes the proxy at {@code address} the owner of a stream, even if another proxy owns it. */
     public CompletableFuture<Void> fetch(String address, String stream) {
         TakeRequest request =
                 TakeRequest.newBuilder().setStream(stream).setFetch(true).build();
-        return this.<Proxy>manage(address, FETCH_TIMEOUT, (proxy, response) -> proxy.take(request, response))
+        return this.<Proxy>callProxiesService(address, FETCH_TIMEOUT, (proxy, response) -> proxy.take(request, response))
                 .thenApply(taken -> null);
     }
 
@@ -106,7 +109,7 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
     public CompletableFuture<Void> give(String address, String stream, String to) {
         GiveRequest request =
                 GiveRequest.newBuilder().setStream(stream).setTo(to).build();
-        return this.<Proxy>manage(
+        return this.<Proxy>callProxiesService(
                         address, TAKE_TIMEOUT.multipliedBy(2), (proxy, response) -> proxy.give(request, response))
                 .thenApply(given -> null);
     }
@@ -116,7 +119,7 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
         return list(address, true, STATE_TIMEOUT).thenApply(states -> states.get(0));
     }
 
-    /** Returns the proxies that respond to the one at {@code address}, including itself. */
+    /** Returns the states of the proxy at {@code address} and of all other proxies that it can reach. */
     public CompletableFuture<List<ProxyState>> states(String address) {
         return list(address, false, STATE_TIMEOUT.multipliedBy(2));
     }
@@ -124,7 +127,7 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
     private CompletableFuture<List<ProxyState>> list(String address, boolean alone, Duration timeout) {
         ListProxiesRequest request =
                 ListProxiesRequest.newBuilder().setAlone(alone).build();
-        return this.<ProxyList>manage(address, timeout, (proxy, response) -> proxy.list(request, response))
+        return this.<ProxyList>callProxiesService(address, timeout, (proxy, response) -> proxy.list(request, response))
                 .thenApply(list ->
                         list.getProxiesList().stream().map(Messages::state).toList());
     }
@@ -136,7 +139,7 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
 
     private CompletableFuture<List<String>> owned(String address, String after, List<String> names) {
         OwnedRequest request = OwnedRequest.newBuilder().setAfter(after).build();
-        return this.<OwnedList>manage(address, STATE_TIMEOUT, (proxy, response) -> proxy.owned(request, response))
+        return this.<OwnedList>callProxiesService(address, STATE_TIMEOUT, (proxy, response) -> proxy.owned(request, response))
                 .thenCompose(page -> {
                     names.addAll(page.getStreamsList());
                     return page.getNext().isEmpty()
@@ -145,15 +148,21 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
                 });
     }
 
-    /** Makes a proxy hand over all its streams and accept no more, or with {@code end} accept streams again. */
-    public CompletableFuture<ProxyState> drain(String address, boolean end) {
-        DrainRequest request = DrainRequest.newBuilder().setEnd(end).build();
-        return this.<Proxy>manage(address, ADMIN_TIMEOUT, (proxy, response) -> proxy.drain(request, response))
+    /**
+     * Drains a proxy: it hands over all its streams and accepts no new ones.
+     *
+     * @param resume if true, ends the draining instead, so that the proxy accepts streams again
+     */
+    public CompletableFuture<ProxyState> drain(String address, boolean resume) { DrainRequest request = DrainRequest.newBuilder().setEnd(resume).build();
+        return this.<Proxy>callProxiesService(address, ADMIN_TIMEOUT, (proxy, response) -> proxy.drain(request, response))
                 .thenApply(Messages::state);
     }
 
-    /** Placement skips a proxy whose failure has an unknown outcome, so all unreachable proxies report that. */
-    private <T> CompletableFuture<T> manage(
+    /**
+     * Makes a call to the {@code Proxies} service. Any failure to reach the proxy is reported with an unknown outcome,
+     * because that is how stream placement recognizes a proxy that it must skip.
+     */
+    private <T> CompletableFuture<T> callProxiesService(
             String address, Duration timeout, BiConsumer<ProxiesStub, StreamObserver<T>> call) {
         ProxiesStub proxy;
         try {
@@ -301,7 +310,10 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
         });
     }
 
-    /** A proxy can end a session while requests are still being sent. Its status says why, so nothing is logged. */
+    /**
+     * Suppresses the error that Armeria would log when the other proxy ends a session while requests are still being
+     * sent. The status of the call already gives the reason.
+     */
     private static HttpResponse endQuietly(HttpClient next, ClientRequestContext context, HttpRequest request)
             throws Exception {
         HttpRequest quiet = request.mapError(
@@ -323,8 +335,8 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
 
     private static StreamException decode(String address, Throwable thrown) {
         StreamException failure = Failures.from(thrown);
-        boolean silent = failure instanceof StreamException.Unavailable && failure.outcome() == Outcome.UNKNOWN;
-        return silent ? noResponse(address, Outcome.UNKNOWN, thrown) : failure;
+        boolean unresponsive = failure instanceof StreamException.Unavailable && failure.outcome() == Outcome.UNKNOWN;
+        return unresponsive ? noResponse(address, Outcome.UNKNOWN, thrown) : failure;
     }
 
     private static StreamException unreachable(String address) {

@@ -7,7 +7,7 @@ import io.daybook.proxy.proto.AppendRequest;
 import io.daybook.proxy.proto.AppendResponse;
 import io.daybook.proxy.proto.DataGrpc.DataStub;
 import io.daybook.proxy.wire.Messages;
-import io.daybook.proxy.wire.Turns;
+
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
@@ -18,21 +18,24 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's append session, forwarded to the proxy that owns the stream. The call starts with the first append. Safe
- * from any thread.
+ * Forwards a client's append session to the proxy that owns the stream. The gRPC call starts with the first append.
+ * Thread-safe.
  */
 final class RemoteAppends implements Appends, StreamObserver<AppendResponse> {
     private final String address;
     private final DataStub proxy;
     private final Target target;
     private final int hops;
-    private final Turns turns = new Turns(CommonPools.workerGroup().next()); // guards the fields below
-    private final ArrayDeque<CompletableFuture<AppendResult>> answers = new ArrayDeque<>();
+    // The fields below are accessed only on this loop. Requests must all be sent from one thread, because a message
+    // sent from the connection's own thread can overtake messages from other threads.
+    private final Executor loop = CommonPools.workerGroup().next();
+    private final ArrayDeque<CompletableFuture<AppendResult>> pending = new ArrayDeque<>();
     private @Nullable StreamObserver<AppendRequest> requests;
-    private @Nullable StreamException ended;
+    private @Nullable StreamException terminalFailure;
 
     RemoteAppends(String address, DataStub proxy, Target target, int hops) {
         this.address = address;
@@ -43,10 +46,10 @@ final class RemoteAppends implements Appends, StreamObserver<AppendResponse> {
 
     @Override
     public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
-        CompletableFuture<AppendResult> answer = new CompletableFuture<>();
-        turns.run(() -> {
-            if (ended != null) {
-                answer.completeExceptionally(ended);
+        CompletableFuture<AppendResult> result = new CompletableFuture<>();
+        loop.execute(() -> {
+            if (terminalFailure != null) {
+                result.completeExceptionally(terminalFailure);
                 return;
             }
             AppendRequest.Builder request = Messages.append(records, options);
@@ -57,21 +60,21 @@ final class RemoteAppends implements Appends, StreamObserver<AppendResponse> {
                         .setCaller(target.caller());
                 requests = proxy.appendSession(this);
             }
-            answers.add(answer);
+            pending.add(result);
             requests.onNext(request.build());
         });
-        return answer;
+        return result;
     }
 
     @Override
     public void onNext(AppendResponse response) {
-        turns.run(() -> answers.remove().complete(Messages.result(response)));
+        loop.execute(() -> pending.remove().complete(Messages.result(response)));
     }
 
-    /** Nothing is stored after a failure, so all pending appends have the same outcome. */
+    /** Fails all pending appends with the same outcome, because the owner stores nothing after a failure. */
     @Override
     public void onError(Throwable thrown) {
-        turns.run(() -> end(ProxyCalls.failure(address, thrown)));
+        loop.execute(() -> end(ProxyCalls.failure(address, thrown)));
     }
 
     @Override
@@ -80,21 +83,21 @@ final class RemoteAppends implements Appends, StreamObserver<AppendResponse> {
     }
 
     private void end(StreamException failure) {
-        if (ended == null) {
-            ended = failure;
-            answers.forEach(answer -> answer.completeExceptionally(failure));
-            answers.clear();
+        if (terminalFailure == null) {
+            terminalFailure = failure;
+            pending.forEach(result -> result.completeExceptionally(failure));
+            pending.clear();
         }
     }
 
     @Override
     public void close() {
-        turns.run(() -> {
-            StreamObserver<AppendRequest> last = requests;
-            if (last != null && ended == null) {
-                last.onCompleted();
-            } else if (last == null) {
-                end(new StreamException.Closed(Outcome.NOT_APPLIED, "this session was closed; begin another one"));
+        loop.execute(() -> {
+            StreamObserver<AppendRequest> call = requests;
+            if (call != null && terminalFailure == null) {
+                call.onCompleted();
+            } else if (call == null) {
+                end(new StreamException.Closed(Outcome.NOT_APPLIED, "the append session was closed; open a new one"));
             }
         });
     }

@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of a proxy's admin port: section {@code proxy.admin}.
+ * The settings of a proxy's admin port, from the section {@code proxy.admin}.
  *
  * @param bind the address to listen on; port 0 selects a free port
  * @param folder the directory of the file {@code admin-token}, which is created if needed; null for a read-only port
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record AdminSettings(HostPort bind, @Nullable Path folder, List<String> names) {
     private static final String LOOPBACK = "127.0.0.1";
 
-    /** Listens on a free loopback port, read-only. */
+    /** The default settings: a free loopback port, read-only. */
     public static final AdminSettings DEFAULT = new AdminSettings(new HostPort(LOOPBACK, 0), null);
 
     public AdminSettings {
@@ -29,7 +29,7 @@ public record AdminSettings(HostPort bind, @Nullable Path folder, List<String> n
         this(bind, folder, List.of());
     }
 
-    /** Reads the section; problems are recorded there. */
+    /** Parses the settings. Invalid values are reported to {@code section} instead of being thrown. */
     static AdminSettings from(ConfigSection section) {
         int port = section.integer("port", DEFAULT.bind.port(), 0, 65_535);
         String host = section.text("bind", LOOPBACK);
@@ -38,8 +38,8 @@ public record AdminSettings(HostPort bind, @Nullable Path folder, List<String> n
         List<String> names = section.texts("names");
         try {
             return new AdminSettings(bind, folder.isEmpty() ? null : Path.of(folder), names);
-        } catch (InvalidPathException noPath) {
-            section.problem("folder", "'%s' is no name of a folder".formatted(folder));
+        } catch (InvalidPathException invalid) {
+            section.problem("folder", "'%s' is not a valid directory name".formatted(folder));
             return new AdminSettings(bind, null, names);
         }
     }

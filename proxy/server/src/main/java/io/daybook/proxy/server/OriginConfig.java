@@ -11,10 +11,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Under which host names a proxy responds, and which web pages may use it. In both lists {@code *} allows any.
+ * The host names that a proxy accepts, and the web origins that may use it. In both lists, {@code *} allows any value.
  *
- * @param hosts accepted values of the Host header, without port, besides the proxy's own names; if there are none, a
- *     proxy that is not bound to a loopback address accepts any
+ * @param hosts the accepted values of the Host header, without port, in addition to the proxy's own names. If the list
+ *     is empty, a proxy that is not bound to a loopback address accepts any host.
  * @param corsOrigins the origins of other sites whose pages may send requests, such as {@code https://app.example}
  */
 public record OriginConfig(List<String> hosts, List<String> corsOrigins) {
@@ -32,7 +32,10 @@ public record OriginConfig(List<String> hosts, List<String> corsOrigins) {
         corsOrigins = corsOrigins.stream().map(OriginConfig::origin).toList();
     }
 
-    /** Reads {@code allowed-hosts} and {@code cors.origins} of section {@code proxy}; problems are recorded there. */
+    /**
+     * Parses {@code proxy.allowed-hosts} and {@code proxy.cors.origins}. Invalid values are reported to {@code section}
+     * instead of being thrown.
+     */
     static OriginConfig from(ConfigSection section) {
         return new OriginConfig(
                 read(section, "allowed-hosts", OriginConfig::host),

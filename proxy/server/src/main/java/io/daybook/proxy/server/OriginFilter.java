@@ -63,7 +63,10 @@ final class OriginFilter implements DecoratingHttpServiceFunction {
         return origins.isEmpty() ? response : response.mapHeaders(headers -> complete(context, headers, cors));
     }
 
-    /** Sets the headers on the context, so that they also reach responses from the server's error handler. */
+    /**
+     * Adds CORS headers if {@code origin} is allowed, and returns whether it is. The headers are set on the context, so
+     * that they also apply to responses from the server's error handler.
+     */
     private boolean addCorsHeaders(ServiceRequestContext context, String origin) {
         if (origins.contains(origin)) {
             context.setAdditionalResponseHeader(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, origin);

@@ -21,40 +21,39 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The admin port of a proxy: health checks, metrics, the console, and the HTTP API that the console's stream pages use.
- * Changes need the admin token. If the proxy authenticates its callers, reading streams needs it too.
+ * Changes require the admin token. If the proxy authenticates its callers, reading streams requires the token too.
  */
 final class ProxyAdmin implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ProxyAdmin.class);
 
     private final String host;
     private final @Nullable ClusterApi cluster;
-    private final boolean guarded;
+    private final boolean authenticationEnabled;
     private final AdminServer server;
     private final @Nullable AdminToken token;
     private volatile @Nullable HttpApi streams;
 
     private ProxyAdmin(
-            AdminSettings settings, String host, Metrics meters, @Nullable ClusterApi cluster, boolean guarded) {
-        this.host = host;
+            AdminSettings settings, String host, Metrics metrics, @Nullable ClusterApi cluster, boolean authenticationEnabled) { this.host = host;
         this.cluster = cluster;
-        this.guarded = guarded;
+        this.authenticationEnabled = authenticationEnabled;
         this.token = token(settings.folder());
-        AdminServer.Builder parts = AdminServer.builder()
+        AdminServer.Builder builder = AdminServer.builder()
                 .bind(settings.bind())
                 .name(host)
                 .check("streams", () -> streams == null ? "the proxy is starting" : null)
-                .metrics(meters)
-                .serviceUnder("/v1/", this::answer);
-        settings.names().forEach(parts::name);
+                .metrics(metrics)
+                .serviceUnder("/v1/", this::serveStreamApi);
+        settings.names().forEach(builder::name);
         if (cluster != null) {
-            parts.serviceUnder("/api/v2/", cluster);
+            builder.serviceUnder("/api/v2/", cluster);
         }
-        this.server = parts.open();
+        this.server = builder.open();
         if (token != null) {
             server.allowChanges(token);
         } else {
             server.refuseChanges(
-                    "nothing can be changed here, since this proxy has no admin token: name a folder for it in proxy.admin.folder");
+                    "the admin port is read-only because this proxy has no admin token; set proxy.admin.folder to a directory for the token");
         }
     }
 
@@ -63,23 +62,23 @@ final class ProxyAdmin implements AutoCloseable {
      *
      * @param host the advertised host of the proxy
      * @param cluster serves the console's pages about bookies and ledgers, or null; closed with this server
-     * @param guarded whether the proxy authenticates its callers
+     * @param authenticationEnabled whether the proxy authenticates its callers
      */
     static ProxyAdmin open(
-            AdminSettings settings, String host, Metrics meters, @Nullable ClusterApi cluster, boolean guarded) {
-        return new ProxyAdmin(settings, host, meters, cluster, guarded);
+            AdminSettings settings, String host, Metrics metrics, @Nullable ClusterApi cluster, boolean authenticationEnabled) {
+        return new ProxyAdmin(settings, host, metrics, cluster, authenticationEnabled);
     }
 
-    private static @Nullable AdminToken token(@Nullable Path folder) {
+    private static @Nullable AdminToken token(@Nullable Path directory) {
         try {
-            return folder == null ? null : AdminToken.in(folder, new SecureEntropy());
+            return directory == null ? null : AdminToken.in(directory, new SecureEntropy());
         } catch (IOException e) {
             LOG.warn("the admin server is read-only, because it has no token: {}", e.getMessage());
             return null;
         }
     }
 
-    /** Returns the address under which others reach this port. */
+    /** Returns the advertised address of the admin port. */
     HostPort address() {
         HostPort bound = server.address();
         return ProxyConfig.ANY_HOST.contains(bound.host()) ? new HostPort(host, bound.port()) : bound;
@@ -90,19 +89,19 @@ final class ProxyAdmin implements AutoCloseable {
         streams = api;
     }
 
-    private HttpResponse answer(ServiceRequestContext context, HttpRequest request) {
-        HttpApi known = streams;
-        if (known == null) {
+    private HttpResponse serveStreamApi(ServiceRequestContext context, HttpRequest request) {
+        HttpApi readyApi = streams;
+        if (readyApi == null) {
             return Problems.of(
                     HttpStatus.SERVICE_UNAVAILABLE, "UNAVAILABLE", "the proxy is starting; retry in a moment");
         }
         boolean authenticated = token != null && token.isIn(request.headers().get(HttpHeaderNames.AUTHORIZATION, ""));
-        return guarded && !authenticated
+        return authenticationEnabled && !authenticated
                 ? Problems.of(
                         HttpStatus.UNAUTHORIZED,
                         "UNAUTHENTICATED",
                         "this proxy requires authentication: send its admin token as 'Authorization: Bearer TOKEN'")
-                : known.serve(context, request);
+                : readyApi.serve(context, request);
     }
 
     @Override

@@ -14,16 +14,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The settings of a proxy: section {@code proxy}.
+ * The settings of a proxy, from the section {@code proxy}.
  *
  * @param bind the address to listen on; port 0 selects a free port
  * @param advertised the host under which other processes reach the proxy
  * @param limits the idle timeout and the rate limits of streams
- * @param access which tokens the proxy accepts
- * @param tls the encryption of connections
- * @param admin the admin server
+ * @param access the settings for token authentication
+ * @param tls the TLS settings
+ * @param admin the settings of the admin port
  * @param origins the accepted host names and CORS origins
- * @param memory the limit for requests, responses and readers in memory; lowered to what the JVM can afford
+ * @param memory the memory limit for requests, responses and readers; capped according to the JVM's limits
  */
 public record ProxyConfig(
         HostPort bind,
@@ -86,7 +86,7 @@ public record ProxyConfig(
         return limits.idleRelease();
     }
 
-    /** Reads section {@code proxy}; problems are recorded there. */
+    /** Parses the section {@code proxy}. Invalid values are reported to {@code section} instead of being thrown. */
     public static ProxyConfig from(ConfigSection section) {
         String bind = section.text("bind", "127.0.0.1");
         boolean plaintext = section.bool("unsafe-plaintext", false);
@@ -94,7 +94,7 @@ public record ProxyConfig(
         if (!plaintext && !tls.on() && !new HostPort(bind, PORT).isLoopback()) {
             section.problem(
                     "bind",
-                    "is %s, where others could listen in; set proxy.tls.certificate (docs/proxy-access.md), or allow it with unsafe-plaintext"
+                    "is %s, which would expose plaintext traffic to the network; set proxy.tls.certificate (docs/proxy-access.md), or allow it with unsafe-plaintext"
                             .formatted(bind));
         }
         AdminSettings admin = AdminSettings.from(section.section("admin"));
@@ -106,7 +106,7 @@ public record ProxyConfig(
         }
         String advertised = section.text("advertised", bind.isEmpty() ? "127.0.0.1" : bind);
         if (ANY_HOST.contains(advertised)) {
-            advertised = thisMachine(advertised);
+            advertised = localHostName(advertised);
         } else if (!HostPort.isInUrl(new HostPort(advertised, PORT).toString())) {
             LOG.warn(
                     "proxy.advertised is '{}', which is not a host: other proxies cannot reach this one; set it to a name or an address without a port",
@@ -136,14 +136,14 @@ public record ProxyConfig(
                 MEMORY_MAX);
     }
 
-    /** Returns the host name of this machine, or {@code otherwise} if it has none. */
-    private static String thisMachine(String otherwise) {
+    /** Returns the host name of this machine, or {@code fallback} if it cannot be resolved. */
+    private static String localHostName(String fallback) {
         try {
             return InetAddress.getLocalHost().getHostName();
-        } catch (UnknownHostException nameless) {
+        } catch (UnknownHostException unresolved) {
             LOG.warn(
-                    "this machine has no name: set proxy.advertised, or other proxies cannot reach this one", nameless);
-            return otherwise;
+                    "cannot resolve this machine's host name: set proxy.advertised, or other proxies cannot reach this one", unresolved);
+            return fallback;
         }
     }
 

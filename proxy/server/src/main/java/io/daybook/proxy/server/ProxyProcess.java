@@ -29,13 +29,13 @@ import java.util.List;
  * <p>Thread-safe. {@link #start} and {@link #close} block, so do not call them on a loop.
  */
 public final class ProxyProcess implements AutoCloseable {
-    /** Less than a direct client's, because a proxy has many readers. */
+    /** The read-ahead of each reader. It is smaller than in a direct client, because a proxy has many readers. */
     private static final DataSize READ_AHEAD = DataSize.mebibytes(1);
 
     /**
-     * What a proxy serves, and how.
+     * The configuration of a proxy process.
      *
-     * @param metadata the cluster
+     * @param metadata the metadata URI of the cluster
      * @param client the settings of the proxy's ledger client
      * @param namespace the namespace and the settings of its writers; the proxy sets the addresses and the read-ahead
      * @param proxy the settings of the proxy itself
@@ -77,7 +77,7 @@ public final class ProxyProcess implements AutoCloseable {
         }
     }
 
-    /** Opens the parts in order. Each pushes what closes it, so that they are closed in reverse. */
+    /** Starts the components in order, and pushes a close action for each, so that they are closed in reverse order. */
     private static ProxyProcess start(Config config, Deque<Runnable> closers) {
         Cluster cluster = Cluster.open(config.metadata(), config.client()).join();
         closers.push(cluster::close);
@@ -104,12 +104,13 @@ public final class ProxyProcess implements AutoCloseable {
         try {
             server.serve(namespace, loop, access).join();
         } catch (RuntimeException failure) {
-            // The server closes the namespace only once it serves it.
+            // The server takes ownership of the namespace only if serve() succeeds.
             closers.push(namespace::close);
             throw failure;
         }
 
-        // Closed first, so that another proxy's janitor takes over while this proxy hands over its streams.
+        // The janitor is started last and therefore closed first, so that another proxy's janitor takes over while this
+        // proxy hands over its streams.
         Janitor janitor = Namespaces.lookAfter(published, cluster, ledgers).join();
         closers.push(janitor::close);
         janitor.start();

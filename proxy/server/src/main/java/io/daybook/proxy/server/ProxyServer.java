@@ -45,11 +45,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The port on which a proxy serves HTTP and gRPC, and its admin port. It binds before the namespace is opened, because
- * the namespace publishes its address; until {@link #serve} it responds with 503. {@link ProxyProcess} runs these
- * steps.
+ * The server for a proxy's client port (HTTP and gRPC) and its admin port. The ports are bound before the namespace is
+ * opened, because the namespace publishes their addresses. Until {@link #serve} is called, requests get status 503.
+ * {@link ProxyProcess} performs these steps in order.
  *
- * <p>Thread-safe. {@link #listen} and {@link #close} block.
+ * <p>Thread safety: thread-safe. {@link #listen} and {@link #close} block.
  */
 public final class ProxyServer implements AutoCloseable {
     private static final Duration HEADER_TIMEOUT = Duration.ofSeconds(10);
@@ -57,10 +57,10 @@ public final class ProxyServer implements AutoCloseable {
     private static final Duration PING_INTERVAL = Duration.ofSeconds(10);
     private static final Duration UPLOAD_RESET_DELAY = Duration.ofSeconds(1);
 
-    /** How long a shutdown hands streams to other proxies. The remaining ones are released. */
+    /** How long a shutdown may spend handing streams over to other proxies. Any remaining streams are then released. */
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(20);
 
-    /** How long a shutdown waits for requests in flight, at least and at most. */
+    /** The minimum and maximum time that a shutdown waits for requests in flight. */
     private static final Duration SHUTDOWN_QUIET_PERIOD = Duration.ofMillis(50);
 
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
@@ -104,7 +104,8 @@ public final class ProxyServer implements AutoCloseable {
                 .gracefulShutdownTimeout(SHUTDOWN_QUIET_PERIOD, SHUTDOWN_TIMEOUT)
                 .disableServerHeader()
                 .errorHandler(Problems.HANDLER)
-                // The handler logs what is a bug. Armeria would also warn of oversized requests and the like.
+                // The error handler already logs bugs. Armeria's own report would also warn about client errors such as
+                // oversized requests.
                 .unloggedExceptionsReportInterval(Duration.ZERO)
                 .serviceUnder(
                         "/",
@@ -116,11 +117,11 @@ public final class ProxyServer implements AutoCloseable {
                 .decorator(new OriginFilter(config))
                 .decorator(this::measure);
         HeaderTimeout.install(builder, HEADER_TIMEOUT);
-        InetSocketAddress where = new InetSocketAddress(bind.host(), bind.port());
+        InetSocketAddress bindAddress = new InetSocketAddress(bind.host(), bind.port());
         if (tls == null) {
-            builder.http(where);
+            builder.http(bindAddress);
         } else {
-            builder.https(where);
+            builder.https(bindAddress);
             tls.protect(builder, config.tls().clients());
         }
         this.server = builder.build();
@@ -161,7 +162,7 @@ public final class ProxyServer implements AutoCloseable {
     /**
      * Opens the admin port, and returns its address.
      *
-     * @param metrics those of the ledger client, which the namespace will share
+     * @param metrics the metrics of the ledger client, which the namespace will share
      * @param cluster serves the console's pages about bookies and ledgers; this server closes it
      */
     HostPort openAdmin(Metrics metrics, ClusterApi cluster) {
@@ -177,10 +178,12 @@ public final class ProxyServer implements AutoCloseable {
     }
 
     /**
-     * Starts to serve requests.
+     * Starts serving requests.
      *
-     * @param streams a namespace that was opened under {@link #url}; once it is served, this server closes it
-     * @return completes when requests are served; fails with Unavailable if the access rules cannot be read
+     * @param streams a namespace that was opened with the address {@link #url}; on success, this server takes ownership
+     *     of it
+     * @return a future that completes when requests are served, or fails with Unavailable if the access rules cannot be
+     *     read
      */
     CompletableFuture<Void> serve(Namespace streams, Loop loop, AccessStore access) {
         return authenticator.start(access).thenRun(() -> begin(streams, loop));
@@ -188,11 +191,11 @@ public final class ProxyServer implements AutoCloseable {
 
     private void begin(Namespace streams, Loop loop) {
         OwnedStreams owned = new OwnedStreams(streams, config.limits(), url(), proxies, loop);
-        Serving now = new Serving(streams, owned, new SharedTails(streams, loop, memory), loop);
+        Serving current = new Serving(streams, owned, new SharedTails(streams, loop, memory), loop);
         memory.register(streams.metrics());
         requests = new RequestMetrics(streams.metrics(), grpc.methodNames());
-        serving = now;
-        StreamService service = new StreamService(now, proxies);
+        serving = current;
+        StreamService service = new StreamService(current, proxies);
         grpc.serve(service);
         api = new HttpApi(service, authenticator);
         ProxyAdmin adminServer = admin;
@@ -203,8 +206,8 @@ public final class ProxyServer implements AutoCloseable {
 
     /** Returns the metrics of the proxy and of its writers and readers. They are empty until it serves. */
     public Metrics metrics() {
-        Serving now = serving;
-        return now == null ? new Metrics() : now.namespace().metrics();
+        Serving current = serving;
+        return current == null ? new Metrics() : current.namespace().metrics();
     }
 
     private static StreamException notReady() {
@@ -215,7 +218,7 @@ public final class ProxyServer implements AutoCloseable {
             throws Exception {
         RequestMetrics metrics = requests;
         if (metrics != null) {
-            metrics.begins(context, request);
+            metrics.onRequest(context, request);
         }
         return next.serve(context, request);
     }
@@ -223,23 +226,23 @@ public final class ProxyServer implements AutoCloseable {
     private HttpResponse serveHttp(ServiceRequestContext context, HttpRequest request) {
         // An HTTP/2 client that is still uploading must see an early error before its stream is reset.
         context.setRequestAutoAbortDelay(UPLOAD_RESET_DELAY);
-        HttpApi known = api;
-        return known == null ? Problems.of(notReady()) : known.serve(context, request);
+        HttpApi readyApi = api;
+        return readyApi == null ? Problems.of(notReady()) : readyApi.serve(context, request);
     }
 
     /** Hands the streams to other proxies, ends the open requests, and closes the ports and the namespace. */
     @Override
     public void close() {
         grpc.reportUnhealthy();
-        Serving last = serving;
-        if (last != null) {
-            last.owned()
+        Serving active = serving;
+        if (active != null) {
+            active.owned()
                     .transfers()
                     .drain()
                     .completeOnTimeout(null, DRAIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
-            last.owned().close();
-            last.tails().close();
+            active.owned().close();
+            active.tails().close();
         }
         grpc.shutDown();
         authenticator.close();
@@ -248,8 +251,8 @@ public final class ProxyServer implements AutoCloseable {
             adminServer.close();
         }
         server.stop().join();
-        if (last != null) {
-            last.namespace().close();
+        if (active != null) {
+            active.namespace().close();
         }
         links.close();
     }

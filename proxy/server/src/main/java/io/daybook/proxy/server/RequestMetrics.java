@@ -19,27 +19,32 @@ import org.jspecify.annotations.Nullable;
 /** Counts a proxy's requests by kind and status. Each event loop has its own metrics. */
 final class RequestMetrics {
     private final Metrics metrics;
-    private final Set<String> calls;
-    private final MetricsByLoop<Meters> meters;
+    private final Set<String> grpcMethods;
+    private final MetricsByLoop<LoopMetrics> byLoop;
 
-    /** @param calls full names of the calls that are served, such as {@code daybook.Data/Append} */
-    RequestMetrics(Metrics metrics, Set<String> calls) {
+    /**
+     * @param grpcMethods the full names of the gRPC methods that are served, such as {@code daybook.v1.Data/Append}
+     */
+    RequestMetrics(Metrics metrics, Set<String> grpcMethods) {
         this.metrics = metrics;
-        this.calls = calls;
-        this.meters = new MetricsByLoop<>(Meters::new);
+        this.grpcMethods = grpcMethods;
+        this.byLoop = new MetricsByLoop<>(LoopMetrics::new);
     }
 
-    /** A request has come; its session, if it begins one, counts until it ends. On the thread of its connection. */
-    void begins(ServiceRequestContext context, HttpRequest request) {
+    /**
+     * Counts a request or session as open, and records its duration when it ends. Must be called on the event loop of
+     * its connection.
+     */
+    void onRequest(ServiceRequestContext context, HttpRequest request) {
         EventLoop loop = context.eventLoop().withoutContext();
-        Meters its = meters.of(loop);
+        LoopMetrics loopMetrics = byLoop.of(loop);
         String kind = kind(context, request);
-        Gauge open = its.open(kind);
+        Gauge open = loopMetrics.open(kind);
         open.add(1);
         context.log().whenComplete().thenAccept(log -> {
             Runnable count = () -> {
                 open.add(-1);
-                its.ended(kind, status(log)).record(log.totalDurationNanos());
+                loopMetrics.durations(kind, status(log)).record(log.totalDurationNanos());
             };
             if (loop.inEventLoop()) {
                 count.run();
@@ -51,7 +56,7 @@ final class RequestMetrics {
 
     private String kind(ServiceRequestContext context, HttpRequest request) {
         String path = context.path();
-        if (calls.contains(path.substring(1))) {
+        if (grpcMethods.contains(path.substring(1))) {
             String service = String.valueOf(MethodDescriptor.extractFullServiceName(path.substring(1)));
             return service.substring(service.lastIndexOf('.') + 1) + path.substring(path.lastIndexOf('/'));
         }
@@ -67,21 +72,23 @@ final class RequestMetrics {
 
     private static @Nullable String grpcStatus(RequestLog log) {
         String code = log.responseTrailers().get("grpc-status");
-        return code == null ? log.responseHeaders().get("grpc-status") : code; // there if nothing else was answered
+        // A response without any message has its status in the headers instead of the trailers.
+        return code == null ? log.responseHeaders().get("grpc-status") : code;
     }
 
-    private final class Meters {
+    private final class LoopMetrics {
         private final Map<String, Gauge> open = new HashMap<>();
-        private final Map<String, Timer> ended = new HashMap<>(); // by kind and status
+        // The timers for request durations, by kind and status.
+        private final Map<String, Timer> durations = new HashMap<>();
 
         Gauge open(String kind) {
-            return open.computeIfAbsent(kind, first -> metrics.gauge("daybook.proxy.requests.open", "kind", kind));
+            return open.computeIfAbsent(kind, key -> metrics.gauge("daybook.proxy.requests.open", "kind", kind));
         }
 
-        Timer ended(String kind, String status) {
-            return ended.computeIfAbsent(
+        Timer durations(String kind, String status) {
+            return durations.computeIfAbsent(
                     kind + ' ' + status,
-                    first -> metrics.timer("daybook.proxy.request.seconds", "kind", kind, "status", status));
+                    key -> metrics.timer("daybook.proxy.request.seconds", "kind", kind, "status", status));
         }
     }
 }

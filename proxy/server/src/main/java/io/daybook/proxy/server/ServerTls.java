@@ -7,26 +7,27 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The TLS settings of a proxy: section {@code proxy.tls}.
+ * The TLS settings of a proxy, from the section {@code proxy.tls}.
  *
- * @param files its certificate and key, and the authorities of other proxies and of clients; null for plaintext
+ * @param files the proxy's certificate and key, and the CA certificates for other proxies and clients; null for
+ *     plaintext
  * @param clients whether clients authenticate with certificates
  */
 public record ServerTls(@Nullable TlsConfig files, ClientAuth clients) {
 
-    /** Uses plaintext. */
+    /** The settings for plaintext connections. */
     public static final ServerTls OFF = new ServerTls(null, ClientAuth.NONE);
 
-    /** Reads the section; problems are recorded there. */
+    /** Parses the settings. Invalid values are reported to {@code section} instead of being thrown. */
     static ServerTls from(ConfigSection section) {
         TlsConfig files = TlsConfig.from(section);
-        String word = section.text("clients", "none");
-        ClientAuth clients = switch (word.toLowerCase(Locale.ROOT)) {
+        String mode = section.text("clients", "none");
+        ClientAuth clients = switch (mode.toLowerCase(Locale.ROOT)) {
             case "none" -> ClientAuth.NONE;
             case "optional" -> ClientAuth.OPTIONAL;
             case "required" -> ClientAuth.REQUIRE;
             default -> {
-                section.problem("clients", "must be none, optional or required, not '%s'".formatted(word));
+                section.problem("clients", "must be none, optional or required, not '%s'".formatted(mode));
                 yield ClientAuth.NONE;
             }
         };

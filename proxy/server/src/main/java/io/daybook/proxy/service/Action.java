@@ -4,15 +4,20 @@ import io.daybook.namespace.access.Permission;
 import io.daybook.proxy.access.RequiredPermission;
 import java.util.List;
 
-/** What a caller can ask of a proxy, and the permissions that each action requires. */
+/** The operations that a caller can request from a proxy, and the permissions that each requires. */
 public enum Action {
-    /** Requires its permission for all streams with the listed prefix. */
+    /** Lists streams. The permission is required for all streams with the requested prefix. */
     LIST(Scope.PREFIX, Permission.DESCRIBE),
-    /** Reveals no names, so any authenticated caller may watch. */
+    /**
+     * Watches for changes of stream names. The notifications contain no names, so any authenticated caller may watch.
+     */
     WATCH(Scope.NAMESPACE),
     CREATE(Scope.STREAM, Permission.CREATE),
     DESCRIBE(Scope.STREAM, Permission.DESCRIBE),
-    /** A shorter retention deletes records, so this includes the permission to truncate. */
+    /**
+     * Changes a stream's settings. This also requires the permission to truncate, because a shorter retention deletes
+     * records.
+     */
     CONFIGURE(Scope.STREAM, Permission.CREATE, Permission.TRUNCATE),
     GET_DEFAULTS(Scope.NAMESPACE),
     SET_DEFAULTS(Scope.NAMESPACE, Permission.CREATE),

@@ -6,7 +6,7 @@ import io.daybook.stream.StreamId;
 /**
  * The result of an append.
  *
- * @param stream the stream that has the records
- * @param result their offsets
+ * @param stream the id of the stream in which the records were stored
+ * @param result the offsets and timestamp of the records
  */
 public record Appended(StreamId stream, AppendResult result) {}

@@ -29,7 +29,7 @@ public final class Caller implements AutoCloseable {
     /**
      * Returns a caller that may do everything, for a port without authentication.
      *
-     * @param address the client's IP address, which names its quota
+     * @param address the client's IP address, which is used as its quota name
      */
     public static Caller unrestricted(String address) {
         return new Caller(null, address, 0);

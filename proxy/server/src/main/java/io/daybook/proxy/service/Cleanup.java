@@ -3,7 +3,7 @@ package io.daybook.proxy.service;
 import io.daybook.stream.StreamReader;
 import java.util.concurrent.CompletableFuture;
 
-/** Releases the resources of one operation if it fails or is cancelled. Safe from any thread. */
+/** Releases the resources of one operation if it fails or is cancelled. Thread-safe. */
 final class Cleanup {
     private final CompletableFuture<?> operation;
 

@@ -20,19 +20,25 @@ import java.util.concurrent.TimeoutException;
 
 /** The operations on cursors. See {@link StreamService} for what all operations have in common. */
 public final class CursorOperations {
-    /** Short, so that a proxy that crashes during a single commit does not keep consumers waiting. */
+    /**
+     * The lease for a one-off {@link #commit}. It is short, so that consumers do not wait long if the proxy crashes
+     * during the commit.
+     */
     private static final Duration COMMIT_LEASE = Duration.ofSeconds(1);
 
-    /** How long a single commit waits for records that were just appended through another proxy. */
+    /** How long a one-off commit waits for records that were just appended through another proxy. */
     private static final Duration COMMIT_TAIL_WAIT = Duration.ofSeconds(1);
 
-    /** How long a single commit waits for a live holder, which may be a single commit through another proxy. */
+    /**
+     * How long a one-off commit waits while the cursor has a live holder, which may be another one-off commit on a
+     * different proxy.
+     */
     private static final Duration LIVE_HOLDER_WAIT = Duration.ofSeconds(2);
 
     /** A holder that has not renewed its lease for this long has probably crashed. */
     private static final Duration STALE_AFTER = CursorOptions.DEFAULT.lease();
 
-    /** Long enough to see the default lease expire. */
+    /** How long a one-off commit waits for a crashed holder. This is long enough for the default lease to expire. */
     private static final Duration STALE_HOLDER_WAIT = STALE_AFTER.plusSeconds(10);
 
     private final StreamRequests requests;
@@ -131,7 +137,7 @@ public final class CursorOperations {
     /**
      * Deletes a cursor, and returns whether it existed.
      *
-     * @param nameVersion see {@link StreamOperations}
+     * @param nameVersion makes the request safe to retry; see {@link StreamOperations}
      */
     public CompletableFuture<Boolean> delete(Caller caller, StreamRef stream, String cursor, OptionalLong nameVersion) {
         return dispatcher.run(
@@ -155,7 +161,10 @@ public final class CursorOperations {
         return acquired;
     }
 
-    /** A cursor beyond the tail could not be read from, and would skip the records that are appended next. */
+    /**
+     * Fails unless the stream has reached {@code offset}. A consumer could not read from a cursor beyond the tail, and
+     * would skip the records that are appended next.
+     */
     private CompletableFuture<Void> requireReached(LogStream stream, long offset, Cleanup cleanup) {
         return stream.tail().thenCompose(tail -> {
             if (offset <= tail) {
@@ -177,7 +186,10 @@ public final class CursorOperations {
         });
     }
 
-    /** The clock only chooses how long to wait. The cursor's lease decides whether its holder is gone. */
+    /**
+     * Acquires a cursor with a short lease. The wall clock is used only to choose the timeout; the cursor's lease alone
+     * decides whether the previous holder is gone.
+     */
     private CompletableFuture<StreamCursor> acquireBriefly(
             LogStream stream, String cursor, boolean takeOver, Cleanup cleanup) {
         return find(stream, cursor).thenCompose(existing -> {
@@ -203,7 +215,8 @@ public final class CursorOperations {
 
     private static CompletableFuture<Void> moveAndRelease(StreamCursor cursor, long offset, boolean reset) {
         CompletableFuture<Void> moved = reset ? cursor.reset(offset) : cursor.commit(offset);
-        // The move decides the outcome: a cursor that could not be released is free when its short lease expires.
+        // Only the result of the move is reported. If the release fails, the cursor becomes free when its short lease
+        // expires.
         return cursor.release().handle((released, failure) -> moved).thenCompose(outcome -> outcome);
     }
 

@@ -8,7 +8,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 
-/** Runs operations: authorizes them first, connects their cancellation, and normalizes their failures. */
+/**
+ * Runs the operations of the service. It authorizes each operation, propagates cancellation to its {@link Cleanup}, and
+ * normalizes its failures.
+ */
 final class Dispatcher {
     private final Namespace namespace;
 
@@ -41,7 +44,10 @@ final class Dispatcher {
         return result;
     }
 
-    /** Unwraps a failure. A loop that has ended is not a bug, but a proxy that is shutting down. */
+    /**
+     * Unwraps a failure. A task that was rejected by a closed loop is reported as Unavailable, because it means that
+     * the proxy is shutting down.
+     */
     static Throwable normalize(Throwable thrown) {
         Throwable failure = Futures.cause(thrown);
         return failure instanceof RejectedExecutionException
@@ -63,7 +69,7 @@ final class Dispatcher {
             StreamException missing = (StreamException) failure;
             return namespace.find(stream.id().get()).handle((found, lookupFailure) -> {
                 if (found != null) {
-                    // Under the same name, something else is missing, such as a cursor.
+                    // If the stream still has the same name, then something else is missing, such as a cursor.
                     throw found.name().equals(stream.name()) ? missing : Renamed.failure(missing, found.name());
                 }
                 if (missing.outcome() == Outcome.NOT_APPLIED

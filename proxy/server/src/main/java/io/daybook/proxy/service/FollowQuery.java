@@ -7,11 +7,11 @@ import java.util.OptionalLong;
 /**
  * A request to follow a stream.
  *
- * @param from where to start
+ * @param from the start position
  * @param options which missing records to skip, and whether to return stored batches
- * @param limit the most records in each page; lowered to {@link ServiceLimits#RECORDS_MAX}
+ * @param limit the maximum number of records per page; capped at {@link ServiceLimits#RECORDS_MAX}
  * @param until if present, the reader ends before this offset
- * @param toTail whether the reader ends where the stream ends when it is opened
+ * @param toTail whether the reader ends at the tail that the stream has when the reader is opened
  */
 public record FollowQuery(StartPosition from, ReaderOptions options, long limit, OptionalLong until, boolean toTail) {
 

@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Sends a request to the proxy that owns its stream.
  *
- * <p>A call fails with the owner's failure, or with Unavailable if the owner does not respond. The outcome is then
- * NOT_APPLIED only if the request was certainly not sent. Implementations are safe from any thread.
+ * <p>A call fails with the owner's failure, or with Unavailable if the owner does not respond. In that case the outcome
+ * is NOT_APPLIED only if the request was certainly not sent. Implementations are thread-safe.
  */
 public interface Forwarder {
 

@@ -10,7 +10,7 @@ import java.util.concurrent.RejectedExecutionException;
 /**
  * Follows a stream page by page. Readers near the tail of the same stream share their reads.
  *
- * <p>Thread safety: safe from any thread, with one {@link #next} outstanding at a time.
+ * <p>Thread safety: may be called from any thread, but only one {@link #next} call may be in flight.
  */
 public final class LiveReader implements AutoCloseable {
     private final LogStream stream;
@@ -26,7 +26,7 @@ public final class LiveReader implements AutoCloseable {
         this.until = until;
     }
 
-    /** Returns a page without records that says where this reader is. */
+    /** Returns an empty page that carries the current position of this reader. */
     public Page position() {
         return page(Records.NONE);
     }
@@ -63,7 +63,7 @@ public final class LiveReader implements AutoCloseable {
         return new Page(reader.stream(), records, reader.offset(), SharedTails.tail(reader));
     }
 
-    /** Releases the reader's buffers. Closing twice is harmless. */
+    /** Releases the reader's buffers. Idempotent. */
     @Override
     public void close() {
         reader.close();

@@ -12,7 +12,7 @@ import io.daybook.stream.StreamId;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Serves a request at this proxy, or forwards it to the proxy that owns the stream. Safe from any thread. */
+/** Serves a request on this proxy, or forwards it to the proxy that owns the stream. Thread-safe. */
 final class OwnerRouter {
     private final OwnedStreams owned;
 
@@ -21,11 +21,11 @@ final class OwnerRouter {
     }
 
     /**
-     * Resolves the name once, so that all attempts address the same stream, and tries the request here. If another
-     * proxy owns the stream, the request is forwarded. If that proxy is unreachable or has given up the stream, the
-     * request is served here once the stream is free.
+     * Routes a request. The stream's name is resolved once, so that all attempts address the same stream. The request
+     * is first tried locally, and forwarded if another proxy owns the stream. If that proxy is unreachable or has
+     * released the stream, the request is served locally once the stream is free.
      *
-     * @param bytes how much memory the request holds while it waits
+     * @param bytes the memory that the request holds while it waits
      */
     <T> CompletableFuture<T> route(
             Caller caller,
@@ -36,7 +36,7 @@ final class OwnerRouter {
         Target named = new Target(stream.name(), stream.idOrZero(), "").withCaller(caller.quotaName());
         return owned.identify(named, bytes)
                 .thenCompose(target -> local.apply(target).exceptionallyCompose(failure -> {
-                    String owner = Redirects.proxyBehind(failure);
+                    String owner = Redirects.redirectTarget(failure);
                     if (owner.isEmpty() || caller.hops() >= ServiceLimits.HOPS_MAX) {
                         return CompletableFuture.failedFuture(failure);
                     }
@@ -55,9 +55,12 @@ final class OwnerRouter {
                 && unavailable.outcome() == Outcome.NOT_APPLIED;
     }
 
-    /** A request that was not applied because its stream moved to another proxy is not in conflict with anything. */
+    /**
+     * Converts OwnershipLost to the retriable Owned failure if the request was not applied and the stream has merely
+     * moved to another proxy.
+     */
     private static Throwable retriableIfMoving(Throwable failure) {
-        String owner = Redirects.proxyBehind(failure);
+        String owner = Redirects.redirectTarget(failure);
         return !owner.isEmpty() && Futures.cause(failure) instanceof StreamException.OwnershipLost
                 ? Refusals.ownedBy(owner)
                 : failure;

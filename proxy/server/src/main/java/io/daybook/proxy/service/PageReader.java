@@ -22,11 +22,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads one page for a {@link PageQuery}. Its steps run one after the other, on any thread.
+ * Reads one page for a {@link PageQuery}. The steps run sequentially, on any thread.
  *
- * <p>It reserves memory for its reader before it opens one, and for the response before it adds records to the page. It
- * waits for the memory of the first records, and ends the page early rather than make memory scarce. While it waits for
- * new records it holds none.
+ * <p>Memory is reserved before the stream reader is opened, and before records are added to the page. Only the first
+ * records wait for memory; after that, the page ends early if more records would make memory scarce. No memory is held
+ * while waiting for new records.
  */
 final class PageReader {
     /** How long to wait for records that are known to exist. */
@@ -57,8 +57,8 @@ final class PageReader {
     }
 
     /**
-     * Reads the page. Waits briefly if it starts after the tail, because the client may know of records whose
-     * confirmation has not reached the bookies yet.
+     * Reads the page. If the start position is beyond the tail, waits briefly, because the client may know of records
+     * for which the bookies have not yet received the LAC (last add confirmed).
      */
     CompletableFuture<Page> read() {
         StartPosition from = query.from();
@@ -82,7 +82,7 @@ final class PageReader {
             if (!reached) {
                 throw new StreamException.OffsetBeyondTail(
                         tail,
-                        "stream %s has not come to offset %d yet: the tail is at %d"
+                        "stream %s has not reached offset %d yet: the tail is at %d"
                                 .formatted(stream.name(), query.minOffset(), tail));
             }
             return readOnce();
@@ -108,7 +108,7 @@ final class PageReader {
                 .thenCompose(reader -> {
                     cleanup.add(reader);
                     return stream.tail()
-                            .thenCompose(tail -> new Pass(reader, tail).read())
+                            .thenCompose(tail -> new PageBuilder(reader, tail).read())
                             .whenComplete((page, failure) -> reader.close());
                 })
                 .whenComplete((page, failure) -> readerMemory.release())
@@ -140,7 +140,7 @@ final class PageReader {
     }
 
     /** Collects records up to the tail as it was when the reader was opened. */
-    private final class Pass {
+    private final class PageBuilder {
         private final StreamReader reader;
         private final long tail;
         private final List<ReadRecord> records = new ArrayList<>();
@@ -148,13 +148,16 @@ final class PageReader {
         private final List<Gap> gaps = new ArrayList<>();
         private long next;
 
-        Pass(StreamReader reader, long tail) {
+        PageBuilder(StreamReader reader, long tail) {
             this.reader = reader;
             this.tail = tail;
             this.next = reader.offset();
         }
 
-        /** A page ends before damaged records, which the request for the next page then reports. */
+        /**
+         * Reads the page. If it encounters lost or corrupt records, the page ends before them, and the request for the
+         * next page fails.
+         */
         CompletableFuture<Page> read() {
             return readMore(ServiceLimits.records(query.limit()), ServiceLimits.PAGE_BYTES_MAX)
                     .exceptionallyCompose(failure -> isDamage(Futures.cause(failure)) && !isEmpty()
@@ -176,32 +179,32 @@ final class PageReader {
                 return CompletableFuture.completedFuture(page(false));
             }
             long step = memory.readSize(Math.min(bytes, ServiceLimits.LIVE_PAGE_BYTES_MAX));
-            return reader.next(limit, step, READ_TIMEOUT).thenCompose(some -> {
+            return reader.next(limit, step, READ_TIMEOUT).thenCompose(chunk -> {
                 Reservation reservation = memory.reservation();
                 if (isEmpty()) {
-                    return reserve(reservation, memory.bytes(some)).thenCompose(reserved -> add(some, limit, bytes));
+                    return reserve(reservation, memory.bytes(chunk)).thenCompose(reserved -> add(chunk, limit, bytes));
                 }
-                return reservation.tryResizeIfPlentiful(reservation.bytes() + memory.bytes(some))
-                        ? add(some, limit, bytes)
+                return reservation.tryResizeIfPlentiful(reservation.bytes() + memory.bytes(chunk))
+                        ? add(chunk, limit, bytes)
                         : CompletableFuture.completedFuture(page(false));
             });
         }
 
-        private CompletableFuture<Page> add(Records some, int limit, long bytes) {
+        private CompletableFuture<Page> add(Records chunk, int limit, long bytes) {
             long size = 0;
-            for (ReadRecord record : some) {
+            for (ReadRecord record : chunk) {
                 records.add(record);
                 size += record.content().contentBytes();
             }
-            for (StoredBatch batch : some.batches()) {
+            for (StoredBatch batch : chunk.batches()) {
                 batches.add(batch);
                 size += batch.bytes().length;
             }
-            gaps.addAll(some.gaps());
+            gaps.addAll(chunk.gaps());
             next = reader.offset();
-            return some.isEmpty() || some.endOfStream()
-                    ? CompletableFuture.completedFuture(page(some.endOfStream()))
-                    : readMore(limit - some.size(), bytes - size);
+            return chunk.isEmpty() || chunk.endOfStream()
+                    ? CompletableFuture.completedFuture(page(chunk.endOfStream()))
+                    : readMore(limit - chunk.size(), bytes - size);
         }
 
         private Page page(boolean endOfStream) {

@@ -31,7 +31,7 @@ public final class ProxyOperations {
 
     /** Returns the sorted names of the streams that this proxy owns. */
     public CompletableFuture<List<String>> ownedStreams(Caller caller) {
-        return dispatcher.run(caller, Action.LIST_OWNED, "", cleanup -> owned.nameChanges());
+        return dispatcher.run(caller, Action.LIST_OWNED, "", cleanup -> owned.ownedNames());
     }
 
     /** Hands all streams to other proxies, and accepts no more until {@link #resume}. */
@@ -45,15 +45,15 @@ public final class ProxyOperations {
     }
 
     /**
-     * Becomes the owner of a stream that has none.
+     * Becomes the owner of a stream that has no owner.
      *
-     * @param handedOver whether the caller is the proxy that has owned the stream until now
+     * @param handedOver whether the caller is the stream's previous owner
      */
     public CompletableFuture<ProxyState> take(Caller caller, String stream, boolean handedOver) {
         return change(caller, Action.MOVE, stream, () -> owned.transfers().take(stream, handedOver));
     }
 
-    /** Becomes the owner of a stream, also if another proxy owns it. */
+    /** Becomes the owner of a stream, even if another proxy owns it. */
     public CompletableFuture<ProxyState> fetch(Caller caller, String stream) {
         return change(caller, Action.MOVE, stream, () -> owned.transfers().fetch(stream));
     }

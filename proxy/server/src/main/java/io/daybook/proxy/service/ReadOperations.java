@@ -27,10 +27,10 @@ public final class ReadOperations {
     }
 
     /**
-     * Reads one page. The adapter allows it {@link ServiceLimits#readTimeout}. Fails with Throttled if the proxy has no
-     * memory for it.
+     * Reads one page. The adapter should use {@link ServiceLimits#readTimeout} as the request timeout. Fails with
+     * Throttled if the proxy has no memory for the page.
      *
-     * @param memory holds the memory of the page until the adapter closes its reservation
+     * @param memory accounts for the page until the adapter closes its reservation
      */
     public CompletableFuture<Page> read(Caller caller, StreamRef stream, PageQuery query, ResponseMemory memory) {
         return dispatcher.run(caller, Action.READ, stream, cleanup -> {
@@ -75,7 +75,7 @@ public final class ReadOperations {
                 : CompletableFuture.completedFuture(until);
     }
 
-    /** Returns the offset that a position refers to now, as a token. */
+    /** Resolves a position to its current offset, and returns the result as a position token. */
     public CompletableFuture<PositionToken> resolve(Caller caller, StreamRef stream, StartPosition position) {
         return dispatcher.run(
                 caller,
@@ -91,8 +91,8 @@ public final class ReadOperations {
     }
 
     /**
-     * Returns the end of a stream as the bookies know it. This needs no owner, but can be some milliseconds behind
-     * {@link WriteOperations#tail}.
+     * Returns the tail of a stream as read from the bookies. This does not involve the owner, but can lag a few
+     * milliseconds behind {@link WriteOperations#tail}.
      */
     public CompletableFuture<TailInfo> committedTail(Caller caller, StreamRef stream) {
         return dispatcher.run(caller, Action.TAIL, stream, cleanup -> committedTail(open(stream)));

@@ -6,8 +6,9 @@ import io.daybook.stream.StreamException;
 import java.util.Optional;
 
 /**
- * Marks the failure of a request with an id whose stream has another name now. The client repeats the request with the
- * new name, so that the access rules of that name apply.
+ * A marker that is attached to a failure, as a suppressed exception, when a request addressed a stream by id and the
+ * stream has since been renamed. The client must retry with the new name, so that the access rules for that name are
+ * applied.
  */
 public final class Renamed extends Exception {
     private static final long serialVersionUID = 1;
@@ -29,9 +30,12 @@ public final class Renamed extends Exception {
         return Optional.empty();
     }
 
-    /** Returns a failure with the code and outcome of {@code missing}, which is NotFound or Deleted. */
+    /**
+     * Returns a failure that reports the new {@code name}, with the code and outcome of {@code missing}, which is
+     * NotFound or Deleted.
+     */
     static StreamException failure(StreamException missing, String name) {
-        String message = "the stream has another name now: %s; send the request again with that name".formatted(name);
+        String message = "the stream was renamed to %s; retry the request with that name".formatted(name);
         StreamException failure = missing instanceof StreamException.NotFound
                 ? new StreamException.NotFound(message)
                 : new StreamException.Deleted(missing.outcome(), message);

@@ -8,7 +8,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Runs asynchronous tasks with the same key one after the other. Safe from any thread. */
+/** Runs asynchronous tasks that have the same key sequentially. Thread-safe. */
 final class SerialQueues {
     private final Loop loop;
     private final TreeMap<String, Promise<Void>> lastTasks = new TreeMap<>();
@@ -17,19 +17,22 @@ final class SerialQueues {
         this.loop = loop;
     }
 
-    /** Starts {@code task} when all earlier tasks with this key have ended, unless it is abandoned by then. */
+    /**
+     * Starts {@code task} when all earlier tasks with this key have completed, unless its operation has been abandoned
+     * by then.
+     */
     <T> CompletableFuture<T> run(String key, Cleanup cleanup, Supplier<CompletableFuture<T>> task) {
         return Async.on(loop, () -> {
-            Promise<Void> ended = loop.promise();
-            Promise<Void> previous = lastTasks.put(key, ended);
-            Promise<Void> turn = previous == null ? loop.completed(null) : previous;
-            return turn.thenCompose(ready -> cleanup.isAbandoned()
+            Promise<Void> done = loop.promise();
+            Promise<Void> previous = lastTasks.put(key, done);
+            Promise<Void> previousDone = previous == null ? loop.completed(null) : previous;
+            return previousDone.thenCompose(ready -> cleanup.isAbandoned()
                             ? loop.<T>failed(new CancellationException())
                             : loop.<T>adopt(task.get()))
-                    // A new task, so that a long queue of abandoned tasks does not unwind recursively.
+                    // Continue in a new loop task, so that a long queue of abandoned tasks does not overflow the stack.
                     .whenComplete((result, failure) -> loop.execute(() -> {
-                        lastTasks.remove(key, ended);
-                        ended.complete(null);
+                        lastTasks.remove(key, done);
+                        done.complete(null);
                     }));
         });
     }

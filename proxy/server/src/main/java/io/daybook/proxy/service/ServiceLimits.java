@@ -5,29 +5,29 @@ import io.daybook.stream.StreamException;
 import java.time.Duration;
 
 /**
- * The limits of requests, for all protocols.
+ * The limits on requests, for all protocols.
  *
- * <p>One rule applies. The number of records to read is an upper bound, and every response says where to continue, so
- * a larger number is lowered to the maximum. Any other value that is out of range is refused with Invalid, because the
- * client could not tell that it had been changed.
+ * <p>A limit on the number of records to read is silently capped at the maximum, which is safe because every response
+ * says where to continue. Any other value that is out of range is rejected with Invalid, because the client could not
+ * detect that it had been changed.
  */
 public final class ServiceLimits {
     /** The largest request, after decompression. */
     public static final int REQUEST_BYTES_MAX = 8 << 20;
 
-    /** The time limit of a request that is not a session, not counting the time that it asks to wait for records. */
+    /** The timeout of a request other than a session. The time that a read may wait for records is added to it. */
     public static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(1);
 
-    /** The most names in one page of a list. */
+    /** The maximum number of names in one page of a list. */
     public static final int NAMES_MAX = 1_000;
 
-    /** The most records in one page. */
+    /** The maximum number of records in one page. */
     public static final int RECORDS_MAX = 10_000;
 
     /** A page ends with the record that brings its content to this size. */
     public static final int PAGE_BYTES_MAX = 4 << 20;
 
-    /** The same limit for each page of a {@link LiveReader}. */
+    /** The equivalent of {@link #PAGE_BYTES_MAX} for the pages of a {@link LiveReader}. */
     public static final int LIVE_PAGE_BYTES_MAX = 256 << 10;
 
     /** The longest time that a read can wait for its first record. */
@@ -45,7 +45,7 @@ public final class ServiceLimits {
     /** An adapter stops reading from a cursor session that has this many commits in flight. */
     public static final int SESSION_COMMITS_MAX = 10_000;
 
-    /** How often a request can be forwarded. */
+    /** The maximum number of times that a request can be forwarded. */
     public static final int HOPS_MAX = OtherProxies.HOPS_MAX;
 
     private ServiceLimits() {}

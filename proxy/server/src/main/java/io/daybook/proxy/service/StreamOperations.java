@@ -46,18 +46,18 @@ public final class StreamOperations {
      */
     public CompletableFuture<NamePage> list(Caller caller, String prefix, String after, long limit) {
         return dispatcher.run(caller, Action.LIST, prefix, cleanup -> {
-            int most = ServiceLimits.names(limit);
+            int pageSize = ServiceLimits.names(limit);
             return namespace
-                    .list(prefix, after, most)
+                    .list(prefix, after, pageSize)
                     .thenApply(names -> new NamePage(
-                            names, names.size() == most ? Optional.of(names.get(most - 1)) : Optional.empty()));
+                            names, names.size() == pageSize ? Optional.of(names.get(pageSize - 1)) : Optional.empty()));
         });
     }
 
     /**
-     * Calls {@code changed} soon after streams were created, renamed or deleted, and possibly at other times. It must
-     * not block.
+     * Watches for streams being created, renamed or deleted.
      *
+     * @param changed called soon after each change, and possibly spuriously; must not block
      * @return a future that never completes normally; cancel it to stop watching
      */
     public CompletableFuture<Void> watch(Caller caller, Runnable changed) {
@@ -112,8 +112,8 @@ public final class StreamOperations {
     }
 
     /**
-     * Changes the settings that are set in {@code changes}, if the stream has those that are set in {@code expected}.
-     * Otherwise fails with Invalid, unless the stream has the new settings already.
+     * Applies {@code changes} as a compare-and-set: the stream must currently have the settings that are set in
+     * {@code expected}. Otherwise the request fails with Invalid, unless the stream already has the new settings.
      */
     public CompletableFuture<StreamInfo> configure(
             Caller caller,
@@ -140,13 +140,17 @@ public final class StreamOperations {
                 }));
     }
 
-    /** Applies {@code change} again if another process has changed the configuration between its read and its write. */
+    /**
+     * Applies {@code change}, and retries if another process has changed the configuration between the read and the
+     * write.
+     */
     private static CompletableFuture<StreamInfo> configure(
             LogStream stream, UnaryOperator<StreamConfig> change, int attempt) {
         AtomicBoolean accepted = new AtomicBoolean();
         return stream.configure(current -> {
                     StreamConfig next = change.apply(current);
-                    // The namespace refuses a change of these two with Invalid too, which is permanent.
+                    // A change of these two settings also fails with Invalid, but permanently, so it must not be
+                    // retried.
                     accepted.set(
                             next.txidMode() == current.txidMode() && next.initialOffset() == current.initialOffset());
                     return next;
@@ -187,7 +191,7 @@ public final class StreamOperations {
                                 .thenCompose(next -> namespace.setDefaults(next).thenApply(done -> next))));
     }
 
-    /** Renames a stream. A request with an id also succeeds if the stream is called {@code next} already. */
+    /** Renames a stream. A request with an id also succeeds if the stream already has the name {@code next}. */
     public CompletableFuture<Void> rename(Caller caller, StreamRef stream, String next, OptionalLong nameVersion) {
         return dispatcher.run(caller, Action.RENAME, stream.name(), cleanup -> {
             caller.authorize(Action.CREATE, next);
@@ -195,7 +199,7 @@ public final class StreamOperations {
         });
     }
 
-    /** Deletes a stream, and describes it as it was. A request with an id can be repeated. */
+    /** Deletes a stream, and returns its last description. A request with an id is idempotent. */
     public CompletableFuture<StreamInfo> delete(Caller caller, StreamRef stream) {
         return dispatcher.run(
                 caller, Action.DELETE, stream.name(), cleanup -> requests.delete(stream.name(), stream.idOrZero()));
@@ -204,8 +208,8 @@ public final class StreamOperations {
     /**
      * Deletes the records before a position.
      *
-     * @param fixedPositionOnly whether a position that can move, such as the tail, is only resolved: the request then
-     *     fails with ConditionFailed and the offset
+     * @param fixedPositionOnly whether to reject a position that can move, such as the tail. The request then fails
+     *     with ConditionFailed, which contains the resolved offset, so that the client can retry idempotently.
      * @param clientMillis the time on the client's clock, if {@code before} is a time that was computed from that clock
      */
     public CompletableFuture<StreamInfo> truncate(

@@ -24,7 +24,7 @@ public record StreamRef(String name, Optional<StreamId> id) {
         return new StreamRef(name, Optional.of(id));
     }
 
-    /** Returns the id as {@link StreamRequests} and {@link Target} take it. */
+    /** Returns the id, or 0 if there is none, as {@link StreamRequests} and {@link Target} expect. */
     long idOrZero() {
         return id.isPresent() ? id.get().value() : 0;
     }

@@ -7,15 +7,15 @@ import io.daybook.stream.StreamException;
 /**
  * The entry point for protocol adapters: all operations of a proxy, grouped by subject.
  *
- * <p>Every operation checks the permissions of its {@link Caller} (see {@link Action}), applies the {@link
- * ServiceLimits}, and is forwarded to the owner of the stream if only the owner can serve it.
+ * <p>Every operation checks the permissions of its {@link Caller} (see {@link Action}), applies the
+ * {@link ServiceLimits}, and is forwarded to the owner of the stream if only the owner can serve it.
  *
  * <p>A method that returns a future does not throw. The future fails with a {@link StreamException}; any other failure
- * is a bug. It can complete on any thread, so its stages must not block. Cancel <i>that</i> future, not one derived
- * from it, when the client has gone: this releases the readers, timers and waits of the operation. A write that has
- * started is not undone.
+ * is a bug. The future can complete on any thread, so its callbacks must not block. When the client disconnects, cancel
+ * the returned future itself, not one derived from it. This releases the readers and timers of the operation, but does
+ * not undo a write that has started.
  *
- * <p>Thread safety: safe from any thread.
+ * <p>Thread safety: thread-safe.
  */
 public final class StreamService {
     private final StreamOperations streams;

@@ -69,7 +69,7 @@ public final class StreamSettings {
         return this;
     }
 
-    /** Sets who assigns transaction ids; fixed once the stream is created. */
+    /** Sets whether the stream or the application assigns transaction ids; fixed once the stream is created. */
     public StreamSettings txidMode(TxidMode value) {
         txidMode = value;
         return this;

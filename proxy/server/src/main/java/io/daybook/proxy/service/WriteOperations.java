@@ -20,8 +20,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The operations that only the owner of a stream can serve. A stream without an owner gets one. See {@link
- * StreamService} for what all operations have in common.
+ * The operations that only the owner of a stream can serve. If the stream has no owner, a proxy first takes ownership.
+ * See {@link StreamService} for what all operations have in common.
  */
 public final class WriteOperations {
     private final OwnedStreams owned;
@@ -70,7 +70,7 @@ public final class WriteOperations {
                 .withCaller(caller.quotaName());
         Appends ordered = owned.openSession(target, caller.hops());
         return new Appends() {
-            /** Throws Invalid if there are no records. The adapter must not pass on later appends then. */
+            /** Throws Invalid if there are no records, after which the adapter must not submit further appends. */
             @Override
             public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
                 checkNotEmpty(records);
@@ -86,7 +86,7 @@ public final class WriteOperations {
 
     private static void checkNotEmpty(List<LogRecord> records) {
         if (records.isEmpty()) {
-            throw new StreamException.Invalid("there is no record in the request; send one or more");
+            throw new StreamException.Invalid("the request contains no records; send at least one");
         }
     }
 

@@ -11,7 +11,7 @@ final class Der {
     static final int OBJECT_IDENTIFIER = 0x06;
     static final int SEQUENCE = 0x30;
 
-    /** An element whose content is the range from {@code start} to {@code end} of the parsed bytes. */
+    /** An element of a sequence. Its content is in the parsed array, from index {@code start} to {@code end}. */
     record Element(int tag, int start, int end) {
         byte[] content(byte[] parsed) {
             return Arrays.copyOfRange(parsed, start, end);

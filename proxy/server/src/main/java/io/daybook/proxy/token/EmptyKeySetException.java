@@ -1,6 +1,9 @@
 package io.daybook.proxy.token;
 
-/** A JWK set is valid, but has no signature key. Unlike a damaged file, it withdraws the keys that it had before. */
+/**
+ * Thrown when a JWK set is valid but contains no signature key. Such a set revokes the keys that it contained before,
+ * whereas the keys of a damaged file stay in use.
+ */
 public final class EmptyKeySetException extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
 

@@ -79,9 +79,10 @@ public final class IssuerClient {
     }
 
     /**
-     * Downloads the signature keys. Secrets and private keys in the set are left out, because they have been published.
+     * Downloads the signature keys. Secrets and private keys in the set are ignored, because anyone could have
+     * downloaded them.
      *
-     * @return completes on a thread of the HTTP client; fails with a message that names the URL
+     * @return a future that completes on a thread of the HTTP client; the message of a failure includes the URL
      */
     public CompletableFuture<List<TokenKey>> fetchKeys() {
         CompletableFuture<URI> located = keysUrl == null ? discover() : CompletableFuture.completedFuture(keysUrl);

@@ -86,7 +86,7 @@ record JsonWebKeys(List<TokenKey> keys, List<String> skipped) {
         } catch (UnusableKeyException explained) {
             throw explained;
         } catch (ParseException | JOSEException | GeneralSecurityException | RuntimeException malformed) {
-            // The cause may quote the key.
+            // Drop the cause, because its message may contain key material.
             throw UnusableKeyException.unsupportedType();
         }
     }

@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Recognizes the format of a key file and decodes it.
  *
- * <p>A base64 file is an HMAC secret only if it is no encoding of a public key. Otherwise anyone who knows the public
- * key could sign tokens (RFC 8725, 2.1). Public keys in formats that are not supported are rejected for that reason.
+ * <p>A base64 file is treated as an HMAC secret only if it is not an encoding of a public key. Otherwise, anyone who
+ * knows the public key could sign tokens (RFC 8725, 2.1). For the same reason, public keys in unsupported formats are
+ * detected and rejected.
  */
 final class KeyEncodings {
     private static final List<String> KEY_ALGORITHMS = List.of("Ed25519", "EC", "RSA");
@@ -157,7 +158,10 @@ final class KeyEncodings {
                 && !issued.getIssuerX500Principal().equals(issued.getSubjectX500Principal());
     }
 
-    /** Public structures start with a sequence, an identifier or a modulus; private keys with a one-byte version. */
+    /**
+     * Returns whether DER elements look like a public key or certificate. These start with a sequence, an identifier or
+     * a modulus, whereas private keys start with a one-byte version.
+     */
     private static boolean isPublicDer(List<Der.Element> elements) {
         if (elements.size() < 2) {
             return false;
@@ -209,7 +213,7 @@ final class KeyEncodings {
         K decode(KeyFactory factory) throws GeneralSecurityException;
     }
 
-    /** An encoded key names its algorithm, but the JDK must be told it in advance. */
+    /** Tries each supported algorithm, because the JDK needs to know a key's algorithm before decoding it. */
     private static <K> K withEachFactory(Decoder<K> decoder) {
         for (String algorithm : KEY_ALGORITHMS) {
             try {

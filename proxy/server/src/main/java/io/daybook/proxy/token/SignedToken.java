@@ -17,10 +17,13 @@ import org.jspecify.annotations.Nullable;
 
 /** A token that is well-formed, but not yet verified. Only {@link TokenVerifier} gives access to its claims. */
 public final class SignedToken {
-    /** Nimbus skips characters that are not base64url, which would give one token many spellings. */
+    /**
+     * The syntax of a compact JWS. It is checked here because Nimbus skips characters that are not base64url, so many
+     * different strings would be accepted as the same token.
+     */
     private static final Pattern COMPACT = Pattern.compile("[\\w-]+={0,2}\\.[\\w-]+={0,2}\\.[\\w-]*={0,2}");
 
-    /** Tokens that providers sign with the same keys, but that grant no access (RFC 8725, 3.11). */
+    /** The types of tokens that providers sign with the same keys, but that must not grant access (RFC 8725, 3.11). */
     private static final Set<String> OTHER_TYPES =
             Set.of("logout+jwt", "secevent+jwt", "dpop+jwt", "token-introspection+jwt", "oauth-authz-req+jwt");
 
@@ -46,7 +49,7 @@ public final class SignedToken {
         try {
             jwt = SignedJWT.parse(text.reveal());
         } catch (ParseException | RuntimeException e) {
-            // The cause may quote the token.
+            // Drop the cause, because its message may contain the token.
             throw malformed();
         }
         JWSHeader header = jwt.getHeader();
@@ -72,22 +75,22 @@ public final class SignedToken {
     }
 
     /**
-     * Returns whether the token may have been signed by a key that its issuer has published after {@code keys}, under a
-     * new id or under the id of one of them.
+     * Returns whether the token may have been signed with a key that is newer than {@code keys}. Such a key can have a
+     * new id, or reuse an existing one.
      */
     public boolean mayNeedNewerKey(List<TokenKey> keys) {
         return !JWSAlgorithm.Family.HMAC_SHA.contains(jwt.getHeader().getAlgorithm()) && findSigner(keys) == null;
     }
 
     /** Returns whether one of {@code keys} has the token's key id (kid). */
-    public boolean namesOneOf(List<TokenKey> keys) {
-        return !keysWithItsId(keys).isEmpty();
+    public boolean hasKeyIdIn(List<TokenKey> keys) {
+        return !keysWithMatchingId(keys).isEmpty();
     }
 
-    /** Explains why none of {@code keys} has signed the token. */
+    /** Returns an exception that explains why none of {@code keys} verifies the token. */
     StreamException notSignedBy(List<TokenKey> keys) {
         JWSAlgorithm algorithm = jwt.getHeader().getAlgorithm();
-        List<TokenKey> named = keysWithItsId(keys);
+        List<TokenKey> named = keysWithMatchingId(keys);
         String reason;
         if (named.isEmpty()
                 && jwt.getHeader().getKeyID() != null
@@ -101,7 +104,7 @@ public final class SignedToken {
         return rejected("no key of this proxy has signed it: " + reason);
     }
 
-    private List<TokenKey> keysWithItsId(List<TokenKey> keys) {
+    private List<TokenKey> keysWithMatchingId(List<TokenKey> keys) {
         String id = jwt.getHeader().getKeyID();
         return keys.stream().filter(key -> id != null && id.equals(key.id())).toList();
     }

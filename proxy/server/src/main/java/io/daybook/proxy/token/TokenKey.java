@@ -61,7 +61,7 @@ public final class TokenKey {
     private final Key key;
     private final @Nullable String id;
 
-    /** The first one is used for signing. */
+    /** The allowed algorithms. The first one is used for signing. */
     private final List<JWSAlgorithm> algorithms;
 
     private final @Nullable JWSVerifier verifier;

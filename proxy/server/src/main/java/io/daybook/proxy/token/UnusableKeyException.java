@@ -1,6 +1,6 @@
 package io.daybook.proxy.token;
 
-/** A key cannot be used for tokens. The message says why, and never quotes key material. */
+/** Thrown when a key cannot be used for tokens. The message gives the reason, and never contains key material. */
 final class UnusableKeyException extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
 

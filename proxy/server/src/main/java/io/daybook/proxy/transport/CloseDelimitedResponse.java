@@ -12,14 +12,17 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.LastHttpContent;
 
 /**
- * Sends a response of unknown length without chunked encoding if it is the last one of its connection. An HTTP/1.0
- * client cannot decode chunks (RFC 9112, section 6.1). Armeria does not reveal a request's minor version, but a body
- * that ends with the connection is valid in both.
+ * A channel handler that omits chunked encoding from a response of unknown length if the connection will be closed
+ * after that response. This supports HTTP/1.0 clients, which cannot decode chunks (RFC 9112, section 6.1). Armeria does
+ * not reveal whether a request is HTTP/1.0 or 1.1, but a body that ends when the connection closes is valid in both.
  */
 public final class CloseDelimitedResponse extends ChannelOutboundHandlerAdapter {
     private CloseDelimitedResponse() {}
 
-    /** Applies to the response to this request. Only from its event loop, before the headers are written. */
+    /**
+     * Installs the handler for the response to {@code request}. Must be called on the request's event loop, before the
+     * headers are written.
+     */
     public static void install(ServiceRequestContext request) {
         Channel channel = request.log().partial().channel();
         if (channel != null && !request.sessionProtocol().isMultiplex()) {
@@ -38,7 +41,8 @@ public final class CloseDelimitedResponse extends ChannelOutboundHandlerAdapter 
             response.headers().remove(HttpHeaderNames.TRANSFER_ENCODING);
         }
         if (message instanceof LastHttpContent) {
-            // Armeria would wait some seconds for the client to close first, while the client waits for the end.
+            // Close immediately. Armeria would wait several seconds for the client to close first, while the client
+            // waits for the end of the body.
             context.write(message, promise.unvoid()).addListener(ChannelFutureListener.CLOSE);
         } else {
             context.write(message, promise);

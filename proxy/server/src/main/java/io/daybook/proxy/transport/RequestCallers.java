@@ -11,26 +11,26 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the {@link Caller} of an HTTP request or gRPC call. */
+/** Determines the {@link Caller} of an HTTP request or gRPC call. */
 public final class RequestCallers {
     private RequestCallers() {}
 
     /**
-     * Authenticates a request, if {@code authenticator} requires that. Close the result when the request is over.
+     * Authenticates a request, if {@code authenticator} is enabled. Close the result when the request is over.
      *
-     * @param end ends the request when the caller's token expires or its permissions are revoked; called at most once,
-     *     on any thread
-     * @throws StreamException if the request is refused
+     * @param onAccessLost must abort the request; called at most once, on any thread, when the caller's token expires
+     *     or its permissions are revoked
+     * @throws StreamException if the request is rejected
      */
     public static Caller authenticate(
-            Authenticator authenticator, ServiceRequestContext request, Consumer<StreamException> end) {
+            Authenticator authenticator, ServiceRequestContext request, Consumer<StreamException> onAccessLost) {
         String address = request.remoteAddress().getAddress().getHostAddress();
         if (!authenticator.isEnabled()) {
             return Caller.unrestricted(address);
         }
         return Caller.authenticated(
                 authenticator.authenticate(
-                        authorization(request), ProxyTls.certified(request.sslSession()), address, end),
+                        authorization(request), ProxyTls.certified(request.sslSession()), address, onAccessLost),
                 address);
     }
 

@@ -23,18 +23,24 @@ import java.util.function.Function;
 import org.reactivestreams.Publisher;
 
 /**
- * Charges the body of one request to the budget for requests, as it arrives and until the response is written. A request
- * that does not fit is rejected before it is applied.
+ * Accounts for the body of one request in the memory budget for requests, from its first byte until the response is
+ * written. A request that does not fit is rejected before it is applied.
  *
- * <p>Thread safety: safe from any thread, one at a time.
+ * <p>Thread safety: may be used from any thread, but not concurrently.
  */
 public final class RequestMemory {
     private static final AttributeKey<RequestMemory> KEY = AttributeKey.valueOf(RequestMemory.class, "memory");
 
-    /** A body is in memory together with the records that are decoded from it. */
+    /**
+     * The factor by which a body's size is multiplied, because the body and the records decoded from it are in memory
+     * together.
+     */
     public static final int COPIES = 2;
 
-    /** Requests up to this size, such as commits and commands, are served also while the budget is exhausted. */
+    /**
+     * Requests up to this size, such as commits and admin operations, need no reservation, and are served even while
+     * the budget is exhausted.
+     */
     private static final int FREE_BYTES = 4 << 10;
 
     private final ServiceRequestContext context;
@@ -60,11 +66,14 @@ public final class RequestMemory {
                 context.setAttr(KEY, memory);
                 context.log().whenComplete().thenRun(memory.reservation::close);
                 request.whenComplete().thenRun(memory.reservation::clientDone);
-                // Not context.updateRequest(), which would replace the raw path with the normalized one.
+                // Do not call context.updateRequest(), which would replace the raw path with the normalized one.
                 return unwrap().serve(context, memory.new ChargedRequest(request, rejection));
             }
 
-            /** For other types, Armeria collects the whole body before it calls the service. */
+            /**
+             * Requests streaming. With any other exchange type, Armeria buffers the whole body before it calls the
+             * service.
+             */
             @Override
             public ExchangeType exchangeType(RoutingContext routing) {
                 return ExchangeType.BIDI_STREAMING;
@@ -117,9 +126,9 @@ public final class RequestMemory {
     }
 
     /**
-     * Replaces the charge with that for {@code bytes}, after the data that has arrived was decoded.
+     * Sets the reservation to cover {@code bytes}, once the received data has been decoded.
      *
-     * @throws StreamException.Throttled if they do not fit
+     * @throws StreamException.Throttled if the budget is exhausted
      */
     public static void set(ServiceRequestContext context, long bytes) {
         RequestMemory memory = context.ownAttr(KEY);

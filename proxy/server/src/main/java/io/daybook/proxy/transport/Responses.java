@@ -12,13 +12,16 @@ import io.daybook.stream.ReadRecord;
 import io.netty.buffer.Unpooled;
 import java.util.function.ToLongFunction;
 
-/** Ties the memory of a response with records to its request. */
+/** Builds responses that contain records, and ties their memory reservation to the lifetime of the request. */
 public final class Responses {
     private static final int SLICE_BYTES = 64 << 10;
 
     private Responses() {}
 
-    /** Returns the memory for the response to a request. It is freed when that is written or the client is gone. */
+    /**
+     * Creates the memory reservation for a response. It is released when the response is written or the client
+     * disconnects.
+     */
     public static ResponseMemory memory(
             ServiceRequestContext context, StreamService service, ToLongFunction<ReadRecord> encodedSize) {
         Reservation reservation = service.memory().responses().newReservation();
@@ -26,7 +29,7 @@ public final class Responses {
         return new ResponseMemory(reservation, encodedSize);
     }
 
-    /** Records that the response is encoded in {@code bytes}, and now waits for the client. */
+    /** Resizes the reservation to the encoded size of the response, and starts watching the client for stalls. */
     public static void sending(ServiceRequestContext context, ResponseMemory memory, long bytes) {
         memory.reservation().resize(bytes);
         StalledClients.watch(context, memory.reservation());

@@ -16,12 +16,15 @@ public final class StalledClients {
 
     private StalledClients() {}
 
-    /** Restarts the time that the client of a request has to make progress while it holds {@code reservation}. */
+    /** Restarts the stall timeout for the client of a request that holds {@code reservation}. */
     public static void watch(ServiceRequestContext context, Reservation reservation) {
         reservation.awaitClient(() -> context.eventLoop().withoutContext().execute(() -> disconnect(context)));
     }
 
-    /** Over HTTP/2 the other requests of the connection survive, unless resetting the stream does not end this one. */
+    /**
+     * Disconnects a client. Over HTTP/2, only the request's stream is reset, so that other requests on the connection
+     * continue. The connection is closed only if the reset does not end the request.
+     */
     private static void disconnect(ServiceRequestContext context) {
         LOG.debug("disconnecting {}, which holds scarce memory and has stalled", context.remoteAddress());
         if (context.sessionProtocol().isMultiplex()) {

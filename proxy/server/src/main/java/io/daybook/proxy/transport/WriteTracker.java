@@ -16,10 +16,10 @@ import org.reactivestreams.Subscription;
 
 /**
  * Reports when a streaming response has been written to the socket. Armeria's own signals, {@code whenConsumed} and
- * gRPC's {@code isReady}, come earlier, when the connection has queued the data. The connection asks for the next part
- * of a response only after it has written the previous one, and this class observes that demand.
+ * gRPC's {@code isReady}, fire too early, when the data is only queued. The connection requests the next part of a
+ * response only after it has written the previous one, so this class observes that demand.
  *
- * <p>Thread safety: belongs to the event loop of the connection.
+ * <p>Thread safety: used only on the event loop of the connection.
  */
 public final class WriteTracker {
     private static final AttributeKey<WriteTracker> KEY = AttributeKey.valueOf(WriteTracker.class, "tracker");
@@ -52,7 +52,7 @@ public final class WriteTracker {
         return writing;
     }
 
-    /** Sets the listener that runs, as a task of its own, after each completed write. */
+    /** Sets a listener that runs in a separate event loop task after each completed write. */
     public void onWritten(Runnable next) {
         listener = next;
     }

@@ -1,4 +1,7 @@
-/** What the HTTP and gRPC adapters share because both run on Armeria. */
+/**
+ * Armeria-specific code that the HTTP and gRPC adapters share: authentication of requests, memory accounting and
+ * back-pressure.
+ */
 @NullMarked
 package io.daybook.proxy.transport;
 
