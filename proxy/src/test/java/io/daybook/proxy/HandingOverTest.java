@@ -66,9 +66,7 @@ class HandingOverTest {
 
     private static void drainAndResume(String first, String second) {
         // Listing the states also makes the proxies discover each other.
-        assertThat(CALLS.states(first).join())
-                .extracting(ProxyState::address)
-                .containsExactly(first, second);
+        assertThat(CALLS.states(first).join()).extracting(ProxyState::address).containsExactly(first, second);
         CALLS.states(second).join();
         try (Daybook daybook = Daybook.connect(first.replace("http:", "daybook:"))) {
             daybook.createIfMissing("s0");

@@ -136,13 +136,17 @@ class ProxyTlsTest {
         TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
         trust.init(trusted);
         SSLContext context = SSLContext.getInstance("TLS");
-        context.init(presented == null ? null : new KeyManager[] {new FixedKeyManager(presented)}, trust.getTrustManagers(), null);
+        context.init(
+                presented == null ? null : new KeyManager[] {new FixedKeyManager(presented)},
+                trust.getTrustManagers(),
+                null);
         return (SSLSocket) context.getSocketFactory()
                 .createSocket("127.0.0.1", proxy.address().port());
     }
 
     /** Sends a request over TLS, and returns the first line of the response. */
-    private static String request(ProxyServer proxy, @Nullable TlsCredentials presented, String version) throws Exception {
+    private static String request(ProxyServer proxy, @Nullable TlsCredentials presented, String version)
+            throws Exception {
         try (SSLSocket socket = socket(proxy, presented)) {
             socket.setSoTimeout(10_000);
             socket.setEnabledProtocols(new String[] {version});
@@ -185,7 +189,8 @@ class ProxyTlsTest {
     private static DynamicTest client(String name, @Nullable TlsCredentials presented) {
         return DynamicTest.dynamicTest(
                 name,
-                () -> assertThatThrownBy(() -> request(strict, presented, "TLSv1.3")).isInstanceOf(IOException.class));
+                () -> assertThatThrownBy(() -> request(strict, presented, "TLSv1.3"))
+                        .isInstanceOf(IOException.class));
     }
 
     @TestFactory
@@ -287,7 +292,8 @@ class ProxyTlsTest {
             authority.issue("proxy/renewed", b -> b.notAfter(Instant.now().plus(Duration.ofDays(700))));
             Instant renewed = Instant.now().plus(Duration.ofDays(600));
             Awaiting.until(
-                    "the proxy serves the new certificate", () -> certificateExpiry(proxy).isAfter(renewed));
+                    "the proxy serves the new certificate",
+                    () -> certificateExpiry(proxy).isAfter(renewed));
 
             assertThat(before.web(proxy.url())
                             .get("/v1/streams")

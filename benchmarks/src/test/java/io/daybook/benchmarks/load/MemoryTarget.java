@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A target that keeps logs in memory on its own thread. Tests can tamper with the records that readers receive. */
 final class MemoryTarget implements LoadTarget {
-    private static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long LATE_DELIVERY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final ThreadLoop loop = ThreadLoop.start("memory", SystemClock.INSTANCE);
     // The logs and their contents are accessed only on the loop.
@@ -150,7 +150,7 @@ final class MemoryTarget implements LoadTarget {
                 int all = records.size();
                 deliver(withTheNext ? all - 1 : all);
                 if (withTheNext) {
-                    loop.schedule(PATIENCE_NANOS, () -> deliver(all));
+                    loop.schedule(LATE_DELIVERY_DELAY_NANOS, () -> deliver(all));
                 }
                 acks.onComplete(number, records.size() - 1, token, null);
             });

@@ -298,6 +298,7 @@ class HttpApiTest {
         }
 
         assertThat(send("GET", url + "/holed/records", "").body()).contains("\"next\":1,\"tail\":3");
-        assertThat(send("GET", url + "/holed/records?from=1", "").body()).contains("DATA_LOSS", "read on from 2");
+        assertThat(send("GET", url + "/holed/records?from=1", "").body())
+                .contains("DATA_LOSS", "continue reading at offset 2");
     }
 }

@@ -33,7 +33,8 @@ class ProxyConfigTest {
     @Test
     void otherAddressesNeedTlsOrUnsafePlaintext() {
         Map<String, String> settings = new HashMap<>(Map.of("proxy.bind", "10.0.0.7"));
-        assertThatThrownBy(() -> read(settings)).hasMessageContaining("is 10.0.0.7, which would expose plaintext traffic to the network");
+        assertThatThrownBy(() -> read(settings))
+                .hasMessageContaining("is 10.0.0.7, which would expose plaintext traffic to the network");
 
         settings.putAll(Map.of("proxy.tls.certificate", "p1.pem", "proxy.tls.authorities", "authority.pem"));
         assertThat(read(settings).tls().on()).isTrue();

@@ -28,6 +28,4 @@ public final class Connections {
                 .http2InitialStreamWindowSize(1 << 20)
                 .http2InitialConnectionWindowSize(Integer.MAX_VALUE);
     }
-
-    
 }

@@ -73,9 +73,11 @@ public final class Failures {
      * @param missing the failure that reports the stream as missing
      * @param name the current name of the stream
      */
-    public static StatusRuntimeException renamed(StreamException missing, String name) { Metadata trailers = new Metadata(); trailers.put(DETAIL, detail(missing).toBuilder().setRenamed(name).build()); return status(missing.code())
-                .withDescription(
-                        "the stream was renamed to %s; retry the request with that name".formatted(name))
+    public static StatusRuntimeException renamed(StreamException missing, String name) {
+        Metadata trailers = new Metadata();
+        trailers.put(DETAIL, detail(missing).toBuilder().setRenamed(name).build());
+        return status(missing.code())
+                .withDescription("the stream was renamed to %s; retry the request with that name".formatted(name))
                 .asRuntimeException(trailers);
     }
 

@@ -51,7 +51,8 @@ public final class TokenFile implements Supplier<@Nullable Secret> {
             throw unusable("the file is empty");
         }
         if (text.length() > TOKEN_LENGTH_MAX || !text.chars().allMatch(c -> c > ' ' && c < 0x7f)) {
-            throw unusable("it must contain at most %d KiB of printable ASCII without spaces".formatted(TOKEN_LENGTH_MAX >> 10));
+            throw unusable("it must contain at most %d KiB of printable ASCII without spaces"
+                    .formatted(TOKEN_LENGTH_MAX >> 10));
         }
         // A shell redirection leaves the file empty until the new token has been issued.
         Secret token = text.isEmpty() && previous != null ? previous.token() : Secret.of(text);

@@ -22,7 +22,10 @@ public final class AuthenticatedRequest implements AutoCloseable {
     private final Set<RequiredPermission> granted = ConcurrentHashMap.newKeySet();
 
     AuthenticatedRequest(
-            Authenticator authenticator, Credential credential, String remoteAddress, Consumer<StreamException> onAccessLost) {
+            Authenticator authenticator,
+            Credential credential,
+            String remoteAddress,
+            Consumer<StreamException> onAccessLost) {
         this.authenticator = authenticator;
         this.credential = credential;
         this.remoteAddress = remoteAddress;
@@ -108,7 +111,8 @@ public final class AuthenticatedRequest implements AutoCloseable {
             // Expiry and key rotation are routine: they are not audited, and clients retry with their new token.
             if (authenticator.release(this)) {
                 String reason = expired ? "the token has expired" : "the key of the token is no longer trusted";
-                onAccessLost.accept(new StreamException.Unavailable(Outcome.UNKNOWN, reason + "; retry with a new token", null));
+                onAccessLost.accept(
+                        new StreamException.Unavailable(Outcome.UNKNOWN, reason + "; retry with a new token", null));
             }
             return;
         }

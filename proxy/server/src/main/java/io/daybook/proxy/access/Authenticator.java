@@ -140,7 +140,10 @@ public final class Authenticator implements AutoCloseable {
      * @throws StreamException.Unavailable if the proxy cannot verify the credential at the moment
      */
     public AuthenticatedRequest authenticate(
-            @Nullable String authorization, @Nullable Identity certified, String remoteAddress, Consumer<StreamException> onAccessLost) {
+            @Nullable String authorization,
+            @Nullable Identity certified,
+            String remoteAddress,
+            Consumer<StreamException> onAccessLost) {
         CredentialVerifier verifier = tokenServices().verifier();
         Credential credential;
         try {

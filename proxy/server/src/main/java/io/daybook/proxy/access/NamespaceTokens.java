@@ -93,7 +93,8 @@ final class NamespaceTokens {
             throw invalidTicket();
         }
         Map<String, Object> claims = verified.claims();
-        if (!(claims.get(STREAM_CLAIM) instanceof String stream) || !(claims.get(CREDENTIAL_ISSUED_CLAIM) instanceof Long issued)) {
+        if (!(claims.get(STREAM_CLAIM) instanceof String stream)
+                || !(claims.get(CREDENTIAL_ISSUED_CLAIM) instanceof Long issued)) {
             throw invalidTicket();
         }
         Token token = verified.token();

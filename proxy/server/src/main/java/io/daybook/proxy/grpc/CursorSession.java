@@ -97,8 +97,9 @@ final class CursorSession implements StreamObserver<CursorRequest> {
 
     private CompletableFuture<CursorResponse> commit(CursorRequest held, CursorRequest request) {
         if (differs(request.getStream(), held.getStream()) || differs(request.getCursor(), held.getCursor())) {
-            throw new StreamException.Invalid("this call holds cursor '%s' of stream %s; use a separate call for each cursor"
-                    .formatted(held.getCursor(), held.getStream()));
+            throw new StreamException.Invalid(
+                    "this call holds cursor '%s' of stream %s; use a separate call for each cursor"
+                            .formatted(held.getCursor(), held.getStream()));
         }
         long offset = Messages.unsigned("offset", request.getOffset());
         boolean rewind = request.getBack();

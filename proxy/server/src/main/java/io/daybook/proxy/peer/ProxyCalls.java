@@ -101,7 +101,8 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
     public CompletableFuture<Void> fetch(String address, String stream) {
         TakeRequest request =
                 TakeRequest.newBuilder().setStream(stream).setFetch(true).build();
-        return this.<Proxy>callProxiesService(address, FETCH_TIMEOUT, (proxy, response) -> proxy.take(request, response))
+        return this.<Proxy>callProxiesService(
+                        address, FETCH_TIMEOUT, (proxy, response) -> proxy.take(request, response))
                 .thenApply(taken -> null);
     }
 
@@ -139,7 +140,8 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
 
     private CompletableFuture<List<String>> owned(String address, String after, List<String> names) {
         OwnedRequest request = OwnedRequest.newBuilder().setAfter(after).build();
-        return this.<OwnedList>callProxiesService(address, STATE_TIMEOUT, (proxy, response) -> proxy.owned(request, response))
+        return this.<OwnedList>callProxiesService(
+                        address, STATE_TIMEOUT, (proxy, response) -> proxy.owned(request, response))
                 .thenCompose(page -> {
                     names.addAll(page.getStreamsList());
                     return page.getNext().isEmpty()
@@ -153,8 +155,10 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
      *
      * @param resume if true, ends the draining instead, so that the proxy accepts streams again
      */
-    public CompletableFuture<ProxyState> drain(String address, boolean resume) { DrainRequest request = DrainRequest.newBuilder().setEnd(resume).build();
-        return this.<Proxy>callProxiesService(address, ADMIN_TIMEOUT, (proxy, response) -> proxy.drain(request, response))
+    public CompletableFuture<ProxyState> drain(String address, boolean resume) {
+        DrainRequest request = DrainRequest.newBuilder().setEnd(resume).build();
+        return this.<Proxy>callProxiesService(
+                        address, ADMIN_TIMEOUT, (proxy, response) -> proxy.drain(request, response))
                 .thenApply(Messages::state);
     }
 

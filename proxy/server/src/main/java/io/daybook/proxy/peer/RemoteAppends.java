@@ -7,7 +7,6 @@ import io.daybook.proxy.proto.AppendRequest;
 import io.daybook.proxy.proto.AppendResponse;
 import io.daybook.proxy.proto.DataGrpc.DataStub;
 import io.daybook.proxy.wire.Messages;
-
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;

@@ -34,7 +34,12 @@ final class ProxyAdmin implements AutoCloseable {
     private volatile @Nullable HttpApi streams;
 
     private ProxyAdmin(
-            AdminSettings settings, String host, Metrics metrics, @Nullable ClusterApi cluster, boolean authenticationEnabled) { this.host = host;
+            AdminSettings settings,
+            String host,
+            Metrics metrics,
+            @Nullable ClusterApi cluster,
+            boolean authenticationEnabled) {
+        this.host = host;
         this.cluster = cluster;
         this.authenticationEnabled = authenticationEnabled;
         this.token = token(settings.folder());
@@ -65,7 +70,11 @@ final class ProxyAdmin implements AutoCloseable {
      * @param authenticationEnabled whether the proxy authenticates its callers
      */
     static ProxyAdmin open(
-            AdminSettings settings, String host, Metrics metrics, @Nullable ClusterApi cluster, boolean authenticationEnabled) {
+            AdminSettings settings,
+            String host,
+            Metrics metrics,
+            @Nullable ClusterApi cluster,
+            boolean authenticationEnabled) {
         return new ProxyAdmin(settings, host, metrics, cluster, authenticationEnabled);
     }
 

@@ -142,7 +142,8 @@ public record ProxyConfig(
             return InetAddress.getLocalHost().getHostName();
         } catch (UnknownHostException unresolved) {
             LOG.warn(
-                    "cannot resolve this machine's host name: set proxy.advertised, or other proxies cannot reach this one", unresolved);
+                    "cannot resolve this machine's host name: set proxy.advertised, or other proxies cannot reach this one",
+                    unresolved);
             return fallback;
         }
     }

@@ -26,7 +26,8 @@ final class SerialQueues {
             Promise<Void> done = loop.promise();
             Promise<Void> previous = lastTasks.put(key, done);
             Promise<Void> previousDone = previous == null ? loop.completed(null) : previous;
-            return previousDone.thenCompose(ready -> cleanup.isAbandoned()
+            return previousDone
+                    .thenCompose(ready -> cleanup.isAbandoned()
                             ? loop.<T>failed(new CancellationException())
                             : loop.<T>adopt(task.get()))
                     // Continue in a new loop task, so that a long queue of abandoned tasks does not overflow the stack.
