@@ -4,50 +4,51 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An incident of the past as a story that is told more than once: with the product it must end well, and with the mistake that once was made it
- * must end badly, since a story that cannot fail tells nothing.
+ * A regression test that also proves that it can fail. Its body runs several times: it must pass with the correct
+ * implementation, and fail with a variant that reintroduces the bug.
  *
- * @param <R> what the tellings differ in: the rules of a class of production, a switch
+ * @param <R> the type that selects the variant, such as the name of a planted bug or a flag
  */
 public final class Lesson<R> {
-    private final Consumer<R> story;
+    private final Consumer<R> body;
 
-    private Lesson(Consumer<R> story) {
-        this.story = story;
+    private Lesson(Consumer<R> body) {
+        this.body = body;
     }
 
-    /** {@code story} throws when it ends badly, saying what is broken. */
-    public static <R> Lesson<R> of(Consumer<R> story) {
-        return new Lesson<>(story);
+    /** Creates a check. {@code body} must throw an exception or assertion error when it detects the bug. */
+    public static <R> Lesson<R> of(Consumer<R> body) {
+        return new Lesson<>(body);
     }
 
-    /** Tells the story with what production has. */
+    /** Runs the body with the correct variant, and expects it to pass. */
     public Lesson<R> holds(R product) {
-        story.accept(product);
+        body.accept(product);
         return this;
     }
 
     /**
-     * Tells the story with a mistake.
+     * Runs the body with a faulty variant, and expects it to fail.
      *
-     * @param mistake the rule that is taken away or the switch that is turned, in words
-     * @param harm what the failure must speak of, lest the story fail for a reason of its own
+     * @param mistake a description of the bug in the variant
+     * @param expectedMessage text that the failure message must contain, to rule out an unrelated failure
      */
-    public Lesson<R> fails(String mistake, R mutant, String harm) {
-        Throwable found = end(mutant);
+    public Lesson<R> fails(String mistake, R mutant, String expectedMessage) {
+        Throwable found = failureOf(mutant);
         if (found == null) {
-            throw new AssertionError("the story ends well although: " + mistake);
+            throw new AssertionError("the test passes in spite of this bug: " + mistake);
         }
-        if (!String.valueOf(found.getMessage()).contains(harm)) {
-            throw new AssertionError("%s: the story should have failed with '%s'".formatted(mistake, harm), found);
+        if (!String.valueOf(found.getMessage()).contains(expectedMessage)) {
+            throw new AssertionError(
+                    "%s: the test should have failed with '%s'".formatted(mistake, expectedMessage), found);
         }
         return this;
     }
 
-    /** How the story ends; null if well. */
-    private @Nullable Throwable end(R mutant) {
+    /** Runs the body and returns its failure, or null if it passes. */
+    private @Nullable Throwable failureOf(R mutant) {
         try {
-            story.accept(mutant);
+            body.accept(mutant);
             return null;
         } catch (RuntimeException | AssertionError failure) {
             return failure;

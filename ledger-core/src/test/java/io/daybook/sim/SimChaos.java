@@ -5,22 +5,24 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Lets things happen to nodes and links at random moments until stopped: the middle phase of a scenario.
+ * Injects node, network and metadata faults at random times until it is stopped.
  *
- * <p>Which kinds of trouble a run has, how often and for how long, is drawn from its seed. At most {@code downMax} nodes are dead at once.
+ * <p>The seed determines the kinds of fault in a run, their frequency and their duration. At most {@code downMax} nodes
+ * are down at the same time.
  */
 public final class SimChaos {
     private final SimWorld world;
     private final SimRandom random;
-    private final SimRandom details = new SimRandom(0); // of one strike
+    // Draws the parameters of one fault. It is reseeded for each fault.
+    private final SimRandom details = new SimRandom(0);
     private final List<SimNode> victims;
     private final int downMax;
-    private final List<Trouble> kinds = new ArrayList<>();
-    private final long pauseNanos; // between two troubles, on the average
+    private final List<Kind> kinds = new ArrayList<>();
+    // The typical interval between two faults.
+    private final long intervalNanos;
     private boolean stopped;
 
-    /** One kind of trouble. */
-    private enum Trouble {
+    private enum Kind {
         CRASH,
         KILL,
         PAUSE,
@@ -38,44 +40,46 @@ public final class SimChaos {
         this.random = world.random("chaos driver");
         this.victims = List.copyOf(victims);
         this.downMax = downMax;
-        this.pauseNanos = random.magnitude(10_000_000L, 5_000_000_000L);
-        for (Trouble kind : Trouble.values()) {
+        this.intervalNanos = random.magnitude(10_000_000L, 5_000_000_000L);
+        for (Kind kind : Kind.values()) {
             if (random.flip()) {
                 kinds.add(kind);
             }
         }
     }
 
-    /** Begins now. Nodes that die come back with their {@link SimNode#program} after a while. */
+    /**
+     * Starts injecting faults. A node that is killed or crashed restarts later, and runs its {@link SimNode#program}.
+     */
     public static SimChaos start(SimWorld world, List<SimNode> victims, int downMax) {
         SimChaos chaos = new SimChaos(world, victims, downMax);
         if (!chaos.kinds.isEmpty() && !chaos.victims.isEmpty()) {
-            chaos.next();
+            chaos.scheduleNextFault();
         }
         return chaos;
     }
 
-    /** No new trouble from now on; {@link SimWorld#heal} ends what there is. */
+    /** Stops injecting new faults. {@link SimWorld#heal} ends the faults that are still active. */
     public void stop() {
         stopped = true;
     }
 
-    /** The kinds of trouble this run has. */
+    /** Describes the interval and the kinds of fault of this run. */
     @Override
     public String toString() {
-        return "trouble every %s: %s".formatted(Duration.ofNanos(pauseNanos), kinds);
+        return "a fault every %s: %s".formatted(Duration.ofNanos(intervalNanos), kinds);
     }
 
-    private void next() {
-        world.after(random.magnitude(Math.max(1, pauseNanos / 20), pauseNanos * 2), true, () -> {
+    private void scheduleNextFault() {
+        world.after(random.magnitude(Math.max(1, intervalNanos / 20), intervalNanos * 2), true, () -> {
             if (!stopped) {
-                strike(kinds.get(random.below(kinds.size())), victim());
-                next();
+                injectFault(kinds.get(random.below(kinds.size())), victim());
+                scheduleNextFault();
             }
         });
     }
 
-    private void strike(Trouble kind, SimNode node) {
+    private void injectFault(Kind kind, SimNode node) {
         SimNode other = victim();
         details.reseed(random.nextLong());
         if (!world.happens("strike")) {
@@ -83,8 +87,8 @@ public final class SimChaos {
         }
         world.note(node.name(), "chaos", kind.ordinal(), 0);
         switch (kind) {
-            case CRASH -> fell(node, node::crash);
-            case KILL -> fell(node, node::kill);
+            case CRASH -> stopAndRestart(node, node::crash);
+            case KILL -> stopAndRestart(node, node::kill);
             case PAUSE -> node.pause(Duration.ofNanos(duration()));
             case CUT -> {
                 if (node != other) {
@@ -115,12 +119,12 @@ public final class SimChaos {
         }
     }
 
-    private void fell(SimNode node, Runnable how) {
+    private void stopAndRestart(SimNode node, Runnable stopAction) {
         long down = victims.stream().filter(each -> !each.alive()).count();
         if (!node.alive() || down >= downMax) {
             return;
         }
-        how.run();
+        stopAction.run();
         later(() -> {
             if (!node.alive()) {
                 node.restart();

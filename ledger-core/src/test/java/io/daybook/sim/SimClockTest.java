@@ -46,7 +46,7 @@ final class SimClockTest extends ClockContract {
     }
 
     @Test
-    void aLeapBringsTimersForward() {
+    void aLeapMakesTimersFireEarlier() {
         List<String> fired = new ArrayList<>();
         SimLoop loop = node.loop("loop-0");
         loop.schedule(Duration.ofMinutes(30).toNanos(), () -> fired.add("half an hour"));

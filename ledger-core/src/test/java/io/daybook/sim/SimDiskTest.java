@@ -45,7 +45,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void aPowerFailureKeepsWhatWasSyncedWhateverTheSeed() {
+    void syncedDataSurvivesEveryCrashOutcome() {
         for (CrashOutcome outcome : CrashOutcome.values()) {
             String name = "synced-" + outcome;
             DiskFile file = durableFile(name);
@@ -63,7 +63,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void aPowerFailureMayForgetEverythingElse() {
+    void aPowerFailureMayLoseUnsyncedDataAndFiles() {
         DiskFile file = durableFile("a");
         on(() -> file.write(0, text("gone")));
         close(create("never-synced-directory"));
@@ -76,7 +76,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void aKilledProcessLosesNothingThatWasWritten() {
+    void unsyncedWritesSurviveAKilledProcess() {
         DiskFile file = create("a");
         on(() -> file.write(0, text("in the page cache")));
 
@@ -88,7 +88,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void aRenameIsOldOrNewAfterAPowerFailure() {
+    void aRenameIsAtomicAcrossAPowerFailure() {
         Set<String> seen = new LinkedHashSet<>();
         for (int i = 0; i < 40; i++) {
             String name = "current-" + i;
@@ -120,7 +120,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void unsyncedWritesComeBackInEveryLegalWay() {
+    void powerFailuresKeepVaryingSubsetsOfUnsyncedSectors() {
         Set<String> seen = new LinkedHashSet<>();
         for (int i = 0; i < 300; i++) {
             String name = "f" + i;
@@ -149,7 +149,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void afterAFailedSyncReadsShowWhatNoLaterSyncSaves() {
+    void dataOfAFailedSyncStaysReadableButNeverBecomesDurable() {
         DiskFile file = durableFile("a");
         on(() -> file.write(0, text("lost")));
         disk.failNextSync("no space left on device");
@@ -158,7 +158,8 @@ final class SimDiskTest extends DiskContract {
                 .hasMessageContaining("no space left on device");
 
         assertThat(read(file, 0, 10)).isEqualTo("lost");
-        on(file::sync); // succeeds, and means nothing
+        // This sync succeeds, but does not write the lost data.
+        on(file::sync);
         assertThat(disk.durableContent(path("a"))).isEmpty();
 
         disk.evict();
@@ -166,7 +167,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void aFullDiskRefusesWritesUntilThereIsRoomAgain() {
+    void aFullDiskRejectsWritesUntilSpaceIsFreed() {
         DiskFile file = create("a");
         disk.budget(10_000);
         on(() -> file.write(0, sectors('a', 16)));
@@ -181,7 +182,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void failsTheReadsAndWritesItWasToldTo() {
+    void injectedReadAndWriteFailuresAffectOneOperation() {
         DiskFile file = create("a");
         disk.failNextWrite("Input/output error");
         ByteBuf data = text("x");
@@ -221,7 +222,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void aRuinedSectorFailsEveryReadUntilItIsWritten() {
+    void aBadSectorFailsEveryReadUntilItIsRewritten() {
         DiskFile file = create("a");
         on(() -> file.write(0, sectors('a', 4)));
 
@@ -236,7 +237,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void rotFlipsOneBit() {
+    void flipBitChangesExactlyOneBit() {
         write("a", "x");
 
         disk.flipBit(path("a"), 0);
@@ -245,7 +246,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void refusesWhatIsNotAlignedWithDirectAccess() {
+    void directAccessRejectsUnalignedWrites() {
         DiskFile file = on(() -> disk.create(path("direct"), Access.DIRECT, loop()));
 
         assertThatThrownBy(() -> on(() -> file.write(1, sectors('a', 8)))).hasMessageContaining("not aligned");

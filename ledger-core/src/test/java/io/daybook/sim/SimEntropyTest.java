@@ -15,7 +15,7 @@ final class SimEntropyTest extends EntropyContract {
     }
 
     @Test
-    void repeatsItselfForTheSameSeedAndNode() {
+    void isDeterministicForTheSameSeedAndNode() {
         long first = new SimWorld(9).node("a").entropy().nextLong();
 
         assertThat(new SimWorld(9).node("a").entropy().nextLong()).isEqualTo(first);

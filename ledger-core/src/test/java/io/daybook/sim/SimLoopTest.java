@@ -39,7 +39,7 @@ final class SimLoopTest extends LoopContract {
     }
 
     @Test
-    void anExceptionOfATaskEndsTheRunAndNamesTheSeed() {
+    void anExceptionInATaskFailsTheRunAndReportsTheSeed() {
         loop.execute(() -> {
             throw new IllegalStateException("a bug");
         });
@@ -65,7 +65,7 @@ final class SimLoopTest extends LoopContract {
     }
 
     @Test
-    void aPauseHoldsTasksBack() {
+    void aPauseDelaysTasks() {
         List<Long> ran = new ArrayList<>();
         node.pause(Duration.ofSeconds(2));
 

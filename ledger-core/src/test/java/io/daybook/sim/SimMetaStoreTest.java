@@ -54,7 +54,7 @@ final class SimMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void aNodeThatIsCreatedAgainAfterTwoDeletionsStays() {
+    void aNodeRecreatedAfterTwoDeletionsIsNotPurged() {
         for (int deletions = 0; deletions < 2; deletions++) {
             await(store.ensure("/a", loop()));
             await(store.delete("/a", MetaStore.ANY_VERSION, loop()));
@@ -67,7 +67,7 @@ final class SimMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void aRestoreTakesNodesVersionsAndSequencesBackAndEndsSessions() {
+    void aRestoreRollsBackNodesVersionsAndSequencesAndExpiresSessions() {
         await(store.ensure("/a", loop()));
         await(store.create("/ephemeral", new byte[0], Mode.EPHEMERAL, loop()));
         SimMetadata.Backup backup = world.metadata().backup();
@@ -92,16 +92,16 @@ final class SimMetaStoreTest extends MetaStoreContract {
     @Test
     void aLostReplyIsAmbiguousWhetherTheWriteHappenedOrNot() {
         world.metadata().loseNextReply(true);
-        ambiguous("/happened");
+        assertCreateIsAmbiguous("/happened");
         world.metadata().loseNextReply(false);
-        ambiguous("/did-not");
+        assertCreateIsAmbiguous("/did-not");
 
         assertThat(world.metadata().node("/happened")).isNotNull();
         assertThat(world.metadata().node("/did-not")).isNull();
     }
 
     @Test
-    void anOutageAnswersUnavailableAndWritesNothing() {
+    void aWriteDuringAnOutageFailsAsUnavailableAndIsNotApplied() {
         world.metadata().outage(true);
 
         assertThatThrownBy(() -> await(store.create("/a", new byte[0], Mode.PERSISTENT, loop())))
@@ -114,7 +114,7 @@ final class SimMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void aSessionOutlivesAShortCutAndNotALongOne() {
+    void aSessionSurvivesAShortPartitionButNotALongOne() {
         List<Session> states = new ArrayList<>();
         store.watchSession(states::add, loop());
         await(store.create("/e", new byte[0], Mode.EPHEMERAL, loop()));
@@ -135,7 +135,7 @@ final class SimMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void aDeadNodesEphemeralsVanishAfterTheTimeoutOnly() {
+    void ephemeralNodesOfADeadProcessRemainUntilTheSessionTimeout() {
         await(store.create("/e", new byte[0], Mode.EPHEMERAL, loop()));
 
         node.kill();
@@ -147,7 +147,7 @@ final class SimMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void aPlainReadMayBeStaleButNeverGoesBack() {
+    void nonLinearizableReadsMayBeStaleButAreMonotonic() {
         world.faults().metaStaleRead = 800_000;
         await(store.create("/a", new byte[0], Mode.PERSISTENT, loop()));
         int last = 0;
@@ -167,22 +167,22 @@ final class SimMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void aWatchThatWasMissedDuringACutIsMadeUpFor() {
-        List<String> told = new ArrayList<>();
+    void aWatchMissedDuringAPartitionFiresAfterReconnecting() {
+        List<String> notifications = new ArrayList<>();
         await(store.create("/a", new byte[0], Mode.PERSISTENT, loop()));
-        store.watch("/a", () -> told.add("told"), loop());
+        store.watch("/a", () -> notifications.add("told"), loop());
         world.network().cut(SimWorld.METADATA, "n1");
 
         await(otherStore.cas("/a", new byte[] {1}, 0, other.loop("loop-0")));
         world.runFor(Duration.ofSeconds(1));
-        assertThat(told).isEmpty();
+        assertThat(notifications).isEmpty();
         world.network().heal(SimWorld.METADATA, "n1");
         world.runUntilIdle();
 
-        assertThat(told).isNotEmpty();
+        assertThat(notifications).isNotEmpty();
     }
 
-    private void ambiguous(String path) {
+    private void assertCreateIsAmbiguous(String path) {
         assertThatThrownBy(() -> await(store.create(path, new byte[0], Mode.PERSISTENT, loop())))
                 .isInstanceOfSatisfying(
                         MetaException.class, lost -> assertThat(lost.kind()).isEqualTo(Kind.AMBIGUOUS));

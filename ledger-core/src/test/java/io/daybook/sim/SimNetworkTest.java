@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 final class SimNetworkTest {
-    private static final HostPort AT = new HostPort("server", 3181);
+    private static final HostPort SERVER_ADDRESS = new HostPort("server", 3181);
 
     private final SimWorld world = new SimWorld(21);
     private final SimNode server = world.node("server");
@@ -27,13 +27,14 @@ final class SimNetworkTest {
     private Conn connect() {
         world.await(server.transport()
                 .listen(
-                        AT,
+                        SERVER_ADDRESS,
                         conn -> {
                             listening.conn = conn;
                             return listening;
                         },
                         server.loop("loop-0")));
-        return world.await(client.transport().connect(AT, client.loop("loop-0"), calling, Duration.ofSeconds(5)));
+        return world.await(
+                client.transport().connect(SERVER_ADDRESS, client.loop("loop-0"), calling, Duration.ofSeconds(5)));
     }
 
     private void send(Conn conn, long number) {
@@ -41,7 +42,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void aCutHoldsFramesBackAndARepairDeliversThemInOrder() {
+    void framesSentOverACutLinkArriveInOrderAfterItHeals() {
         Conn conn = connect();
         world.network().cut("client", "server");
         for (long i = 0; i < 20; i++) {
@@ -57,7 +58,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void aCutIsOfOneDirectionOnly() {
+    void aCutAffectsOnlyOneDirection() {
         Conn conn = connect();
         send(conn, 1);
         world.runUntilIdle();
@@ -70,7 +71,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void aSenderGivesACutConnectionUpAndItsPeerDoesNotKnow() {
+    void aSenderTimesOutOnACutLinkWithoutItsPeerNoticing() {
         Conn conn = connect();
         world.network().cutBoth("client", "server");
         send(conn, 1);
@@ -97,7 +98,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void aResetIsToldToBoth() {
+    void aResetClosesBothEnds() {
         connect();
         world.runUntilIdle();
 
@@ -110,7 +111,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void aKilledProcessIsNoticedAtOnceAndALostMachineOnlyWhenItIsBack() {
+    void aKillIsNoticedImmediatelyButAPowerFailureOnlyAfterTheRestart() {
         connect();
         world.runUntilIdle();
         server.kill();
@@ -131,17 +132,17 @@ final class SimNetworkTest {
     }
 
     @Test
-    void connectingToACutHostTimesOutAndToALostProcessIsRefused() {
+    void connectingTimesOutOnACutLinkAndIsRefusedByADeadProcess() {
         connect();
         world.network().cut("client", "server");
-        assertThatThrownBy(() -> world.await(
-                        client.transport().connect(AT, client.loop("loop-0"), new Peer(), Duration.ofSeconds(5))))
+        assertThatThrownBy(() -> world.await(client.transport()
+                        .connect(SERVER_ADDRESS, client.loop("loop-0"), new Peer(), Duration.ofSeconds(5))))
                 .isInstanceOf(TransportException.class)
                 .hasMessageContaining("no answer within PT5S");
         world.network().healAll();
         server.kill();
-        assertThatThrownBy(() -> world.await(
-                        client.transport().connect(AT, client.loop("loop-0"), new Peer(), Duration.ofSeconds(5))))
+        assertThatThrownBy(() -> world.await(client.transport()
+                        .connect(SERVER_ADDRESS, client.loop("loop-0"), new Peer(), Duration.ofSeconds(5))))
                 .isInstanceOf(TransportException.class)
                 .hasMessageContaining("connection refused");
         assertThatThrownBy(() -> world.await(client.transport()
@@ -154,12 +155,13 @@ final class SimNetworkTest {
     void connectingSucceedsWhenTheCutEndsInTime() {
         connect();
         world.network().cut("client", "server");
-        var connecting = client.transport().connect(AT, client.loop("loop-0"), new Peer(), Duration.ofSeconds(10));
+        var connecting =
+                client.transport().connect(SERVER_ADDRESS, client.loop("loop-0"), new Peer(), Duration.ofSeconds(10));
         world.runFor(Duration.ofSeconds(5));
 
         world.network().heal("client", "server");
 
-        assertThat(world.await(connecting).peer()).isEqualTo(AT);
+        assertThat(world.await(connecting).peer()).isEqualTo(SERVER_ADDRESS);
     }
 
     @Test
@@ -172,13 +174,13 @@ final class SimNetworkTest {
         world.runUntilIdle();
 
         assertThat(listening.frames).containsExactly(7L);
-        assertThatThrownBy(() -> world.await(
-                        third.transport().connect(AT, third.loop("loop-0"), new Peer(), Duration.ofSeconds(2))))
+        assertThatThrownBy(() -> world.await(third.transport()
+                        .connect(SERVER_ADDRESS, third.loop("loop-0"), new Peer(), Duration.ofSeconds(2))))
                 .isInstanceOf(TransportException.class);
     }
 
     @Test
-    void aSlowLinkIsSlow() {
+    void theConfiguredLatencyDelaysFrames() {
         Conn conn = connect();
         world.network().latency("client", "server", Duration.ofSeconds(3));
         long before = world.now();
@@ -190,26 +192,26 @@ final class SimNetworkTest {
     }
 
     @Test
-    void deliversAPrefixOfWhatWasSentHoweverAConnectionBreaks() {
+    void aBrokenConnectionDeliversAPrefixOfTheSentFrames() {
         for (long seed = 0; seed < 200; seed++) {
-            SimWorld stormy = new SimWorld(seed);
-            stormy.faults().connectionBreak = 100_000;
-            stormy.faults().halfOpen = 500_000;
-            stormy.faults().frameDelay = 300_000;
-            SimNode a = stormy.node("a");
-            SimNode b = stormy.node("b");
+            SimWorld faulty = new SimWorld(seed);
+            faulty.faults().connectionBreak = 100_000;
+            faulty.faults().halfOpen = 500_000;
+            faulty.faults().frameDelay = 300_000;
+            SimNode a = faulty.node("a");
+            SimNode b = faulty.node("b");
             Peer receiver = new Peer();
             HostPort at = new HostPort("b", 1);
-            stormy.await(b.transport().listen(at, conn -> receiver, b.loop("loop-0")));
-            Conn conn = stormy.await(a.transport().connect(at, a.loop("loop-0"), new Peer(), Duration.ofSeconds(9)));
+            faulty.await(b.transport().listen(at, conn -> receiver, b.loop("loop-0")));
+            Conn conn = faulty.await(a.transport().connect(at, a.loop("loop-0"), new Peer(), Duration.ofSeconds(9)));
 
             for (long i = 0; i < 30; i++) {
                 send(conn, i);
                 if (i % 7 == 0) {
-                    stormy.runFor(Duration.ofMillis(1));
+                    faulty.runFor(Duration.ofMillis(1));
                 }
             }
-            stormy.runFor(Duration.ofSeconds(90));
+            faulty.runFor(Duration.ofSeconds(90));
 
             for (int i = 0; i < receiver.frames.size(); i++) {
                 assertThat(receiver.frames.get(i))

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class SimQueueTest {
 
     @Test
-    void takesEventsOutInTheirOrderWhateverWasRemovedBetween() {
+    void returnsEventsInOrderAfterArbitraryRemovals() {
         for (long seed = 0; seed < 300; seed++) {
             SimRandom random = new SimRandom(seed);
             SimQueue queue = new SimQueue();

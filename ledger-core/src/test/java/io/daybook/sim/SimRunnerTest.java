@@ -19,7 +19,7 @@ final class SimRunnerTest {
             new SimRunner(SystemClock.INSTANCE, new PrintStream(written, true, StandardCharsets.UTF_8));
 
     /** Fails for every seed that ends in 3. */
-    private static final Consumer<SimWorld> UNLUCKY = world -> {
+    private static final Consumer<SimWorld> FAILS_FOR_SOME_SEEDS = world -> {
         SimLoop loop = world.node("n1").loop("loop-0");
         loop.schedule(1_000, () -> {
             if (world.seed() % 10 == 3) {
@@ -30,8 +30,8 @@ final class SimRunnerTest {
     };
 
     @Test
-    void namesTheSeedsThatFailAndHowToReplayThem() {
-        SimRunner.Summary summary = runner.run(scenario(UNLUCKY), 1, 20, Options.DEFAULT);
+    void reportsFailedSeedsAndHowToReplayThem() {
+        SimRunner.Summary summary = runner.run(scenario(FAILS_FOR_SOME_SEEDS), 1, 20, Options.DEFAULT);
 
         assertThat(summary.failedSeeds()).containsExactly(3L, 13L);
         assertThat(summary.runs()).isEqualTo(20);
@@ -42,7 +42,7 @@ final class SimRunnerTest {
 
     @Test
     void stopsAfterTenFailures() {
-        SimRunner.Summary summary = runner.run(scenario(UNLUCKY), 0, 100_000, Options.DEFAULT);
+        SimRunner.Summary summary = runner.run(scenario(FAILS_FOR_SOME_SEEDS), 0, 100_000, Options.DEFAULT);
 
         assertThat(summary.failedSeeds()).hasSize(10);
         assertThat(summary.runs()).isEqualTo(94);
@@ -50,7 +50,7 @@ final class SimRunnerTest {
 
     @Test
     void replaysAFailureWithItsLastEvents() {
-        ScenarioResult result = runner.replay(scenario(UNLUCKY), 13, Options.DEFAULT);
+        ScenarioResult result = runner.replay(scenario(FAILS_FOR_SOME_SEEDS), 13, Options.DEFAULT);
 
         assertThat(result.passed()).isFalse();
         assertThat(text()).contains("n1/loop-0", "timer", "seed 13 FAILED", "an unlucky seed", "trace hash");
@@ -58,24 +58,25 @@ final class SimRunnerTest {
 
     @Test
     void replaysASuccessInOneLine() {
-        assertThat(runner.replay(scenario(UNLUCKY), 12, Options.DEFAULT).passed())
+        assertThat(runner.replay(scenario(FAILS_FOR_SOME_SEEDS), 12, Options.DEFAULT)
+                        .passed())
                 .isTrue();
 
         assertThat(text().lines()).singleElement().asString().contains("seed 12 passed");
     }
 
     @Test
-    void refusesAScenarioThatDoesNotRepeatItself() {
+    void rejectsANondeterministicScenario() {
         long[] runs = new long[1];
-        Scenario moody = scenario(world -> world.note("moody", "run", runs[0]++, 0));
+        Scenario nondeterministic = scenario(world -> world.note("moody", "run", runs[0]++, 0));
 
-        assertThatThrownBy(() -> runner.replay(moody, 5, Options.DEFAULT))
+        assertThatThrownBy(() -> runner.replay(nondeterministic, 5, Options.DEFAULT))
                 .isInstanceOf(SimFailure.class)
                 .hasMessageContaining("is not deterministic");
     }
 
     @Test
-    void anObserverEndsARunAtTheEventThatBrokeTheRule() {
+    void anObserverFailsTheRunAtTheViolatingEvent() {
         ScenarioResult result = scenario(world -> {
                     SimLoop loop = world.node("n1").loop("loop-0");
                     int[] counter = new int[1];
@@ -100,8 +101,8 @@ final class SimRunnerTest {
         SimRunner two = new SimRunner(
                 SystemClock.INSTANCE, new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8), 3);
 
-        SimRunner.Summary one = runner.run(scenario(UNLUCKY), 0, 2_000, Options.DEFAULT);
-        SimRunner.Summary many = two.run(scenario(UNLUCKY), 0, 2_000, Options.DEFAULT);
+        SimRunner.Summary one = runner.run(scenario(FAILS_FOR_SOME_SEEDS), 0, 2_000, Options.DEFAULT);
+        SimRunner.Summary many = two.run(scenario(FAILS_FOR_SOME_SEEDS), 0, 2_000, Options.DEFAULT);
 
         assertThat(many.hash()).isEqualTo(one.hash());
         assertThat(many.failedSeeds()).isEqualTo(one.failedSeeds());
@@ -110,16 +111,16 @@ final class SimRunnerTest {
 
     @Test
     void shrinksAFailureToTheDecisionsThatMatter() {
-        Scenario fragile = scenario(
-                world -> { // fails if both the 7th and the 23rd of 40 things happen
-                    boolean[] happened = new boolean[40];
-                    for (int i = 0; i < happened.length; i++) {
-                        happened[i] = world.happens("thing");
-                    }
-                    if (happened[7] && happened[23]) {
-                        throw new AssertionError("I5 is broken: two things happened");
-                    }
-                });
+        Scenario fragile = scenario(world -> {
+            // The run fails only if the decisions 7 and 23 both take effect.
+            boolean[] happened = new boolean[40];
+            for (int i = 0; i < happened.length; i++) {
+                happened[i] = world.happens("thing");
+            }
+            if (happened[7] && happened[23]) {
+                throw new AssertionError("I5 is broken: two things happened");
+            }
+        });
 
         runner.run(fragile, 1, 1, Options.DEFAULT);
         assertThat(text()).contains("breaks I5 with 2 of its 40 decisions", "--replay 'test/1/thing:7,23'");
@@ -134,12 +135,14 @@ final class SimRunnerTest {
     }
 
     @Test
-    void aReplayReadsWhatItWrites() {
-        for (String word : List.of("takeover/42", "takeover!KEEPS_ACKS/-7/-", "takeover/1/frame-delay:0,12+strike:3")) {
-            assertThat(SimReplay.parse(word)).hasToString(word);
+    void replayStringsRoundTripAndInvalidOnesAreRejected() {
+        for (String replayString :
+                List.of("takeover/42", "takeover!KEEPS_ACKS/-7/-", "takeover/1/frame-delay:0,12+strike:3")) {
+            assertThat(SimReplay.parse(replayString)).hasToString(replayString);
         }
-        for (String word : List.of("takeover", "takeover/x", "takeover/1/strike", "takeover/1/strike:a", "a/1/b/c")) {
-            assertThatThrownBy(() -> SimReplay.parse(word))
+        for (String replayString :
+                List.of("takeover", "takeover/x", "takeover/1/strike", "takeover/1/strike:a", "a/1/b/c")) {
+            assertThatThrownBy(() -> SimReplay.parse(replayString))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("expected a form like");
         }
@@ -149,7 +152,7 @@ final class SimRunnerTest {
         return written.toString(StandardCharsets.UTF_8);
     }
 
-    private static Scenario scenario(Consumer<SimWorld> story) {
+    private static Scenario scenario(Consumer<SimWorld> body) {
         return new Scenario() {
             @Override
             public String name() {
@@ -159,7 +162,7 @@ final class SimRunnerTest {
             @Override
             public ScenarioResult run(long seed, Options options) {
                 SimWorld world = new SimWorld(seed);
-                return ScenarioResult.of(world, options, () -> story.accept(world));
+                return ScenarioResult.of(world, options, () -> body.accept(world));
             }
         };
     }

@@ -22,7 +22,7 @@ final class SimTransportTest extends TransportContract {
         clientTransport.close();
         world.runUntilIdle();
 
-        assertThat(world.heldBytes()).as("bytes of frames that nobody released").isZero();
+        assertThat(world.heldBytes()).as("bytes of unreleased frames").isZero();
         assertThat(world.network().openConnections()).isZero();
     }
 

@@ -19,12 +19,12 @@ final class SimWorldTest {
     @Test
     void theSameSeedGivesTheSameHashThreeTimes() {
         for (long seed = 0; seed < 100; seed++) {
-            long first = BusyDay.live(seed).traceHash();
+            long first = MixedWorkload.run(seed).traceHash();
 
-            assertThat(BusyDay.live(seed).traceHash())
+            assertThat(MixedWorkload.run(seed).traceHash())
                     .as("second run of seed %d", seed)
                     .isEqualTo(first);
-            assertThat(BusyDay.live(seed).traceHash())
+            assertThat(MixedWorkload.run(seed).traceHash())
                     .as("third run of seed %d", seed)
                     .isEqualTo(first);
         }
@@ -34,7 +34,7 @@ final class SimWorldTest {
     void anotherJvmWithOtherIdentityHashesAndNoCompilerGivesTheSameHashes() throws Exception {
         List<String> here = new ArrayList<>();
         for (long seed = 0; seed < 20; seed++) {
-            here.add(String.valueOf(BusyDay.live(seed).traceHash()));
+            here.add(String.valueOf(MixedWorkload.run(seed).traceHash()));
         }
 
         assertThat(inAnotherJvm(20, "-Xint", "-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2"))
@@ -47,7 +47,7 @@ final class SimWorldTest {
         long events = 0;
 
         for (long seed = 0; seed < 100; seed++) {
-            SimWorld world = BusyDay.live(seed);
+            SimWorld world = MixedWorkload.run(seed);
             hashes.add(world.traceHash());
             events += world.events();
         }
@@ -105,14 +105,14 @@ final class SimWorldTest {
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(List.of(options));
         command.addAll(List.of("-cp", System.getProperty("java.class.path"), "-Xmx256m", "-XX:+UseSerialGC"));
-        command.addAll(List.of(BusyDay.class.getName(), String.valueOf(seeds)));
+        command.addAll(List.of(MixedWorkload.class.getName(), String.valueOf(seeds)));
         Process process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
         try {
-            String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             assertThat(process.waitFor()).as("exit status").isZero();
-            return said.lines().toList();
+            return output.lines().toList();
         } finally {
             process.destroyForcibly();
         }

@@ -4,6 +4,7 @@ import io.daybook.base.time.Clock;
 import io.daybook.sim.Scenario.Options;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * Runs the scenario of each {@link PlantedBug} with consecutive seeds until an invariant is violated, and prints one
@@ -45,7 +46,7 @@ final class MutantHunt {
                     "%-16s %-58s %12s %-20s %7.1f s%n",
                     bug.rules(),
                     bug.description(),
-                    caught ? "%,d".formatted(search.schedules) : "never",
+                    caught ? String.format(Locale.ROOT, "%,d", search.schedules) : "never",
                     search.invariant,
                     (clock.nanos() - started) / 1e9);
             out.flush();

@@ -20,7 +20,6 @@ public record ScenarioResult(
         long traceHash,
         long events,
         long virtualNanos,
-
         @Nullable Throwable failure,
         List<SimDecisions.Decision> decisions,
         String options,
@@ -29,7 +28,6 @@ public record ScenarioResult(
     private static final Pattern INVARIANT = Pattern.compile("([A-Z]{1,2}[0-9]+[a-z]?) is broken");
 
     public ScenarioResult {
-
         decisions = List.copyOf(decisions);
         lastEvents = List.copyOf(lastEvents);
     }

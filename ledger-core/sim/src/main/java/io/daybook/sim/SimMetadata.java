@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -366,7 +367,7 @@ public final class SimMetadata {
         }
         String name = path.substring(slash + 1);
         if (mode == Mode.EPHEMERAL_SEQUENTIAL) {
-            name += "%010d".formatted(parent.nextSequence());
+            name += String.format(Locale.ROOT, "%010d", parent.nextSequence());
         }
         SimZnode node = parent.childOrNew(name);
         if (node.now() != null) {

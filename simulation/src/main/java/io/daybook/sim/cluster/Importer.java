@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An idempotent producer that appends to whichever stream has a certain name, one record at a time, through any proxy.
- * It starts from sequence 0 in each new stream. Requests name the stream by id or only by name, and some are delivered a
- * second time much later.
+ * It starts from sequence 0 in each new stream. Requests name the stream by id or only by name, and some are delivered
+ * a second time much later.
  */
 final class Importer {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);

@@ -69,8 +69,8 @@ final class BookieChecker {
         return lostData;
     }
 
-    void disk(MemoryDurableLog.DurableRecords disk) {
-        durableRecords = disk;
+    void setDurableRecords(MemoryDurableLog.DurableRecords records) {
+        durableRecords = records;
     }
 
     /** Returns whether {@link #durable} is available, which is the case only for a bookie with an in-memory journal. */
@@ -145,8 +145,8 @@ final class BookieChecker {
         return checker.watches(ledgerId);
     }
 
-    void onStep(ProtocolStep onStep, String client) {
-        checker.onStep(onStep, id.toString(), client);
+    void onStep(ProtocolStep step, String client) {
+        checker.onStep(step, id.toString(), client);
     }
 
     /** Records and checks that an entry becomes visible to reads. */

@@ -176,12 +176,14 @@ final class DiskBookie implements SimBookie {
     }
 
     @Override
-    // Not injected: this bookie's own disk monitor decides when it is read-only.
-    public void readOnly(boolean on) {}
+    public void readOnly(boolean on) {
+        // Not injected: this bookie's own disk monitor decides when it is read-only.
+    }
 
     @Override
-    // Not injected: the real journal has no way to simulate a full queue.
-    public void overloaded(boolean on) {}
+    public void overloaded(boolean on) {
+        // Not injected: the real journal has no way to simulate a full queue.
+    }
 
     @Override
     public void corruptResponses(boolean on) {

@@ -42,7 +42,7 @@ final class LedgerChecker implements SimWorld.Observer {
     private boolean repairsAllowed;
     // The metadata that each client last tried to write.
     private final Map<String, byte[]> proposals = new LinkedHashMap<>();
-    private ProtocolStep.Listener stepListener = (onStep, bookie, client) -> {};
+    private ProtocolStep.Listener stepListener = (step, bookie, client) -> {};
     private long acked = -1;
     // The writer's LAC. It is only set with deferred sync, where an acknowledgement does not imply confirmation.
     private LongSupplier confirmedByWriter = () -> -1;
@@ -90,8 +90,8 @@ final class LedgerChecker implements SimWorld.Observer {
     }
 
     /** Reports a protocol step at {@code bookie}, or between {@code client} and the metadata store. */
-    void onStep(ProtocolStep onStep, String bookie, String client) {
-        stepListener.reached(onStep, bookie, client);
+    void onStep(ProtocolStep step, String bookie, String client) {
+        stepListener.reached(step, bookie, client);
     }
 
     /** Returns the metadata with which the ledger was closed, or null if it is not closed yet. */

@@ -75,7 +75,7 @@ final class MemoryBookie implements SimBookie {
                 1_000,
                 plan.residentLedgers());
         this.checker = checker.bookie(id);
-        this.checker.disk(durableRecords);
+        this.checker.setDurableRecords(durableRecords);
         this.log = new MemoryDurableLog(durableRecords, node.loop("journal"), 0);
         node.program(restarted -> start());
     }

@@ -9,7 +9,9 @@ import io.daybook.sim.SimRunner.Summary;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The whole stack under random schedules; {@code ./daybook simulate --scenario cluster --seed S} replays one. */
+/**
+ * Runs the cluster scenario with many seeds. {@code ./daybook simulate --scenario cluster --seed S} replays one seed.
+ */
 class ClusterSimulationTest {
     private static final long FIRST_SEED = 1;
     private static final int RUNS = 25;
@@ -37,7 +39,7 @@ class ClusterSimulationTest {
     }
 
     @Test
-    void aRunRepeatsItself() {
+    void aRunIsDeterministic() {
         ClusterScenario scenario = new ClusterScenario();
         Options options = new Options(0, false);
 

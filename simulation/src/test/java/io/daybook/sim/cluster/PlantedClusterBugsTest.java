@@ -14,20 +14,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The scenario of the whole stack finds planted bugs, as {@code simulate --mutants --layer cluster} shows. */
+/** Tests that the cluster scenario finds its planted bugs, like {@code simulate --mutants --layer cluster}. */
 class PlantedClusterBugsTest {
     private static final int RUNS = 2_000;
 
     @ParameterizedTest
     @MethodSource("bugs")
-    void eachFitsTheSource(PlantedBug bug) {
+    void eachBugMatchesTheSource(PlantedBug bug) {
         assertThatCode(() -> PlantedProgram.with(bug)).doesNotThrowAnyException();
     }
 
     @ParameterizedTest
     @MethodSource("bugs")
     @Tag("long")
-    void eachIsFound(PlantedBug bug) {
+    void eachBugIsFound(PlantedBug bug) {
         Scenario planted = SimRunner.scenario(bug.toString());
 
         boolean found = LongStream.rangeClosed(1, RUNS)

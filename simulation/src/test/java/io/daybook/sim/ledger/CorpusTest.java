@@ -26,20 +26,26 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Every failure of the past, {@code corpus.txt}: the product passes it, and with its bug planted again it fails as it did, so that an entry
- * keeps its meaning when the simulator changes.
+ * Replays the past failures listed in {@code corpus.txt}. Each must pass with the current code. With its planted bug,
+ * each must still violate the same invariant, which shows that the entry has not become meaningless through a change in
+ * event order.
  */
 final class CorpusTest {
-    private static final Options QUICK = new Options(0, false);
+    private static final Options WITHOUT_TRACE = new Options(0, false);
 
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
-    /** One line: {@code replay | invariant | sentence}; the replay names the planted bug, or none if the bug was never a mutant. */
-    private record Entry(SimReplay replay, String invariant, String sentence) {
+    /**
+     * One line of the form {@code replay | invariant | description}. The replay string names the planted bug, if there
+     * is one.
+     */
+    private record Entry(SimReplay replay, String invariant, String description) {
 
         static Entry parse(String line) {
             String[] fields = line.split("\\|", -1);
-            assertThat(fields).as("replay | invariant | sentence in: %s", line).hasSize(3);
+            assertThat(fields)
+                    .as("replay | invariant | description in: %s", line)
+                    .hasSize(3);
             return new Entry(SimReplay.parse(fields[0].strip()), fields[1].strip(), fields[2].strip());
         }
 
@@ -49,38 +55,41 @@ final class CorpusTest {
     }
 
     @BeforeEach
-    void crashesLoseBuffers() { // a node that dies does not release what it holds
+    void disableLeakDetection() {
+        // A crashed node does not release its buffers.
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     }
 
     @AfterEach
-    void leaksCountAgain() {
+    void restoreLeakDetection() {
         ResourceLeakDetector.setLevel(level);
     }
 
     @ParameterizedTest
     @MethodSource("entries")
     void theProductPassesAndThePlantedBugFails(Entry entry) {
-        assertThat(product(entry).failure()).as(entry.sentence()).isNull();
+        assertThat(product(entry).failure()).as(entry.description()).isNull();
         if (entry.planted()) {
             ScenarioResult planted = run(entry.replay(), entry.replay().scenario());
             assertThat(planted.invariant())
-                    .as("%s; find it anew as docs/testing.md says: %s", entry.sentence(), planted.failure())
+                    .as(
+                            "%s; find a new replay string as described in docs/testing.md: %s",
+                            entry.description(), planted.failure())
                     .isEqualTo(entry.invariant());
         }
     }
 
-    /** D9: what is left is at most a fifth, and still fails. */
+    /** The shrunk run must keep at most a fifth of the decisions, and still fail. */
     @Test
     void aPlantedBugIsShrunkToTheDecisionsThatMatter() {
         Scenario planted = SimRunner.scenario("takeover!FENCE_IN_MEMORY");
         long seed = 1;
-        while (planted.run(seed, QUICK).passed()) {
-            assertThat(++seed).as("schedules without a finding").isLessThan(2_000);
+        while (planted.run(seed, WITHOUT_TRACE).passed()) {
+            assertThat(++seed).as("seeds tried without finding the bug").isLessThan(2_000);
         }
         ByteArrayOutputStream written = new ByteArrayOutputStream();
         new SimRunner(SystemClock.INSTANCE, new PrintStream(written, true, StandardCharsets.UTF_8))
-                .run(planted, seed, 1, QUICK);
+                .run(planted, seed, 1, WITHOUT_TRACE);
 
         Matcher report = Pattern.compile("with (\\d+) of its (\\d+) decisions.*--replay '([^']*)'", Pattern.DOTALL)
                 .matcher(written.toString(StandardCharsets.UTF_8));
@@ -95,7 +104,7 @@ final class CorpusTest {
 
     private static ScenarioResult run(SimReplay replay, String name) {
         Scenario scenario = SimRunner.scenario(name);
-        Options options = new Options(QUICK.traceLines(), QUICK.diskFaults(), replay.kept());
+        Options options = new Options(WITHOUT_TRACE.traceLines(), WITHOUT_TRACE.diskFaults(), replay.kept());
         return scenario.run(replay.seed(), options);
     }
 

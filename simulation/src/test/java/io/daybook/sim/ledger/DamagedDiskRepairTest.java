@@ -33,7 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two complete bookies on simulated disks, which are wiped or damaged. */
+/** Tests repair with two complete bookies whose simulated disks are wiped or damaged. */
 final class DamagedDiskRepairTest {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final Duration LOST_AFTER = Duration.ofDays(1);
@@ -43,7 +43,7 @@ final class DamagedDiskRepairTest {
     private static final BookieId D2 = new BookieId("d2");
 
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
-    private final RepairedCluster cluster = new RepairedCluster(0);
+    private final RepairTestCluster cluster = new RepairTestCluster(0);
     private final SimWorld world = cluster.world;
     private final SimNode operator = world.node("operator");
     private final RepairAccess access = world.await(RepairAccess.open(
@@ -66,7 +66,7 @@ final class DamagedDiskRepairTest {
     }
 
     @AfterEach
-    void detectLeaksAgain() {
+    void restoreLeakDetection() {
         ResourceLeakDetector.setLevel(level);
     }
 
@@ -126,7 +126,7 @@ final class DamagedDiskRepairTest {
     }
 
     /** Damages the first block that the bookie has flushed. */
-    private void rot(BookieId bookie) {
+    private void corruptFirstBlock(BookieId bookie) {
         world.runFor(Duration.ofSeconds(10));
         world.node(bookie.value()).disk().flipBit(DIRECTORY.resolve("data/entries/entries-000000000001.log"), 60);
     }
@@ -153,9 +153,9 @@ final class DamagedDiskRepairTest {
     }
 
     @Test
-    void aDamagedCopyDoesNotReplaceAnother() {
-        LedgerId ledger = cluster.sealed(TWO_COPIES, 5);
-        rot(D1);
+    void aDamagedCopyDoesNotCountAsAReplica() {
+        LedgerId ledger = cluster.closedLedger(TWO_COPIES, 5);
+        corruptFirstBlock(D1);
 
         assertThat(world.await(audit.onlyOn(D2, ledger)))
                 .containsExactly(new CopyAudit.OnlyCopies(ledger, 0, 4, "bookie d1 cannot read its copy"));
@@ -167,9 +167,9 @@ final class DamagedDiskRepairTest {
     }
 
     @Test
-    void aDamagedCopyOfAnOpenLedgerDoesNotReplaceAnother() {
+    void aDamagedCopyOfAnOpenLedgerDoesNotCountAsAReplica() {
         LedgerWriter writer = cluster.writer(TWO_COPIES, 5);
-        rot(D1);
+        corruptFirstBlock(D1);
         cluster.append(writer, 1);
 
         assertThat(world.await(audit.onlyOn(D2, writer.ledger())))
@@ -179,15 +179,15 @@ final class DamagedDiskRepairTest {
 
     @Test
     void theAuditFindsDamageAndHasItRepaired() {
-        LedgerId ledger = cluster.sealed(TWO_COPIES, 5);
+        LedgerId ledger = cluster.closedLedger(TWO_COPIES, 5);
         cluster.repair(LOST_AFTER);
-        rot(D1);
+        corruptFirstBlock(D1);
 
         CopyAudit.Copies found = verify(ledger);
         assertThat(found.damaged()).isEqualTo(Map.of(D1, 5L));
         assertThat(world.await(audit.requestRepair(found))).isTrue();
 
-        // A new repairer sees the mark at once, long before the bookie itself has confirmed the damage.
+        // A new repair worker sees the mark immediately, long before the bookie itself has confirmed the damage.
         world.runFor(Duration.ofSeconds(1));
         cluster.repair(LOST_AFTER);
         world.runFor(Duration.ofSeconds(2));
@@ -196,9 +196,9 @@ final class DamagedDiskRepairTest {
 
     @Test
     void damageThatAReadFindsIsRepaired() {
-        LedgerId ledger = cluster.sealed(TWO_COPIES, 5);
+        LedgerId ledger = cluster.closedLedger(TWO_COPIES, 5);
         cluster.repair(LOST_AFTER);
-        rot(D1);
+        corruptFirstBlock(D1);
 
         assertThat(verify(ledger).isComplete()).isFalse();
         world.runFor(SOON);
@@ -209,12 +209,12 @@ final class DamagedDiskRepairTest {
 
     @Test
     void aScrubFindsDamageBehindTheReadCacheAndHasItRepaired() {
-        LedgerId ledger = cluster.sealed(TWO_COPIES, 5);
+        LedgerId ledger = cluster.closedLedger(TWO_COPIES, 5);
         assertThat(scrub(D1))
                 .extracting(ScrubState::phase, ScrubState::entries, ScrubState::damaged)
                 .containsExactly(ScrubState.Phase.DONE, 5L, List.of());
         assertThat(verify(ledger).isComplete()).isTrue();
-        rot(D1);
+        corruptFirstBlock(D1);
 
         assertThat(scrub(D1).damaged()).containsExactly(ledger);
         world.runFor(SOON);
@@ -227,9 +227,9 @@ final class DamagedDiskRepairTest {
     }
 
     @Test
-    void damageThatWasReportedWhileTheBookieWasStoppedIsNotCountedAfterItsStart() {
-        LedgerId ledger = cluster.sealed(TWO_COPIES, 5);
-        rot(D1);
+    void aCopyReportedAsDamagedWhileTheBookieWasStoppedIsSuspectAfterItsStart() {
+        LedgerId ledger = cluster.closedLedger(TWO_COPIES, 5);
+        corruptFirstBlock(D1);
         stop(D1);
         world.await(scrubs.update(D1, state -> state.requested(List.of(ledger)), operator.loop("main")));
 
@@ -242,8 +242,8 @@ final class DamagedDiskRepairTest {
     }
 
     @Test
-    void aBookieAsksAgainForCopiesWhoseMarkWasLost() {
-        LedgerId ledger = cluster.sealed(TWO_COPIES, 5);
+    void aBookieRequestsRepairAgainIfTheMarkWasLost() {
+        LedgerId ledger = cluster.closedLedger(TWO_COPIES, 5);
         wipe(D1);
         world.runFor(SOON);
         world.await(cluster.marks.remove(cluster.mark(ledger), cluster.loop));
@@ -255,7 +255,7 @@ final class DamagedDiskRepairTest {
 
     @Test
     void aBookieThatIsDownOrWipedIsARiskWithoutAnAuditor() {
-        LedgerId ledger = cluster.sealed(TWO_COPIES, 5);
+        LedgerId ledger = cluster.closedLedger(TWO_COPIES, 5);
         assertThat(risks().isEmpty()).isTrue();
 
         stop(D1);
@@ -274,7 +274,7 @@ final class DamagedDiskRepairTest {
 
     @Test
     void theMetricsCountABookieThatIsDownWithinTheLostAfterDelay() {
-        cluster.sealed(TWO_COPIES, 5);
+        cluster.closedLedger(TWO_COPIES, 5);
         cluster.repair(LOST_AFTER);
         world.runFor(SOON);
         assertThat(downBookies()).isZero();

@@ -16,25 +16,25 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A ledger is deleted while its entries are being copied, and the copy cannot go on. */
+/** Tests a ledger that is deleted while its entries are being re-replicated, so that the copy cannot continue. */
 final class DeletedDuringRepairTest {
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
     @BeforeEach
-    void crashesLoseBuffers() {
+    void disableLeakDetection() {
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     }
 
     @AfterEach
-    void othersDoNot() {
+    void restoreLeakDetection() {
         ResourceLeakDetector.setLevel(level);
     }
 
     @Test
-    void isNoFailureOfTheRepair() {
-        RepairedCluster cluster = new RepairedCluster(4);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 1_000);
-        List<BookieId> ensemble = cluster.record(ledger).lastFragment().bookies();
+    void doesNotCountAsARepairFailure() {
+        RepairTestCluster cluster = new RepairTestCluster(4);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 1_000);
+        List<BookieId> ensemble = cluster.metadata(ledger).lastFragment().bookies();
         cluster.repair(new RepairConfig(true, Duration.ZERO, DataSize.bytes(100), false));
         cluster.bookie(ensemble.get(0)).crash();
         cluster.world.runFor(Duration.ofMinutes(2));

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The auditor's duties survive the auditor. The bookies here never ask for repairs themselves. */
+/**
+ * Tests that the auditor's pending work survives a change of auditor. The bookies in this test never request repairs
+ * themselves.
+ */
 final class DurableAuditTest {
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final Duration LATER = Duration.ofMinutes(2);
@@ -28,25 +31,28 @@ final class DurableAuditTest {
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
     @BeforeEach
-    void crashedNodesReleaseNoBuffers() {
+    void disableLeakDetection() {
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     }
 
     @AfterEach
-    void detectLeaksAgain() {
+    void restoreLeakDetection() {
         ResourceLeakDetector.setLevel(level);
     }
 
-    private static void wipe(RepairedCluster cluster, BookieId bookie) {
+    private static void wipe(RepairTestCluster cluster, BookieId bookie) {
         cluster.bookie(bookie).loseData(0);
         cluster.bookie(bookie).node().restart();
     }
 
-    /** The patrol checks only closed ledgers, so the open one depends on the stored incarnation. */
+    /**
+     * The periodic ledger check covers only closed ledgers, so the repair of the open one depends on the stored
+     * incarnation.
+     */
     @Test
     void aBookieThatWasWipedWithoutAnAuditorIsRefilled() {
-        RepairedCluster cluster = new RepairedCluster(3);
-        LedgerId closed = cluster.sealed(Replication.DEFAULT, 5);
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId closed = cluster.closedLedger(Replication.DEFAULT, 5);
         LedgerWriter open = cluster.writer(Replication.DEFAULT, 5);
         wipe(cluster, B2);
         cluster.world.runFor(SOON);
@@ -60,8 +66,8 @@ final class DurableAuditTest {
 
     @Test
     void aBookieThatWasWipedWhileRepairWasOffIsRefilledByTheNextAuditor() {
-        RepairedCluster cluster = new RepairedCluster(3);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         RepairSettings repair = new RepairSettings(cluster.world.node("admin").metaStore(), cluster.layout);
         cluster.repair(LATER);
         cluster.world.runFor(SOON);
@@ -80,8 +86,8 @@ final class DurableAuditTest {
 
     @Test
     void aSecondWipeDuringTheRefillRestartsIt() {
-        RepairedCluster cluster = new RepairedCluster(3);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 20);
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 20);
         cluster.repair(new RepairConfig(true, LATER, DataSize.bytes(10), false));
         cluster.world.runFor(SOON);
         wipe(cluster, B2);
@@ -89,7 +95,7 @@ final class DurableAuditTest {
         assertThat(cluster.world.runUntil(() -> cluster.entries(B2, ledger).size() == 5, LATER))
                 .isTrue();
 
-        // The old registration ends at once, so the slow copy notices nothing.
+        // Expire the old registration immediately, so that the slow copy does not notice the restart.
         cluster.world.metadata().expireSession(B2.value());
         wipe(cluster, B2);
         cluster.world.runFor(Duration.ofMinutes(10));
@@ -100,27 +106,27 @@ final class DurableAuditTest {
 
     @Test
     void aLedgerThatWasMovedToABookieIsRepairedWhenThatBookieIsLost() {
-        RepairedCluster cluster = new RepairedCluster(3);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         cluster.repair(Duration.ZERO);
         BookieId target = cluster.join("");
         cluster.world.runFor(SOON);
-        cluster.order(B2, orders -> orders.withReadOnly(true));
+        cluster.command(B2, orders -> orders.withReadOnly(true));
         cluster.world.await(cluster.drain(B2).step(false));
         cluster.world.runFor(SOON);
-        assertThat(cluster.record(ledger).lastFragment().bookies()).contains(target);
+        assertThat(cluster.metadata(ledger).lastFragment().bookies()).contains(target);
 
         cluster.bookie(target).crash();
         cluster.world.runFor(LATER);
 
-        assertThat(cluster.record(ledger).lastFragment().bookies()).doesNotContain(target);
+        assertThat(cluster.metadata(ledger).lastFragment().bookies()).doesNotContain(target);
     }
 
     @Test
     void downtimeAddsUpAcrossAuditors() {
-        RepairedCluster cluster = new RepairedCluster(4);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
-        BookieId lost = cluster.record(ledger).lastFragment().bookies().get(0);
+        RepairTestCluster cluster = new RepairTestCluster(4);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+        BookieId lost = cluster.metadata(ledger).lastFragment().bookies().get(0);
         cluster.bookie(lost).crash();
 
         for (int auditor = 1; auditor <= 6; auditor++) {
@@ -129,19 +135,19 @@ final class DurableAuditTest {
             cluster.world.node("m" + auditor).crash();
         }
 
-        assertThat(cluster.record(ledger).lastFragment().bookies()).doesNotContain(lost);
+        assertThat(cluster.metadata(ledger).lastFragment().bookies()).doesNotContain(lost);
     }
 
     @Test
     void anOpenLedgerOfAWipedBookieStaysMarkedAndItsWriterIsNotFenced() {
-        RepairedCluster cluster = new RepairedCluster(3);
+        RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
         cluster.repair(LATER);
         cluster.world.runFor(SOON);
         wipe(cluster, B2);
         cluster.world.runFor(Duration.ofMinutes(5));
 
-        assertThat(cluster.record(writer.ledger()).state()).isEqualTo(LedgerState.OPEN);
+        assertThat(cluster.metadata(writer.ledger()).state()).isEqualTo(LedgerState.OPEN);
         assertThat(cluster.mark(writer.ledger()).obstacle()).contains("b2 stays suspect until the ledger is closed");
         cluster.append(writer, 5);
         cluster.world.await(writer.close());
@@ -154,7 +160,7 @@ final class DurableAuditTest {
     /** The writer cannot reach the metadata store, so it cannot replace the lost bookie. */
     @Test
     void aWriterThatAppendsIsNotFenced() {
-        RepairedCluster cluster = new RepairedCluster(3);
+        RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
         cluster.world.network().cutBoth("writer", SimWorld.METADATA);
         cluster.join("");
@@ -166,14 +172,14 @@ final class DurableAuditTest {
             cluster.world.runFor(Duration.ofSeconds(10));
         }
 
-        assertThat(cluster.record(writer.ledger()).state()).isEqualTo(LedgerState.OPEN);
+        assertThat(cluster.metadata(writer.ledger()).state()).isEqualTo(LedgerState.OPEN);
         assertThat(cluster.marked()).containsExactly(writer.ledger());
     }
 
     @Test
     void aNewReasonKeepsARepairInFlightFromRemovingTheMark() {
-        RepairedCluster cluster = new RepairedCluster(3);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         cluster.mark(List.of(ledger), "b2");
         var inFlight = cluster.mark(ledger);
 

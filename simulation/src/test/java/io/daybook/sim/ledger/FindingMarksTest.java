@@ -12,30 +12,31 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** In which order, and how soon, marks are worked off. */
+/** Tests how soon, and in which order, repair workers process the marks of under-replicated ledgers. */
 final class FindingMarksTest {
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
     @BeforeEach
-    void crashesLoseBuffers() { // a node that dies does not release what it holds
+    void disableLeakDetection() { // a node that dies does not release what it holds
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     }
 
     @AfterEach
-    void leaksCountAgain() {
+    void restoreLeakDetection() {
         ResourceLeakDetector.setLevel(level);
     }
 
-    /** Its folders are made one after the other, and only the first one is told of. */
+    /** The parent nodes of a mark are created one at a time, and only the first triggers a watch. */
     @Test
-    void aMarkThatIsMadeSlowlyIsSeenSoon() {
-        RepairedCluster cluster = new RepairedCluster(3);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
+    void aMarkWhoseParentNodesAreCreatedSlowlyIsFoundSoon() {
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         cluster.repair(Duration.ofDays(1));
-        cluster.world.runFor(Duration.ofMinutes(5)); // until it looks but once a minute
+        // Wait until the worker has backed off to one poll per minute.
+        cluster.world.runFor(Duration.ofMinutes(5));
 
-        String folder = ClientNode.CLUSTER.root() + "/underreplication/ledgers/0000";
-        cluster.world.await(cluster.world.node("admin").metaStore().ensure(folder, cluster.loop));
+        String directory = ClientNode.CLUSTER.root() + "/underreplication/ledgers/0000";
+        cluster.world.await(cluster.world.node("admin").metaStore().ensure(directory, cluster.loop));
         cluster.world.runFor(Duration.ofSeconds(1));
         cluster.mark(List.of(ledger), "b1");
         cluster.world.runFor(Duration.ofSeconds(25));
@@ -44,8 +45,8 @@ final class FindingMarksTest {
     }
 
     @Test
-    void thoseWithTheFewestCopiesLeftComeFirstAmongAll() {
-        RepairedCluster cluster = new RepairedCluster(6);
+    void ledgersWithTheFewestCopiesAreRepairedFirstAmongAThousand() {
+        RepairTestCluster cluster = new RepairTestCluster(6);
         List<LedgerId> urgent = new ArrayList<>();
         List<LedgerId> others = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
@@ -62,13 +63,13 @@ final class FindingMarksTest {
         cluster.world.runFor(Duration.ofMinutes(1));
 
         cluster.repair(Duration.ofDays(1));
-        List<LedgerId> left = cluster.marked();
-        while (left.stream().anyMatch(urgent::contains)) {
+        List<LedgerId> remaining = cluster.marked();
+        while (remaining.stream().anyMatch(urgent::contains)) {
             cluster.world.runFor(Duration.ofMillis(1));
-            left = cluster.marked();
+            remaining = cluster.marked();
         }
 
-        assertThat(left).hasSizeGreaterThan(others.size() - 100);
+        assertThat(remaining).hasSizeGreaterThan(others.size() - 100);
         cluster.world.runFor(Duration.ofMinutes(2));
         assertThat(cluster.marked()).isEmpty();
     }

@@ -9,7 +9,10 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Prints the folded trace hash of each ledger scenario over some seeds: arguments are the first seed and how many. */
+/**
+ * Prints the combined trace hash of each takeover scenario for a range of seeds. The arguments are the first seed and
+ * the number of runs.
+ */
 final class HashSeries {
     private HashSeries() {}
 
@@ -17,7 +20,7 @@ final class HashSeries {
         System.out.println(hashes(Long.parseLong(arguments[0]), Long.parseLong(arguments[1]), 1));
     }
 
-    /** The hash of every ledger scenario, with {@code threads} runs at a time. */
+    /** Returns the hash of each takeover scenario, computed with {@code threads} threads. */
     static String hashes(long firstSeed, long runs, int threads) {
         PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
         SimRunner runner = new SimRunner(SystemClock.INSTANCE, nowhere, threads);

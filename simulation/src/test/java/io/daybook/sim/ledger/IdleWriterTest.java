@@ -14,26 +14,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A ledger writer that appends nothing leaves a draining, lost or wiped bookie, and can still append afterwards. */
+/** Tests that an idle ledger writer moves off a draining, lost or wiped bookie, and can still append afterwards. */
 class IdleWriterTest {
     private static final Replication ONE_COPY = new Replication(1, 1, 1);
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final Duration LATER = Duration.ofMinutes(2);
 
-    private static BookieId firstBookie(RepairedCluster cluster, LedgerWriter writer) {
-        return cluster.record(writer.ledger()).lastFragment().bookies().get(0);
+    private static BookieId firstBookie(RepairTestCluster cluster, LedgerWriter writer) {
+        return cluster.metadata(writer.ledger()).lastFragment().bookies().get(0);
     }
 
-    private static void retire(RepairedCluster cluster, BookieId bookie) {
-        cluster.order(bookie, orders -> orders.withReadOnly(true));
+    private static void retire(RepairTestCluster cluster, BookieId bookie) {
+        cluster.command(bookie, commands -> commands.withReadOnly(true));
         cluster.bookie(bookie).retire();
     }
 
-    /** A ledger without entries is what a stream writer creates in advance for its next segment. */
+    /** A stream writer creates an empty ledger in advance for its next segment, so that case is covered too. */
     @ParameterizedTest
     @ValueSource(ints = {0, 5})
     void aDrainEndsWithoutAnAppend(int entries) {
-        RepairedCluster cluster = new RepairedCluster(2);
+        RepairTestCluster cluster = new RepairTestCluster(2);
         LedgerWriter writer = cluster.writer(ONE_COPY, entries);
         BookieId draining = firstBookie(cluster, writer);
         cluster.repair(LATER);
@@ -52,7 +52,7 @@ class IdleWriterTest {
 
     @Test
     void aWriterStaysOnAReadOnlyBookieUntilAnotherIsAvailable() {
-        RepairedCluster cluster = new RepairedCluster(1);
+        RepairTestCluster cluster = new RepairTestCluster(1);
         LedgerWriter writer = cluster.writer(ONE_COPY, 5);
         retire(cluster, firstBookie(cluster, writer));
         cluster.world.runFor(LATER);
@@ -72,7 +72,7 @@ class IdleWriterTest {
 
     @Test
     void aWriterSurvivesTheAbsenceOfABookieThatItNeeds() {
-        RepairedCluster cluster = new RepairedCluster(1);
+        RepairTestCluster cluster = new RepairTestCluster(1);
         LedgerWriter writer = cluster.writer(ONE_COPY, 5);
 
         cluster.bookies.get(0).crash();
@@ -86,7 +86,7 @@ class IdleWriterTest {
     @ParameterizedTest
     @ValueSource(ints = {3, 4})
     void entriesOnAWipedBookieRegainTheirCopy(int bookies) {
-        RepairedCluster cluster = new RepairedCluster(bookies);
+        RepairTestCluster cluster = new RepairTestCluster(bookies);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
         BookieId wiped = firstBookie(cluster, writer);
         cluster.repair(LATER);
@@ -97,7 +97,7 @@ class IdleWriterTest {
         cluster.world.runFor(LATER);
 
         List<BookieId> holders =
-                cluster.record(writer.ledger()).fragments().get(0).bookies();
+                cluster.metadata(writer.ledger()).fragments().get(0).bookies();
         assertThat(holders)
                 .allSatisfy(bookie ->
                         assertThat(cluster.entries(bookie, writer.ledger())).hasSize(5));
@@ -107,7 +107,7 @@ class IdleWriterTest {
 
     @Test
     void entriesThatARestartingBookieMissedAreCopiedWhileTheLedgerIsOpen() {
-        RepairedCluster cluster = new RepairedCluster(3);
+        RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
         BookieId restarted = firstBookie(cluster, writer);
         cluster.repair(LATER);

@@ -13,12 +13,14 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Looks for missing copies in ledgers of which bookies list a part at a time. */
+/**
+ * Tests the search for missing copies in ledgers that are so large that bookies list their entries in several parts.
+ */
 final class LargeLedgersTest {
     private static final int ENTRIES = 2_500_000;
 
-    private final RepairedCluster cluster = new RepairedCluster(3);
-    private final LedgerId ledger = cluster.sealedWithout(ENTRIES);
+    private final RepairTestCluster cluster = new RepairTestCluster(3);
+    private final LedgerId ledger = cluster.closedLedgerWithoutCopies(ENTRIES);
     private final SimNode admin = cluster.world.node("auditor");
 
     @Test
@@ -43,10 +45,11 @@ final class LargeLedgersTest {
     }
 
     @Test
-    void theAuditorFindsWhatNobodyNoted() {
+    void theAuditorFindsMissingCopiesThatWereNeverReported() {
         RepairLocks locks = new RepairLocks(admin.metaStore(), cluster.layout, new BookieId("auditor"));
         cluster.world.await(cluster.marks.prepare(cluster.loop));
-        cluster.world.await(locks.take(ledger, admin.loop("main"))); // so that nobody repairs it
+        // Hold the repair lock, so that no worker repairs the ledger.
+        cluster.world.await(locks.take(ledger, admin.loop("main")));
 
         cluster.repair(Duration.ofDays(1));
         cluster.world.runFor(Duration.ofMinutes(1));

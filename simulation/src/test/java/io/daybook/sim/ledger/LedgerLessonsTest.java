@@ -30,56 +30,64 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Incidents in which clients and several bookies have a part, in a simulated cluster of production's classes. */
+/**
+ * Regression tests for failures that involve clients and several bookies. They run the production classes in a
+ * simulated cluster.
+ */
 final class LedgerLessonsTest {
     private static final Replication THREE = new Replication(3, 3, 2);
 
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
     @BeforeEach
-    void crashesLoseBuffers() { // a node that dies does not release what it holds
+    void disableLeakDetection() {
+        // A crashed node does not release its buffers.
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     }
 
     @AfterEach
-    void leaksCountAgain() {
+    void restoreLeakDetection() {
         ResourceLeakDetector.setLevel(level);
     }
 
-    // ---- RG-02, RG-34
-
-    /** RG-02: A bookie that had lost its data was believed when it said that a ledger had nothing more. The mutant: what a bookie does not have of a suspect ledger it calls absent (R81). */
+    /**
+     * RG-02: a recovery trusted a bookie that had lost its data when the bookie reported that a ledger had no further
+     * entries. The planted bug reports missing entries of a suspect ledger as absent (R81).
+     */
     @Test
     void rg02ABookieThatLostItsDataDoesNotDecideWhereALedgerEnds() {
-        Lesson.<String>of(bug -> PlantedProgram.play(bug, Wiped.class))
+        Lesson.<String>of(bug -> PlantedProgram.play(bug, RecoveryAfterWipe.class))
                 .holds("")
-                .fails("R81 is taken away", "ABSENT_WHILE_SUSPECT", "the acknowledged entries");
-    }
-
-    /** RG-34: A bookie with an empty disk under an old name was counted as a replica. The mutant: a bookie that starts with less than it had raises no doubts (R79). */
-    @Test
-    void rg34ABookieWithAnEmptyDiskUnderItsOldNameIsNoCopyOfWhatItHad() {
-        Lesson.<String>of(bug -> PlantedProgram.play(bug, Wiped.class))
-                .holds("")
-                .fails("R79 is taken away", "NO_DOUBTS_AFTER_LOSS", "the acknowledged entries");
+                .fails("R81 is violated", "ABSENT_WHILE_SUSPECT", "the acknowledged entries");
     }
 
     /**
-     * Entries are acknowledged by b1 and b2, since b3 cannot be reached. Then the writer dies, b1 loses its disk and comes back empty under
-     * its old name, b2 is away for a while, and the ledger is taken over.
+     * RG-34: a bookie that restarted with an empty disk under its old id was counted as a replica. With the planted
+     * bug, a bookie that has lost data marks no ledgers as suspect (R79).
      */
-    static final class Wiped implements Runnable {
+    @Test
+    void rg34AWipedBookieWithItsOldIdDoesNotCountAsAReplica() {
+        Lesson.<String>of(bug -> PlantedProgram.play(bug, RecoveryAfterWipe.class))
+                .holds("")
+                .fails("R79 is violated", "NO_DOUBTS_AFTER_LOSS", "the acknowledged entries");
+    }
+
+    /**
+     * Only b1 and b2 acknowledge the entries, because b3 is unreachable. Then the writer dies, b1 restarts with an
+     * empty disk under its old id, b2 is down for a while, and the ledger is recovered.
+     */
+    static final class RecoveryAfterWipe implements Runnable {
         private static final int ENTRIES = 3;
 
         private final SimWorld world;
         private final LedgerPlan plan;
-        private final LedgerChecker witness;
+        private final LedgerChecker checker;
         private final List<MemoryBookie> bookies = new ArrayList<>();
 
-        Wiped() {
+        RecoveryAfterWipe() {
             world = new SimWorld(2);
             plan = plan(world.random("plan"));
-            witness = new LedgerChecker(world, ClientNode.CLUSTER.root(), false);
+            checker = new LedgerChecker(world, ClientNode.CLUSTER.root(), false);
         }
 
         @Override
@@ -93,17 +101,17 @@ final class LedgerLessonsTest {
             world.network().healAll();
             world.runFor(Duration.ofSeconds(1));
 
-            CompletableFuture<LedgerReader> hasty = recover("r1", ledger);
-            world.runUntil(hasty::isDone, Duration.ofMinutes(1));
-            if (hasty.isDone() && !hasty.isCompletedExceptionally()) {
-                keeps(world.await(hasty));
+            CompletableFuture<LedgerReader> earlyRecovery = recover("r1", ledger);
+            world.runUntil(earlyRecovery::isDone, Duration.ofMinutes(1));
+            if (earlyRecovery.isDone() && !earlyRecovery.isCompletedExceptionally()) {
+                assertHasAcknowledgedEntries(world.await(earlyRecovery));
             }
             bookies.get(1).node().restart();
             world.runFor(Duration.ofSeconds(1));
-            keeps(world.await(recover("r2", ledger)));
+            assertHasAcknowledgedEntries(world.await(recover("r2", ledger)));
         }
 
-        private static void keeps(LedgerReader reader) {
+        private static void assertHasAcknowledgedEntries(LedgerReader reader) {
             assertThat(reader.lastAddConfirmed()).as("the acknowledged entries").isGreaterThanOrEqualTo(ENTRIES - 1);
         }
 
@@ -112,7 +120,7 @@ final class LedgerLessonsTest {
             ClusterLayout layout = world.await(
                     ClusterLayout.init(admin.metaStore(), ClientNode.CLUSTER, admin.entropy(), admin.loop("main")));
             for (int i = 1; i <= 3; i++) {
-                MemoryBookie bookie = new MemoryBookie(world.node("b" + i), layout, plan, 100_000, witness);
+                MemoryBookie bookie = new MemoryBookie(world.node("b" + i), layout, plan, 100_000, checker);
                 bookies.add(bookie);
                 bookie.start();
             }
@@ -134,10 +142,10 @@ final class LedgerLessonsTest {
         }
 
         private ClientNode client(String name) {
-            return new ClientNode(world.node(name), ClientConfig.DEFAULT, plan, witness);
+            return new ClientNode(world.node(name), ClientConfig.DEFAULT, plan, checker);
         }
 
-        /** Bookies that behave as ours do; all else of a plan is not asked for here. */
+        /** Draws a plan in which the bookies behave like Daybook's. The other parameters do not matter here. */
         private static LedgerPlan plan(SimRandom random) {
             LedgerPlan plan = LedgerPlan.drawn(random);
             while (plan.deferredSync() || !plan.durableFences()) {
@@ -147,27 +155,26 @@ final class LedgerLessonsTest {
         }
     }
 
-    // ---- RG-09: Overlapping ensemble changes made metadata name other bookies than those that had been written to.
-
     /**
-     * RG-09. The mutants: a new list of bookies is used before it is committed (R46a), and a replaced bookie's acknowledgements are kept (R46
-     * step 6). I5 and I7 are looked at after every step.
+     * RG-09: overlapping ensemble changes made the metadata list other bookies than those that were written to. One
+     * planted bug uses a new ensemble before it is committed (R46a), and the other keeps the acknowledgements of a
+     * replaced bookie (R46 step 6). The scenario checks I5 and I7 throughout each run.
      */
     @Test
-    void rg09TheRecordAlwaysNamesTheBookiesThatWereWrittenTo() {
-        Lesson.<String>of(LedgerLessonsTest::manySchedules)
+    void rg09TheMetadataAlwaysListsTheBookiesThatWereWrittenTo() {
+        Lesson.<String>of(LedgerLessonsTest::runManySeeds)
                 .holds("takeover")
-                .fails("R46a is taken away", "takeover!LIST_BEFORE_COMMIT", "the record and the bookies disagree")
-                .fails("R46 step 6 is taken away", "takeover!KEEPS_ACKS", "I7 is broken");
+                .fails("R46a is violated", "takeover!LIST_BEFORE_COMMIT", "the metadata and the bookies disagree")
+                .fails("R46 step 6 is violated", "takeover!KEEPS_ACKS", "I7 is broken");
     }
 
-    private static void manySchedules(String name) {
+    private static void runManySeeds(String name) {
         Scenario scenario = SimRunner.scenario(name);
         for (long seed = 1_001; seed <= 1_250; seed++) {
             ScenarioResult result = scenario.run(seed, new Options(0, false));
             if (!result.passed()) {
                 throw new AssertionError(
-                        "the record and the bookies disagree in schedule %d: %s".formatted(seed, result.failure()),
+                        "the metadata and the bookies disagree for seed %d: %s".formatted(seed, result.failure()),
                         result.failure());
             }
         }

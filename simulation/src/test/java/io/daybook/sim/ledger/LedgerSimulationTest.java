@@ -18,62 +18,64 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The ledger layer under random schedules; {@code ./daybook simulate --layer ledger --seed S} replays one. */
+/** Runs the takeover scenarios with many seeds. {@code ./daybook simulate --layer ledger --seed S} replays one seed. */
 final class LedgerSimulationTest {
     private static final long FIRST_SEED = 20_260_101;
-    private static final Options QUICK = new Options(0, false);
+    private static final Options WITHOUT_TRACE = new Options(0, false);
     private static final int PLANTED_RUNS = 2_000;
     private static final int THREADS = 2;
 
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
     @BeforeEach
-    void crashesLoseBuffers() { // a node that dies does not release what it holds
+    void disableLeakDetection() {
+        // A crashed node does not release its buffers.
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     }
 
     @AfterEach
-    void leaksCountAgain() {
+    void restoreLeakDetection() {
         ResourceLeakDetector.setLevel(level);
     }
 
     @Test
     void noInvariantBreaks() {
-        holds(new LedgerScenario(), FIRST_SEED, 5_000);
+        assertPasses(new LedgerScenario(), FIRST_SEED, 5_000);
     }
 
     @Test
     @Tag("long")
-    void norInManyMoreSchedules() {
-        holds(new LedgerScenario(), FIRST_SEED + 5_000, 45_000);
+    void noInvariantBreaksInManyMoreSchedules() {
+        assertPasses(new LedgerScenario(), FIRST_SEED + 5_000, 45_000);
     }
 
     @Test
     void noInvariantBreaksInSchedulesOnDisks() {
-        holds(new StorageScenario(), FIRST_SEED, 250);
+        assertPasses(new StorageScenario(), FIRST_SEED, 250);
     }
 
     @Test
     @Tag("long")
-    void norInManyMoreOnDisks() {
-        holds(new StorageScenario(), FIRST_SEED + 250, 2_000);
+    void noInvariantBreaksInManyMoreSchedulesOnDisks() {
+        assertPasses(new StorageScenario(), FIRST_SEED + 250, 2_000);
     }
 
-    private static void holds(Scenario scenario, long first, int runs) {
-        Summary summary = new SimRunner(SystemClock.INSTANCE, System.out, THREADS).run(scenario, first, runs, QUICK);
+    private static void assertPasses(Scenario scenario, long first, int runs) {
+        Summary summary =
+                new SimRunner(SystemClock.INSTANCE, System.out, THREADS).run(scenario, first, runs, WITHOUT_TRACE);
 
         System.out.println(summary);
         assertThat(summary.failedSeeds()).isEmpty();
     }
 
     @Test
-    void aSeedTellsTheSameStoryTwice() {
+    void theSameSeedGivesTheSameTrace() {
         assertThat(hashes(new LedgerScenario()))
                 .isEqualTo(hashes(new LedgerScenario()))
                 .doesNotHaveDuplicates();
     }
 
-    /** The others need more schedules than a build has time for. */
+    /** The remaining planted bugs need more runs than a build has time for. */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -98,7 +100,7 @@ final class LedgerSimulationTest {
     void findsAPlantedBug(String bug) {
         Scenario planted = SimRunner.scenario("takeover!" + bug);
         for (long seed = FIRST_SEED; seed < FIRST_SEED + PLANTED_RUNS; seed++) {
-            if (!planted.run(seed, QUICK).passed()) {
+            if (!planted.run(seed, WITHOUT_TRACE).passed()) {
                 return;
             }
         }
@@ -108,7 +110,7 @@ final class LedgerSimulationTest {
     private static List<Long> hashes(Scenario scenario) {
         List<Long> hashes = new ArrayList<>();
         for (long seed = FIRST_SEED; seed < FIRST_SEED + 50; seed++) {
-            ScenarioResult result = scenario.run(seed, QUICK);
+            ScenarioResult result = scenario.run(seed, WITHOUT_TRACE);
             hashes.add(result.traceHash());
         }
         return hashes;

@@ -17,26 +17,27 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What would be lost with one bookie. */
+/** Tests the check for entries that would be lost if one bookie were removed. */
 final class OnlyCopiesTest {
     private static final BookieId LOST = new BookieId("b1");
 
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
-    private RepairedCluster cluster;
+    private RepairTestCluster cluster;
     private CopyAudit audit;
 
     @BeforeEach
-    void crashesLoseBuffers() { // a node that dies does not release what it holds
+    void disableLeakDetection() {
+        // A crashed node does not release its buffers.
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     }
 
     @AfterEach
-    void leaksCountAgain() {
+    void restoreLeakDetection() {
         ResourceLeakDetector.setLevel(level);
     }
 
     private void start(int bookies) {
-        cluster = new RepairedCluster(bookies);
+        cluster = new RepairTestCluster(bookies);
         SimNode admin = cluster.world.node("auditor");
         audit = new CopyAudit(cluster.world.await(RepairAccess.open(
                 ClientConfig.DEFAULT,
@@ -52,9 +53,9 @@ final class OnlyCopiesTest {
     }
 
     @Test
-    void nothingIfOthersHaveEveryEntry() {
+    void reportsNothingIfOtherBookiesHaveEveryEntry() {
         start(3);
-        LedgerId ledger = cluster.sealed(new Replication(3, 2, 2), 7);
+        LedgerId ledger = cluster.closedLedger(new Replication(3, 2, 2), 7);
         cluster.bookie(LOST).crash();
         cluster.world.runFor(Duration.ofMinutes(1));
 
@@ -64,16 +65,17 @@ final class OnlyCopiesTest {
     }
 
     @Test
-    void entriesWhoseOtherBookieDoesNotTell() {
+    void reportsEntriesWhoseOtherBookieDoesNotRespond() {
         start(3);
-        LedgerId ledger = cluster.sealed(new Replication(3, 2, 2), 7);
-        List<BookieId> bookies = cluster.record(ledger).lastFragment().bookies();
+        LedgerId ledger = cluster.closedLedger(new Replication(3, 2, 2), 7);
+        List<BookieId> bookies = cluster.metadata(ledger).lastFragment().bookies();
         cluster.bookie(bookies.get(0)).crash();
         cluster.bookie(bookies.get(1)).crash();
         cluster.world.runFor(Duration.ofMinutes(1));
 
         String why = "bookie %s does not respond".formatted(bookies.get(1));
-        assertThat(onlyOn(bookies.get(0), ledger)) // entry n is on slots n and n + 1
+        // Entry n is on the slots n and n + 1, modulo 3.
+        assertThat(onlyOn(bookies.get(0), ledger))
                 .containsExactly(
                         new OnlyCopies(ledger, 0, 0, why),
                         new OnlyCopies(ledger, 3, 3, why),
@@ -81,26 +83,28 @@ final class OnlyCopiesTest {
     }
 
     @Test
-    void whatHasNoOtherCopy() {
+    void reportsEntriesWithASingleCopy() {
         start(1);
-        LedgerId ledger = cluster.sealed(new Replication(1, 1, 1), 5);
+        LedgerId ledger = cluster.closedLedger(new Replication(1, 1, 1), 5);
 
         assertThat(onlyOn(LOST, ledger)).containsExactly(new OnlyCopies(ledger, 0, 4, "no other bookie has them"));
     }
 
-    /** An acknowledged entry is on an ack quorum, of which one is lost. */
+    /**
+     * An acknowledged entry is only known to be on an ack quorum of bookies, which may include the one to be removed.
+     */
     @Test
-    void ofALedgerThatIsWrittenToWhatAnAckQuorumMayNotHaveElsewhere() {
+    void reportsAnOpenLedgerUnlessItsAckQuorumGuaranteesAnotherCopy() {
         start(3);
-        LedgerId sure = cluster.writer(new Replication(3, 3, 2), 5).ledger();
-        LedgerId unsure = cluster.writer(new Replication(3, 3, 1), 5).ledger();
+        LedgerId ackQuorumTwo = cluster.writer(new Replication(3, 3, 2), 5).ledger();
+        LedgerId ackQuorumOne = cluster.writer(new Replication(3, 3, 1), 5).ledger();
 
-        assertThat(onlyOn(LOST, sure)).isEmpty();
-        assertThat(onlyOn(LOST, unsure)).singleElement().satisfies(only -> {
+        assertThat(onlyOn(LOST, ackQuorumTwo)).isEmpty();
+        assertThat(onlyOn(LOST, ackQuorumOne)).singleElement().satisfies(only -> {
             assertThat(only.last()).isEqualTo(-1);
-            assertThat(only.why()).contains("ledger recover " + unsure);
+            assertThat(only.why()).contains("ledger recover " + ackQuorumOne);
         });
         cluster.world.network().cutBoth("auditor", "b2");
-        assertThat(onlyOn(LOST, sure)).hasSize(1);
+        assertThat(onlyOn(LOST, ackQuorumTwo)).hasSize(1);
     }
 }

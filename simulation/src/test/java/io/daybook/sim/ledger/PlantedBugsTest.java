@@ -8,12 +8,12 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Whoever changes a line that a planted bug changes hears of it here. */
+/** Fails when a source change prevents a planted bug from being applied or compiled. */
 final class PlantedBugsTest {
 
     @ParameterizedTest
     @MethodSource("bugs")
-    void eachStillFitsTheSource(PlantedBug bug) {
+    void eachBugStillMatchesTheSource(PlantedBug bug) {
         assertThatCode(() -> PlantedProgram.with(bug)).doesNotThrowAnyException();
     }
 

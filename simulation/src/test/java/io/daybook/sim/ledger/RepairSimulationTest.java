@@ -12,10 +12,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Auto-recovery under random schedules; that its planted bugs are found {@link CorpusTest} sees. */
+/** Runs the repair scenario with many seeds. {@link CorpusTest} checks that the scenario finds its planted bugs. */
 final class RepairSimulationTest {
     private static final long FIRST_SEED = 20_260_101;
-    private static final Options QUICK = new Options(0, false);
+    private static final Options WITHOUT_TRACE = new Options(0, false);
     private static final int RUNS = 200;
     private static final int LONG_RUNS = 5_000;
     private static final int THREADS = 2;
@@ -23,34 +23,35 @@ final class RepairSimulationTest {
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
     @BeforeEach
-    void crashesLoseBuffers() { // a node that dies does not release what it holds
+    void disableLeakDetection() {
+        // A crashed node does not release its buffers.
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     }
 
     @AfterEach
-    void leaksCountAgain() {
+    void restoreLeakDetection() {
         ResourceLeakDetector.setLevel(level);
     }
 
     @Test
     void noInvariantBreaksWhileBookiesGetLost() {
-        holds(FIRST_SEED, RUNS);
+        assertPasses(FIRST_SEED, RUNS);
     }
 
     @Test
     @Tag("long")
-    void norInFiveThousandSchedules() {
-        holds(FIRST_SEED + RUNS, LONG_RUNS);
+    void noInvariantBreaksInFiveThousandSchedules() {
+        assertPasses(FIRST_SEED + RUNS, LONG_RUNS);
     }
 
     @Test
-    void aWriterThatComesBackToTheRecordOfARepairIsNotTakenForThatRepair() {
-        holds(922, 1);
+    void aWriterThatWritesTheSameMetadataAsAnEarlierRepairIsNotMistakenForIt() {
+        assertPasses(922, 1);
     }
 
-    private static void holds(long firstSeed, int runs) {
+    private static void assertPasses(long firstSeed, int runs) {
         Summary summary = new SimRunner(SystemClock.INSTANCE, System.out, THREADS)
-                .run(new RepairScenario(), firstSeed, runs, QUICK);
+                .run(new RepairScenario(), firstSeed, runs, WITHOUT_TRACE);
 
         System.out.println(summary);
         assertThat(summary.failedSeeds()).isEmpty();

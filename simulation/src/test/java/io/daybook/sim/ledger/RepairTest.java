@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Repairs in a simulated cluster, where minutes take no time. */
+/** Tests auto-recovery in a simulated cluster, on virtual time. */
 final class RepairTest {
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final Duration LATER = Duration.ofMinutes(2);
@@ -39,43 +39,45 @@ final class RepairTest {
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
     @BeforeEach
-    void crashesLoseBuffers() { // a node that dies does not release what it holds
+    void disableLeakDetection() {
+        // A crashed node does not release its buffers.
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     }
 
     @AfterEach
-    void leaksCountAgain() {
+    void restoreLeakDetection() {
         ResourceLeakDetector.setLevel(level);
     }
 
     @Test
-    void everyCopyOfALostBookieIsMadeAnewOnAnother() {
-        RepairedCluster cluster = new RepairedCluster(4);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 50);
-        LedgerId empty = cluster.sealed(Replication.DEFAULT, 0);
-        BookieId lost = cluster.record(ledger).lastFragment().bookies().get(1);
+    void everyEntryOfALostBookieIsReReplicated() {
+        RepairTestCluster cluster = new RepairTestCluster(4);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 50);
+        LedgerId empty = cluster.closedLedger(Replication.DEFAULT, 0);
+        BookieId lost = cluster.metadata(ledger).lastFragment().bookies().get(1);
         cluster.repair(SOON);
         cluster.repair(SOON);
         cluster.bookie(lost).crash();
 
         cluster.world.runFor(SOON);
-        assertThat(cluster.marked()).isEmpty(); // not yet: its session has to end first
+        // The ledger is not marked yet, because the bookie's session must expire first.
+        assertThat(cluster.marked()).isEmpty();
         cluster.world.runFor(LATER);
 
-        List<BookieId> now = cluster.record(ledger).lastFragment().bookies();
+        List<BookieId> now = cluster.metadata(ledger).lastFragment().bookies();
         assertThat(now).doesNotContain(lost).doesNotHaveDuplicates();
         assertThat(now)
                 .allSatisfy(
                         bookie -> assertThat(cluster.entries(bookie, ledger)).hasSize(50));
-        assertThat(cluster.record(empty).lastFragment().bookies()).doesNotContain(lost);
+        assertThat(cluster.metadata(empty).lastFragment().bookies()).doesNotContain(lost);
         assertThat(cluster.marked()).isEmpty();
     }
 
     @Test
-    void aBookieThatReturnsInTimeCostsNothing() {
-        RepairedCluster cluster = new RepairedCluster(4);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
-        LedgerMetadata before = cluster.record(ledger);
+    void aBookieThatReturnsInTimeTriggersNoRepair() {
+        RepairTestCluster cluster = new RepairTestCluster(4);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+        LedgerMetadata before = cluster.metadata(ledger);
         BookieId away = before.lastFragment().bookies().get(0);
         cluster.repair(LATER);
         cluster.bookie(away).crash();
@@ -84,16 +86,16 @@ final class RepairTest {
         cluster.bookie(away).node().restart();
         cluster.world.runFor(LATER);
 
-        assertThat(cluster.record(ledger).fragments()).isEqualTo(before.fragments());
+        assertThat(cluster.metadata(ledger).fragments()).isEqualTo(before.fragments());
         assertThat(cluster.marked()).isEmpty();
     }
 
-    /** With three bookies there is none to copy to, so the marks stand until the bookie is back. */
+    /** With only three bookies there is no replacement, so the marks remain until the bookie returns. */
     @Test
-    void theMarksOfABookieThatReturnsLateAreTakenBack() {
-        RepairedCluster cluster = new RepairedCluster(3);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
-        BookieId away = cluster.record(ledger).lastFragment().bookies().get(0);
+    void theMarksOfABookieThatReturnsLateAreRemoved() {
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+        BookieId away = cluster.metadata(ledger).lastFragment().bookies().get(0);
         cluster.repair(Duration.ZERO);
         cluster.bookie(away).crash();
         cluster.world.runFor(LATER);
@@ -106,36 +108,38 @@ final class RepairTest {
     }
 
     @Test
-    void aCopyUnderWayIsGivenUpWhenTheBookieReturns() {
-        RepairedCluster cluster = new RepairedCluster(4);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 100);
-        LedgerMetadata before = cluster.record(ledger);
+    void aRunningCopyIsCancelledWhenTheBookieReturns() {
+        RepairTestCluster cluster = new RepairTestCluster(4);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 100);
+        LedgerMetadata before = cluster.metadata(ledger);
         BookieId away = before.lastFragment().bookies().get(0);
         AutoRecovery repair = cluster.repair(new RepairConfig(true, Duration.ZERO, DataSize.bytes(10), false));
         cluster.bookie(away).crash();
         cluster.world.runFor(LATER);
-        assertThat(repair.progress().ledgers()).isZero(); // a hundred entries take minutes
+        // At this rate limit, copying a hundred entries takes minutes.
+        assertThat(repair.progress().ledgers()).isZero();
 
         cluster.bookie(away).node().restart();
         cluster.world.runFor(SOON);
 
-        assertThat(cluster.record(ledger).fragments()).isEqualTo(before.fragments());
+        assertThat(cluster.metadata(ledger).fragments()).isEqualTo(before.fragments());
         assertThat(cluster.marked()).isEmpty();
     }
 
     @Test
     void ledgersWithTheFewestCopiesLeftComeFirst() {
-        RepairedCluster cluster = new RepairedCluster(6);
+        RepairTestCluster cluster = new RepairTestCluster(6);
         List<LedgerId> others = new ArrayList<>();
         LedgerId urgent = null;
         while (urgent == null) {
-            LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
-            List<BookieId> bookies = cluster.record(ledger).lastFragment().bookies();
+            LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+            List<BookieId> bookies = cluster.metadata(ledger).lastFragment().bookies();
             boolean one = bookies.contains(new BookieId("b1"));
             boolean other = bookies.contains(new BookieId("b2"));
             if (one != other) {
                 others.add(ledger);
-            } else if (one && others.size() > 40) { // more than are repaired at once
+            } else if (one && others.size() > 40) {
+                // There must be more ledgers than are repaired concurrently.
                 urgent = ledger;
             }
         }
@@ -154,12 +158,13 @@ final class RepairTest {
     }
 
     @Test
-    void copiesInOneRackAreMovedApartWhereThatIsWanted() {
-        RepairedCluster cluster = new RepairedCluster(5, number -> number < 4 ? "rack=r1" : "rack=r" + number);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
-        for (int i = 0; cluster.inFirstRack(ledger) < 3; i++) { // until chance puts all in one
+    void copiesInOneRackAreSpreadIfPlacementRepairIsEnabled() {
+        RepairTestCluster cluster = new RepairTestCluster(5, number -> number < 4 ? "rack=r1" : "rack=r" + number);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+        for (int i = 0; cluster.inFirstRack(ledger) < 3; i++) {
+            // Create ledgers until the random placement puts all copies in one rack.
             assertThat(i).isLessThan(1_000);
-            ledger = cluster.sealed(Replication.DEFAULT, 5);
+            ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         }
 
         cluster.repair(new RepairConfig(true, LATER, DataSize.mebibytes(1), true));
@@ -167,14 +172,14 @@ final class RepairTest {
 
         assertThat(cluster.inFirstRack(ledger)).isEqualTo(1);
         LedgerId moved = ledger;
-        assertThat(cluster.record(ledger).lastFragment().bookies())
+        assertThat(cluster.metadata(ledger).lastFragment().bookies())
                 .allSatisfy(bookie -> assertThat(cluster.entries(bookie, moved)).hasSize(5));
         assertThat(cluster.marked()).isEmpty();
     }
 
     @Test
-    void whatAWriterWentOnWithoutIsBroughtToTheBookieThatLacksIt() {
-        RepairedCluster cluster = new RepairedCluster(3);
+    void entriesThatABookieMissedAreCopiedToIt() {
+        RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 1);
         cluster.world.network().cut("writer", "b2");
         cluster.append(writer, 5);
@@ -196,31 +201,32 @@ final class RepairTest {
 
     @Test
     void aBookieThatLostItsDiskGetsItsCopiesBack() {
-        RepairedCluster cluster = new RepairedCluster(3);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
-        BookieId forgetful = new BookieId("b2");
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+        BookieId wiped = new BookieId("b2");
         cluster.repair(LATER);
         cluster.world.runFor(SOON);
 
-        cluster.bookie(forgetful).loseData(0);
-        cluster.bookie(forgetful).node().restart();
+        cluster.bookie(wiped).loseData(0);
+        cluster.bookie(wiped).node().restart();
         cluster.world.runFor(LATER);
 
-        assertThat(cluster.entries(forgetful, ledger)).hasSize(5);
+        assertThat(cluster.entries(wiped, ledger)).hasSize(5);
         assertThat(cluster.marked()).isEmpty();
     }
 
     @Test
-    void anIdleWriterThatReplacesTheLostBookieGoesOn() {
-        RepairedCluster cluster = new RepairedCluster(4);
+    void anIdleWriterReplacesTheLostBookieAndContinues() {
+        RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
-        BookieId lost = cluster.record(writer.ledger()).lastFragment().bookies().get(2);
+        BookieId lost =
+                cluster.metadata(writer.ledger()).lastFragment().bookies().get(2);
         cluster.repair(Duration.ZERO);
         cluster.bookie(lost).crash();
 
         cluster.world.runFor(LATER);
 
-        LedgerMetadata now = cluster.record(writer.ledger());
+        LedgerMetadata now = cluster.metadata(writer.ledger());
         assertThat(now.state()).isEqualTo(LedgerState.OPEN);
         assertThat(now.fragments())
                 .allSatisfy(fragment -> assertThat(fragment.bookies()).doesNotContain(lost));
@@ -232,55 +238,57 @@ final class RepairTest {
     }
 
     @Test
-    void aLedgerWhoseWriterIsGoneTooIsSealedAndRepaired() {
-        RepairedCluster cluster = new RepairedCluster(4);
+    void aLedgerWhoseWriterAlsoCrashedIsClosedAndRepaired() {
+        RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
-        BookieId lost = cluster.record(writer.ledger()).lastFragment().bookies().get(2);
+        BookieId lost =
+                cluster.metadata(writer.ledger()).lastFragment().bookies().get(2);
         cluster.repair(Duration.ZERO);
         cluster.world.node("writer").crash();
         cluster.bookie(lost).crash();
 
         cluster.world.runFor(LATER);
 
-        LedgerMetadata now = cluster.record(writer.ledger());
+        LedgerMetadata now = cluster.metadata(writer.ledger());
         assertThat(now.lastEntry()).isEqualTo(4);
         assertThat(now.lastFragment().bookies()).doesNotContain(lost);
         assertThat(cluster.marked()).isEmpty();
     }
 
-    /** To end its ledger would end all writes, since a new one needs three bookies, too. */
+    /** Closing the ledger would stop all writes, because a new ledger also needs three bookies. */
     @Test
-    void aWriterWhoseLostBookieNobodyCanReplaceGoesOn() {
-        RepairedCluster cluster = new RepairedCluster(3);
+    void aWriterContinuesIfItsLostBookieHasNoReplacement() {
+        RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
-        BookieId lost = cluster.record(writer.ledger()).lastFragment().bookies().get(2);
+        BookieId lost =
+                cluster.metadata(writer.ledger()).lastFragment().bookies().get(2);
         cluster.repair(Duration.ZERO);
         cluster.bookie(lost).crash();
 
         cluster.world.runFor(LATER);
 
-        assertThat(cluster.record(writer.ledger()).state()).isEqualTo(LedgerState.OPEN);
+        assertThat(cluster.metadata(writer.ledger()).state()).isEqualTo(LedgerState.OPEN);
         cluster.append(writer, 1);
 
         BookieId joined = cluster.join("");
         cluster.world.runFor(LATER);
 
-        assertThat(cluster.record(writer.ledger()).state()).isEqualTo(LedgerState.OPEN);
-        assertThat(cluster.record(writer.ledger()).fragments())
+        assertThat(cluster.metadata(writer.ledger()).state()).isEqualTo(LedgerState.OPEN);
+        assertThat(cluster.metadata(writer.ledger()).fragments())
                 .allSatisfy(fragment ->
                         assertThat(fragment.bookies()).contains(joined).doesNotContain(lost));
         assertThat(cluster.marked()).isEmpty();
     }
 
     @Test
-    void aFragmentThatCannotBeReadKeepsNoOtherFromBeingRepaired() {
-        RepairedCluster cluster = new RepairedCluster(4);
+    void anUnreadableFragmentDoesNotBlockTheRepairOfOthers() {
+        RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerWriter writer = cluster.writer(new Replication(2, 2, 2), 5);
-        List<BookieId> lost = cluster.record(writer.ledger()).lastFragment().bookies();
+        List<BookieId> lost = cluster.metadata(writer.ledger()).lastFragment().bookies();
         cluster.bookie(lost.get(0)).crash();
         cluster.append(writer, 5);
         cluster.world.await(writer.close());
-        assertThat(cluster.record(writer.ledger()).lastFragment().bookies())
+        assertThat(cluster.metadata(writer.ledger()).lastFragment().bookies())
                 .contains(lost.get(1))
                 .doesNotContain(lost.get(0));
         cluster.bookie(lost.get(1)).crash();
@@ -288,7 +296,7 @@ final class RepairTest {
         cluster.repair(Duration.ZERO);
         cluster.world.runFor(LATER);
 
-        LedgerMetadata now = cluster.record(writer.ledger());
+        LedgerMetadata now = cluster.metadata(writer.ledger());
         assertThat(now.fragments().get(0).bookies()).isEqualTo(lost);
         assertThat(now.lastFragment().bookies())
                 .doesNotContainAnyElementsOf(lost)
@@ -298,8 +306,8 @@ final class RepairTest {
     }
 
     @Test
-    void aBookieThatLacksEntriesAndIsAwayKeepsNoOtherFromBeingReplaced() {
-        RepairedCluster cluster = new RepairedCluster(3);
+    void aDownBookieWithMissingEntriesDoesNotBlockReplacingAnother() {
+        RepairTestCluster cluster = new RepairTestCluster(3);
         BookieId lost = new BookieId("b1");
         BookieId behind = new BookieId("b2");
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 1);
@@ -309,14 +317,14 @@ final class RepairTest {
         cluster.world.await(writer.close());
         cluster.world.network().healAll();
         BookieId joined = cluster.join("");
-        cluster.order(behind, before -> before.withMaintenance(Long.MAX_VALUE));
+        cluster.command(behind, before -> before.withMaintenance(Long.MAX_VALUE));
         cluster.bookie(behind).crash();
         cluster.bookie(lost).crash();
 
         cluster.repair(Duration.ZERO);
         cluster.world.runFor(LATER);
 
-        assertThat(cluster.record(writer.ledger()).lastFragment().bookies())
+        assertThat(cluster.metadata(writer.ledger()).lastFragment().bookies())
                 .contains(behind, joined)
                 .doesNotContain(lost);
         assertThat(cluster.entries(joined, writer.ledger())).hasSize(6);
@@ -330,65 +338,65 @@ final class RepairTest {
 
     @Test
     void anAuditorWhoseClockIsBehindEndsMaintenanceOnTime() {
-        RepairedCluster cluster = new RepairedCluster(4);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
-        BookieId away = cluster.record(ledger).lastFragment().bookies().get(0);
+        RepairTestCluster cluster = new RepairTestCluster(4);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+        BookieId away = cluster.metadata(ledger).lastFragment().bookies().get(0);
         long until = cluster.world.node("admin").clock().millis() + LATER.toMillis();
-        cluster.order(away, before -> before.withMaintenance(until));
+        cluster.command(away, before -> before.withMaintenance(until));
         cluster.bookie(away).crash();
         cluster.world.node("m1").clock().step(Duration.ofDays(-8));
         cluster.repair(Duration.ZERO);
 
         cluster.world.runFor(LATER.minus(SOON));
-        assertThat(cluster.record(ledger).lastFragment().bookies()).contains(away);
+        assertThat(cluster.metadata(ledger).lastFragment().bookies()).contains(away);
         cluster.world.runFor(LATER);
 
-        assertThat(cluster.record(ledger).lastFragment().bookies()).doesNotContain(away);
+        assertThat(cluster.metadata(ledger).lastFragment().bookies()).doesNotContain(away);
     }
 
     @Test
-    void aBookieThatTakesNewEntriesAgainIsNotEmptiedAnyMore() {
-        RepairedCluster cluster = new RepairedCluster(4);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
-        List<BookieId> before = cluster.record(ledger).lastFragment().bookies();
+    void aDrainStopsWhenTheBookieIsMadeWritableAgain() {
+        RepairTestCluster cluster = new RepairTestCluster(4);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+        List<BookieId> before = cluster.metadata(ledger).lastFragment().bookies();
         cluster.world.await(cluster.marks.prepare(cluster.loop));
-        cluster.order(before.get(0), orders -> orders.withReadOnly(true));
+        cluster.command(before.get(0), commands -> commands.withReadOnly(true));
         cluster.world.await(cluster.drain(before.get(0)).step(false));
-        cluster.order(before.get(0), orders -> orders.withReadOnly(false));
+        cluster.command(before.get(0), commands -> commands.withReadOnly(false));
 
         cluster.repair(LATER);
         cluster.world.runFor(SOON);
 
         assertThat(cluster.marked()).isEmpty();
-        assertThat(cluster.record(ledger).lastFragment().bookies()).isEqualTo(before);
+        assertThat(cluster.metadata(ledger).lastFragment().bookies()).isEqualTo(before);
     }
 
-    /** After a start, a bookie takes new entries until it has read what it was told. */
+    /** After a restart, a bookie is briefly writable until it has read the operator's read-only command. */
     @Test
-    void aBookieThatIsEmptiedMayStartAnew() {
-        RepairedCluster cluster = new RepairedCluster(4);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
-        BookieId leaving = cluster.record(ledger).lastFragment().bookies().get(0);
+    void aDrainContinuesWhileTheBookieIsStillRegisteredAsWritable() {
+        RepairTestCluster cluster = new RepairTestCluster(4);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+        BookieId leaving = cluster.metadata(ledger).lastFragment().bookies().get(0);
         cluster.world.await(cluster.marks.prepare(cluster.loop));
-        cluster.order(leaving, orders -> orders.withReadOnly(true));
+        cluster.command(leaving, commands -> commands.withReadOnly(true));
         cluster.world.await(cluster.drain(leaving).step(false));
 
         cluster.repair(LATER);
         cluster.world.runFor(SOON);
 
         assertThat(cluster.marked()).isEmpty();
-        assertThat(cluster.record(ledger).lastFragment().bookies()).doesNotContain(leaving);
+        assertThat(cluster.metadata(ledger).lastFragment().bookies()).doesNotContain(leaving);
     }
 
-    /** Nothing of them can be moved before their next entry. */
+    /** The open fragment of an idle ledger cannot be moved, so the repair workers must not keep polling it. */
     @Test
-    void idleLedgersOfABookieThatIsEmptiedAreLeftInPeace() {
-        RepairedCluster cluster = new RepairedCluster(4);
+    void idleLedgersOfADrainingBookieCauseFewMetadataRequests() {
+        RepairTestCluster cluster = new RepairTestCluster(4);
         for (int i = 0; i < 40; i++) {
             cluster.writer(Replication.DEFAULT, 1);
         }
         BookieId leaving = new BookieId("b1");
-        cluster.order(leaving, orders -> orders.withReadOnly(true));
+        cluster.command(leaving, commands -> commands.withReadOnly(true));
         cluster.repair(LATER);
         cluster.world.runFor(SOON);
         Drain drain = cluster.drain(leaving);
@@ -403,31 +411,31 @@ final class RepairTest {
     }
 
     @Test
-    void whatAnOpenLedgerHasBehindItsLastFragmentIsMovedOffABookieThatIsEmptied() {
-        RepairedCluster cluster = new RepairedCluster(4);
+    void sealedFragmentsOfAnOpenLedgerAreMovedOffADrainingBookie() {
+        RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
         BookieId leaving =
-                cluster.record(writer.ledger()).lastFragment().bookies().get(0);
+                cluster.metadata(writer.ledger()).lastFragment().bookies().get(0);
         cluster.world.network().cut("writer", leaving.value());
         cluster.append(writer, 5);
         cluster.world.runFor(SOON);
-        assertThat(cluster.record(writer.ledger()).lastFragment().bookies()).doesNotContain(leaving);
-        cluster.order(leaving, orders -> orders.withReadOnly(true));
+        assertThat(cluster.metadata(writer.ledger()).lastFragment().bookies()).doesNotContain(leaving);
+        cluster.command(leaving, commands -> commands.withReadOnly(true));
         cluster.repair(LATER);
         cluster.world.runFor(SOON);
 
         cluster.world.await(cluster.drain(leaving).step(false));
         cluster.world.runFor(SOON);
 
-        assertThat(cluster.record(writer.ledger()).fragments())
+        assertThat(cluster.metadata(writer.ledger()).fragments())
                 .allSatisfy(fragment -> assertThat(fragment.bookies()).doesNotContain(leaving));
         assertThat(cluster.marked()).isEmpty();
     }
 
     @Test
-    void aBookieThatIsBusyForAMomentGetsItsCopiesAllTheSame() {
-        RepairedCluster cluster = new RepairedCluster(3);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 1_000);
+    void aBrieflyOverloadedTargetStillReceivesItsCopies() {
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 1_000);
         BookieId target = cluster.join("");
         AutoRecovery repair = cluster.repair(Duration.ZERO);
         cluster.bookies.get(0).crash();
@@ -439,14 +447,14 @@ final class RepairTest {
         cluster.bookie(target).overloaded(false);
         cluster.world.runFor(SOON);
 
-        assertThat(cluster.record(ledger).lastFragment().bookies()).contains(target);
+        assertThat(cluster.metadata(ledger).lastFragment().bookies()).contains(target);
         assertThat(repair.progress().entries()).isEqualTo(1_000);
     }
 
     @Test
-    void aBookieThatStallsOnceGetsItsCopiesAllTheSame() {
-        RepairedCluster cluster = new RepairedCluster(3);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 1_000);
+    void aTargetThatTimesOutOnceStillReceivesItsCopies() {
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 1_000);
         BookieId target = cluster.join("");
         AutoRecovery repair = cluster.repair(Duration.ZERO);
         cluster.bookies.get(0).crash();
@@ -458,20 +466,20 @@ final class RepairTest {
         cluster.world.network().healAll();
         cluster.world.runFor(SOON);
 
-        assertThat(cluster.record(ledger).lastFragment().bookies()).contains(target);
+        assertThat(cluster.metadata(ledger).lastFragment().bookies()).contains(target);
         assertThat(repair.progress().entries()).isEqualTo(1_000);
     }
 
     @Test
-    void aBookieThatIsLostWhileManyHintsAreLookedAtIsSoonReplaced() {
-        RepairedCluster cluster = new RepairedCluster(5);
+    void aBacklogOfHintsDoesNotDelayReplacingALostBookie() {
+        RepairTestCluster cluster = new RepairTestCluster(5);
         for (int i = 0; i < 300; i++) {
             cluster.openWithHint();
         }
         BookieId lost = new BookieId("b5");
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
-        while (!cluster.record(ledger).lastFragment().bookies().contains(lost)) {
-            ledger = cluster.sealed(Replication.DEFAULT, 5);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+        while (!cluster.metadata(ledger).lastFragment().bookies().contains(lost)) {
+            ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         }
         cluster.world.network().latency("m1", SimWorld.METADATA, Duration.ofMillis(400));
         cluster.repair(Duration.ZERO);
@@ -480,28 +488,28 @@ final class RepairTest {
         cluster.bookie(lost).crash();
         cluster.world.runFor(LATER);
 
-        assertThat(cluster.record(ledger).lastFragment().bookies()).doesNotContain(lost);
+        assertThat(cluster.metadata(ledger).lastFragment().bookies()).doesNotContain(lost);
     }
 
     @Test
-    void whatNobodyHasAnyMoreIsNotedAndTheLedgerKeepsItsEnd() {
-        RepairedCluster cluster = new RepairedCluster(3);
-        LedgerId ledger = cluster.sealedWithout(5);
+    void entriesWithoutAnyCopyAreRecordedAsLostAndTheLastEntryIsUnchanged() {
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId ledger = cluster.closedLedgerWithoutCopies(5);
         LedgerReader reader = cluster.world.await(cluster.client.open(ledger, OpenOptions.DEFAULT));
         assertThatThrownBy(() -> cluster.world.await(reader.read(2, 2))).isInstanceOf(LedgerException.DataLost.class);
 
         cluster.repair(LATER);
         cluster.world.runFor(LATER);
 
-        LedgerMetadata now = cluster.record(ledger);
+        LedgerMetadata now = cluster.metadata(ledger);
         assertThat(now.lastEntry()).isEqualTo(4);
         assertThat(DamagedEntries.of(now)).containsExactly(Map.entry(0L, 4L));
         assertThat(cluster.marked()).isEmpty();
     }
 
     @Test
-    void thousandsOfFragmentsThatNeedNothingAreNoObstacle() {
-        RepairedCluster cluster = new RepairedCluster(3);
+    void aLedgerWithThousandsOfFragmentsThatNeedNoRepairIsUnmarked() {
+        RepairTestCluster cluster = new RepairTestCluster(3);
         List<BookieId> bookies = cluster.bookies.stream().map(MemoryBookie::id).toList();
         List<Fragment> fragments = LongStream.range(0, 5_000)
                 .mapToObj(first -> new Fragment(first, bookies))
@@ -516,10 +524,10 @@ final class RepairTest {
     }
 
     @Test
-    void marksThatNeedNothingAreRemoved() {
-        RepairedCluster cluster = new RepairedCluster(3);
-        LedgerId whole = cluster.sealed(Replication.DEFAULT, 5);
-        LedgerId deleted = cluster.sealed(Replication.DEFAULT, 5);
+    void marksOfIntactOrDeletedLedgersAreRemoved() {
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId whole = cluster.closedLedger(Replication.DEFAULT, 5);
+        LedgerId deleted = cluster.closedLedger(Replication.DEFAULT, 5);
         cluster.world.await(cluster.client.delete(deleted, OpenOptions.DEFAULT));
         cluster.mark(List.of(whole, deleted), "b1");
 
@@ -530,43 +538,43 @@ final class RepairTest {
     }
 
     @Test
-    void theOnlyCopiesAreNotLookedForWhereNoneAre() {
-        RepairedCluster cluster = new RepairedCluster(2);
-        LedgerId ledger = cluster.sealed(new Replication(1, 1, 1), 5);
-        BookieId lost = cluster.record(ledger).lastFragment().bookies().get(0);
+    void aLedgerWithASingleCopyIsNotMarkedWhenItsBookieIsLost() {
+        RepairTestCluster cluster = new RepairTestCluster(2);
+        LedgerId ledger = cluster.closedLedger(new Replication(1, 1, 1), 5);
+        BookieId lost = cluster.metadata(ledger).lastFragment().bookies().get(0);
         cluster.repair(Duration.ZERO);
         cluster.bookie(lost).crash();
 
         cluster.world.runFor(LATER);
 
         assertThat(cluster.marked()).isEmpty();
-        assertThat(cluster.record(ledger).lastFragment().bookies()).containsExactly(lost);
+        assertThat(cluster.metadata(ledger).lastFragment().bookies()).containsExactly(lost);
     }
 
-    /** As for a bookie that is to be given up, or whose machine is known to be lost. */
+    /** An operator does this to decommission a bookie, or when its machine is known to be lost. */
     @Test
-    void anOperatorNeedNotWait() {
-        RepairedCluster cluster = new RepairedCluster(4);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
-        BookieId lost = cluster.record(ledger).lastFragment().bookies().get(0);
+    void anOperatorCanStartARepairBeforeTheDelayExpires() {
+        RepairTestCluster cluster = new RepairTestCluster(4);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+        BookieId lost = cluster.metadata(ledger).lastFragment().bookies().get(0);
         cluster.repair(Duration.ofDays(1));
         cluster.bookie(lost).crash();
         cluster.world.runFor(LATER);
-        assertThat(cluster.record(ledger).lastFragment().bookies()).contains(lost);
+        assertThat(cluster.metadata(ledger).lastFragment().bookies()).contains(lost);
 
-        RepairSettings power = new RepairSettings(cluster.world.node("admin").metaStore(), cluster.layout);
-        cluster.world.await(power.setDelay(Duration.ofDays(1), cluster.loop));
+        RepairSettings settings = new RepairSettings(cluster.world.node("admin").metaStore(), cluster.layout);
+        cluster.world.await(settings.setDelay(Duration.ofDays(1), cluster.loop));
         cluster.world.runFor(SOON);
 
-        assertThat(cluster.record(ledger).lastFragment().bookies()).doesNotContain(lost);
+        assertThat(cluster.metadata(ledger).lastFragment().bookies()).doesNotContain(lost);
     }
 
-    /** RG-60: Looking for what could be repaired flooded the metadata store. */
+    /** RG-60: the search for under-replicated ledgers overloaded the metadata store. */
     @Test
-    void whereNothingIsLostMetadataAreLeftInPeace() {
-        RepairedCluster cluster = new RepairedCluster(3);
+    void aHealthyClusterCausesFewMetadataRequests() {
+        RepairTestCluster cluster = new RepairTestCluster(3);
         for (int i = 0; i < 40; i++) {
-            cluster.sealed(Replication.DEFAULT, 0);
+            cluster.closedLedger(Replication.DEFAULT, 0);
         }
         cluster.repair(LATER);
         cluster.world.runFor(LATER);
@@ -574,13 +582,14 @@ final class RepairTest {
 
         cluster.world.runFor(Duration.ofHours(1));
 
-        assertThat(cluster.requests - before).isLessThan(10 * 60); // a minute
+        // That is fewer than 10 requests per minute.
+        assertThat(cluster.requests - before).isLessThan(10 * 60);
     }
 
     @Test
     void tombstonesAreRemovedAfterAWeek() {
-        RepairedCluster cluster = new RepairedCluster(3);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 1);
+        RepairTestCluster cluster = new RepairTestCluster(3);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 1);
         cluster.world.await(cluster.client.delete(ledger, OpenOptions.DEFAULT));
         cluster.repair(SOON);
 
@@ -593,19 +602,19 @@ final class RepairTest {
 
     @Test
     void nothingIsMarkedOrRepairedWhileItIsSwitchedOff() {
-        RepairedCluster cluster = new RepairedCluster(4);
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
-        BookieId lost = cluster.record(ledger).lastFragment().bookies().get(0);
-        RepairSettings power = new RepairSettings(cluster.world.node("admin").metaStore(), cluster.layout);
-        cluster.world.await(power.setEnabled(false, cluster.loop));
+        RepairTestCluster cluster = new RepairTestCluster(4);
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+        BookieId lost = cluster.metadata(ledger).lastFragment().bookies().get(0);
+        RepairSettings settings = new RepairSettings(cluster.world.node("admin").metaStore(), cluster.layout);
+        cluster.world.await(settings.setEnabled(false, cluster.loop));
         cluster.repair(Duration.ZERO);
         cluster.bookie(lost).crash();
         cluster.world.runFor(LATER);
         assertThat(cluster.marked()).isEmpty();
 
-        cluster.world.await(power.setEnabled(true, cluster.loop));
+        cluster.world.await(settings.setEnabled(true, cluster.loop));
         cluster.world.runFor(SOON);
 
-        assertThat(cluster.record(ledger).lastFragment().bookies()).doesNotContain(lost);
+        assertThat(cluster.metadata(ledger).lastFragment().bookies()).doesNotContain(lost);
     }
 }

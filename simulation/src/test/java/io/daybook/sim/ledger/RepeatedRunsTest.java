@@ -12,7 +12,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The same seeds give the same events: on any number of threads, in any JVM, interpreted or compiled, whatever hash codes objects have. */
+/**
+ * Tests that the same seeds give the same events, regardless of the number of threads, the JVM instance, JIT
+ * compilation and identity hash codes.
+ */
 final class RepeatedRunsTest {
     private static final long FIRST_SEED = 77_000;
     private static final long RUNS = 20;
@@ -20,31 +23,31 @@ final class RepeatedRunsTest {
     private static String expected = "";
 
     @BeforeAll
-    static void runsOnce() {
+    static void computeExpectedHashes() {
         level = ResourceLeakDetector.getLevel();
-        ResourceLeakDetector.setLevel(
-                ResourceLeakDetector.Level.DISABLED); // a node that dies does not release what it holds
+        // A crashed node does not release its buffers.
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
         expected = HashSeries.hashes(FIRST_SEED, RUNS, 1);
     }
 
     @AfterAll
-    static void leaksCountAgain() {
+    static void restoreLeakDetection() {
         ResourceLeakDetector.setLevel(level);
     }
 
     @Test
-    void onSeveralThreadsAtATime() {
+    void hashesAreTheSameOnSeveralThreads() {
         assertThat(HashSeries.hashes(FIRST_SEED, RUNS, 3)).isEqualTo(expected);
     }
 
     @Test
-    void inAJvmWithOtherHashCodes() throws Exception {
+    void hashesAreTheSameWithOtherIdentityHashCodes() throws Exception {
         assertSameInAnotherJvm("-XX:hashCode=2", "-XX:TieredStopAtLevel=1");
     }
 
     @Test
     @Tag("long")
-    void inTheInterpreter() throws Exception {
+    void hashesAreTheSameInTheInterpreter() throws Exception {
         assertSameInAnotherJvm("-Xint");
     }
 
@@ -61,9 +64,9 @@ final class RepeatedRunsTest {
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
         try {
-            String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             assertThat(process.waitFor()).as("exit status").isZero();
-            assertThat(said.strip()).isEqualTo(expected);
+            assertThat(output.strip()).isEqualTo(expected);
         } finally {
             process.destroyForcibly();
         }

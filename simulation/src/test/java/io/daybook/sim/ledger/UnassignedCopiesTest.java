@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Ledgers whose restored metadata names bookies that no longer have the entries. */
+/** Tests ledgers whose restored metadata lists bookies that no longer have the entries. */
 final class UnassignedCopiesTest {
-    private final RepairedCluster cluster = new RepairedCluster(6);
+    private final RepairTestCluster cluster = new RepairTestCluster(6);
     private final SimNode node = cluster.world.node("operator");
     private final RepairAccess access = cluster.world.await(RepairAccess.open(
             ClientConfig.DEFAULT,
@@ -44,8 +44,8 @@ final class UnassignedCopiesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void findsTheLastCopiesAndAssignsTheLedgerToTheirBookies(boolean notedAsLost) {
-        LedgerId ledger = cluster.sealed(new Replication(3, 2, 2), 7);
-        List<BookieId> holders = nameOtherBookies(ledger);
+        LedgerId ledger = cluster.closedLedger(new Replication(3, 2, 2), 7);
+        List<BookieId> holders = assignToOtherBookies(ledger);
         if (notedAsLost) {
             change(ledger, metadata -> DamagedEntries.withLostEntries(metadata, new TreeMap<>(Map.of(0L, 6L))));
         }
@@ -56,7 +56,7 @@ final class UnassignedCopiesTest {
 
         assertThat(cluster.world.await(copies.reassign(ledger, holders))).isTrue();
         assertThat(lastCopies(ledger, holders)).isEmpty();
-        assertThat(DamagedEntries.of(cluster.record(ledger))).isEmpty();
+        assertThat(DamagedEntries.of(cluster.metadata(ledger))).isEmpty();
         assertThat(cluster.world.await(new CopyAudit(access).verify(ledger)).isComplete())
                 .isTrue();
     }
@@ -65,7 +65,7 @@ final class UnassignedCopiesTest {
     void findsTheLastCopiesOfAnOpenLedgerAndThoseAfterTheEndOfAClosedOne() {
         LedgerId ledger = cluster.writer(Replication.DEFAULT, 5).ledger();
         cluster.world.runFor(Duration.ofMillis(100));
-        List<BookieId> holders = nameOtherBookies(ledger);
+        List<BookieId> holders = assignToOtherBookies(ledger);
 
         assertThat(lastCopies(ledger, holders))
                 .extracting(OnlyCopies::first, OnlyCopies::last)
@@ -79,13 +79,13 @@ final class UnassignedCopiesTest {
 
     @Test
     void aSurplusCopyIsNeitherReportedNorAssigned() {
-        LedgerId ledger = cluster.sealed(Replication.DEFAULT, 5);
-        List<BookieId> ensemble = cluster.record(ledger).lastFragment().bookies();
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
+        List<BookieId> ensemble = cluster.metadata(ledger).lastFragment().bookies();
         List<BookieId> down = List.of(new BookieId("down"));
 
         assertThat(lastCopies(ledger, down)).isEmpty();
         assertThat(cluster.world.await(copies.reassign(ledger, down))).isFalse();
-        assertThat(cluster.record(ledger).lastFragment().bookies()).isEqualTo(ensemble);
+        assertThat(cluster.metadata(ledger).lastFragment().bookies()).isEqualTo(ensemble);
     }
 
     @Test
@@ -111,9 +111,9 @@ final class UnassignedCopiesTest {
         return cluster.world.await(copies.lastCopies(ledger, holders));
     }
 
-    /** Assigns the ledger to the three bookies that do not have it, and returns those that do. */
-    private List<BookieId> nameOtherBookies(LedgerId ledger) {
-        List<BookieId> holders = cluster.record(ledger).lastFragment().bookies();
+    /** Assigns the ledger to the three bookies that do not store it, and returns the bookies that do. */
+    private List<BookieId> assignToOtherBookies(LedgerId ledger) {
+        List<BookieId> holders = cluster.metadata(ledger).lastFragment().bookies();
         List<BookieId> others = cluster.bookies.stream()
                 .map(MemoryBookie::id)
                 .filter(bookie -> !holders.contains(bookie))
@@ -123,10 +123,10 @@ final class UnassignedCopiesTest {
     }
 
     private void change(LedgerId ledger, UnaryOperator<LedgerMetadata> change) {
-        LedgerMetadataStore records = access.clientLoop().metadata();
+        LedgerMetadataStore store = access.clientLoop().metadata();
         Versioned<LedgerMetadata> now = cluster.world.await(
-                records.readLinearizable(ledger, access.clientLoop().loop()));
-        cluster.world.await(records.compareAndSet(
+                store.readLinearizable(ledger, access.clientLoop().loop()));
+        cluster.world.await(store.compareAndSet(
                 ledger,
                 change.apply(now.value()),
                 now.version(),

@@ -22,28 +22,30 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Repairs of striped ledgers in which a bookie is lost and another one cannot read some entries. */
+/** Tests the repair of striped ledgers when one bookie is lost and another cannot read some entries. */
 final class UnreadableCopiesTest {
-    private static final Replication STRIPED = new Replication(3, 2, 2); // entry n is on slots n and n + 1
+    // Entry n is on the slots n and n + 1, modulo 3.
+    private static final Replication STRIPED = new Replication(3, 2, 2);
     private static final Duration LATER = Duration.ofMinutes(2);
 
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
-    private final RepairedCluster cluster = new RepairedCluster(5);
+    private final RepairTestCluster cluster = new RepairTestCluster(5);
 
     @BeforeEach
-    void crashesLoseBuffers() { // a node that dies does not release what it holds
+    void disableLeakDetection() {
+        // A crashed node does not release its buffers.
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     }
 
     @AfterEach
-    void leaksCountAgain() {
+    void restoreLeakDetection() {
         ResourceLeakDetector.setLevel(level);
     }
 
     @Test
-    void onlyTheEntryThatNobodyDeliversKeepsTheLostBookie() {
-        LedgerId ledger = cluster.sealed(STRIPED, 50);
-        List<BookieId> before = cluster.record(ledger).lastFragment().bookies();
+    void onlyTheUnreadableEntryStaysAssignedToTheLostBookie() {
+        LedgerId ledger = cluster.closedLedger(STRIPED, 50);
+        List<BookieId> before = cluster.metadata(ledger).lastFragment().bookies();
         BookieId lost = before.get(0);
         cluster.bookie(before.get(1)).damage(ledger, 12);
         cluster.bookie(lost).crash();
@@ -51,7 +53,7 @@ final class UnreadableCopiesTest {
         cluster.repair(Duration.ZERO);
         cluster.world.runFor(LATER);
 
-        List<Fragment> now = cluster.record(ledger).fragments();
+        List<Fragment> now = cluster.metadata(ledger).fragments();
         assertThat(now).extracting(Fragment::firstEntry).containsExactly(0L, 12L, 13L);
         assertThat(now.get(1).bookies()).isEqualTo(before);
         assertThat(now.get(0).bookies()).doesNotContain(lost);
@@ -65,19 +67,20 @@ final class UnreadableCopiesTest {
         assertThat(cluster.mark(ledger).obstacle()).contains("entry 12 cannot be read");
 
         cluster.world.runFor(Duration.ofHours(2));
-        assertThat(cluster.record(ledger).fragments()).isEqualTo(now);
+        assertThat(cluster.metadata(ledger).fragments()).isEqualTo(now);
 
         cluster.bookie(lost).node().restart();
         cluster.world.runFor(LATER);
-        assertThat(cluster.record(ledger).fragments()).isEqualTo(now);
+        assertThat(cluster.metadata(ledger).fragments()).isEqualTo(now);
         assertThat(cluster.marked()).isEmpty();
     }
 
     @Test
-    void whatABookieCannotReadInARowStaysTogether() {
-        LedgerId ledger = cluster.sealed(STRIPED, 50);
-        List<BookieId> before = cluster.record(ledger).lastFragment().bookies();
-        for (long entry = 12; entry <= 30; entry += 3) { // those between are on other bookies, too
+    void consecutiveUnreadableEntriesStayInOneFragment() {
+        LedgerId ledger = cluster.closedLedger(STRIPED, 50);
+        List<BookieId> before = cluster.metadata(ledger).lastFragment().bookies();
+        for (long entry = 12; entry <= 30; entry += 3) {
+            // The entries in between have a readable copy on another bookie.
             cluster.bookie(before.get(1)).damage(ledger, entry);
         }
         cluster.bookie(before.get(0)).crash();
@@ -85,15 +88,15 @@ final class UnreadableCopiesTest {
         cluster.repair(Duration.ZERO);
         cluster.world.runFor(LATER);
 
-        assertThat(cluster.record(ledger).fragments())
+        assertThat(cluster.metadata(ledger).fragments())
                 .extracting(Fragment::firstEntry)
                 .containsExactly(0L, 12L, 31L);
     }
 
     @Test
-    void aLedgerWithDamageAllOverItStaysAsItIs() {
-        LedgerId ledger = cluster.sealed(STRIPED, 200);
-        LedgerMetadata before = cluster.record(ledger);
+    void aLedgerWithWidespreadDamageIsNotSplit() {
+        LedgerId ledger = cluster.closedLedger(STRIPED, 200);
+        LedgerMetadata before = cluster.metadata(ledger);
         for (long entry = 6; entry < 200; entry += 6) {
             cluster.bookie(before.lastFragment().bookies().get(1)).damage(ledger, entry);
         }
@@ -102,66 +105,69 @@ final class UnreadableCopiesTest {
         cluster.repair(Duration.ZERO);
         cluster.world.runFor(LATER);
 
-        assertThat(cluster.record(ledger).fragments()).isEqualTo(before.fragments());
+        assertThat(cluster.metadata(ledger).fragments()).isEqualTo(before.fragments());
         assertThat(cluster.mark(ledger).obstacle()).contains("entries 6, 12, 18");
     }
 
     @Test
-    void aLedgerThatIsWrittenToGoesOn() {
+    void theWriterContinuesAfterASealedFragmentIsSplit() {
         LedgerWriter writer = cluster.writer(STRIPED, 20);
         LedgerId ledger = writer.ledger();
-        List<BookieId> before = cluster.record(ledger).lastFragment().bookies();
+        List<BookieId> before = cluster.metadata(ledger).lastFragment().bookies();
         cluster.bookie(before.get(0)).crash();
         cluster.append(writer, 20);
         cluster.bookie(before.get(1)).damage(ledger, 6);
-        long written = cluster.record(ledger).lastFragment().firstEntry();
+        long written = cluster.metadata(ledger).lastFragment().firstEntry();
 
         cluster.repair(Duration.ZERO);
         cluster.world.runFor(LATER);
 
-        LedgerMetadata split = cluster.record(ledger);
+        LedgerMetadata split = cluster.metadata(ledger);
         assertThat(split.state()).isEqualTo(LedgerState.OPEN);
         assertThat(split.fragments()).extracting(Fragment::firstEntry).containsExactly(0L, 6L, 7L, written);
 
         cluster.bookie(split.lastFragment().bookies().get(2)).crash();
         cluster.append(writer, 20);
         cluster.world.await(writer.close());
-        LedgerMetadata closed = cluster.record(ledger);
+        LedgerMetadata closed = cluster.metadata(ledger);
         assertThat(closed.lastEntry()).isEqualTo(59);
         assertThat(closed.fragments().subList(0, 3)).isEqualTo(split.fragments().subList(0, 3));
     }
 
-    /** It is the bookie that is away then, not an entry that cannot be read. */
+    /** The entries of a bookie that is down must not be treated as unreadable. */
     @Test
-    void aBookieThatIsAwayForAMomentSplitsNothing() {
-        LedgerId ledger = cluster.sealed(STRIPED, 50);
-        LedgerMetadata before = cluster.record(ledger);
+    void aBookieThatIsBrieflyDownCausesNoSplit() {
+        LedgerId ledger = cluster.closedLedger(STRIPED, 50);
+        LedgerMetadata before = cluster.metadata(ledger);
         BookieId away = before.lastFragment().bookies().get(1);
-        cluster.order(away, orders -> orders.withMaintenance(Long.MAX_VALUE));
+        cluster.command(away, commands -> commands.withMaintenance(Long.MAX_VALUE));
         cluster.bookie(away).crash();
         cluster.bookie(before.lastFragment().bookies().get(0)).crash();
 
         cluster.repair(Duration.ZERO);
         cluster.world.runFor(LATER);
-        assertThat(cluster.record(ledger).fragments()).isEqualTo(before.fragments());
+        assertThat(cluster.metadata(ledger).fragments()).isEqualTo(before.fragments());
 
         cluster.bookie(away).node().restart();
         cluster.world.runFor(LATER);
-        assertThat(cluster.record(ledger).fragments()).hasSize(1);
+        assertThat(cluster.metadata(ledger).fragments()).hasSize(1);
         assertThat(cluster.marked()).isEmpty();
     }
 
-    /** I17, with damage of any extent, two bookies lost one after the other, and damage that is gone with a restart. */
+    /**
+     * Checks I17 with random damage, two bookies that are lost one after the other, and damage that disappears after a
+     * restart.
+     */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
-    void noBookieIsNamedForWhatItHasNot(long seed) {
+    void aRepairNeverListsABookieForAnEntryThatItLacks(long seed) {
         SimRandom random = new SimRandom(seed);
         int copies = random.flip() ? 2 : 3;
         Replication replication = new Replication(random.flip() ? copies : 4, copies, 2);
         int entries = (int) random.magnitude(1, 3_000);
-        RepairedCluster large = new RepairedCluster(7);
-        LedgerId ledger = large.sealed(replication, entries);
-        List<BookieId> before = large.record(ledger).lastFragment().bookies();
+        RepairTestCluster large = new RepairTestCluster(7);
+        LedgerId ledger = large.closedLedger(replication, entries);
+        List<BookieId> before = large.metadata(ledger).lastFragment().bookies();
         BookieId lost = before.get(0);
         BookieId damaged = before.get(1);
         long apart = random.magnitude(1, 1_000);
@@ -174,20 +180,20 @@ final class UnreadableCopiesTest {
         large.bookie(lost).crash();
         large.repair(Duration.ZERO);
         large.world.runFor(LATER);
-        assertNamedHaveTheirs(large, ledger, before);
+        assertNewBookiesHaveTheirEntries(large, ledger, before);
 
         large.bookie(before.get(before.size() - 1)).crash();
         large.world.runFor(LATER);
-        assertNamedHaveTheirs(large, ledger, before);
+        assertNewBookiesHaveTheirEntries(large, ledger, before);
 
         restart(large.bookie(damaged));
         large.world.runFor(Duration.ofMinutes(30));
-        assertNamedHaveTheirs(large, ledger, before);
+        assertNewBookiesHaveTheirEntries(large, ledger, before);
 
         restart(large.bookie(lost));
         restart(large.bookie(before.get(before.size() - 1)));
         large.world.runFor(Duration.ofMinutes(30));
-        assertNamedHaveTheirs(large, ledger, before);
+        assertNewBookiesHaveTheirEntries(large, ledger, before);
         assertThat(large.marked()).isEmpty();
     }
 
@@ -198,18 +204,19 @@ final class UnreadableCopiesTest {
         bookie.node().restart();
     }
 
-    private static void assertNamedHaveTheirs(RepairedCluster cluster, LedgerId ledger, List<BookieId> before) {
-        LedgerMetadata record = cluster.record(ledger);
-        assertThat(record.fragments()).hasSizeLessThanOrEqualTo(64);
+    private static void assertNewBookiesHaveTheirEntries(
+            RepairTestCluster cluster, LedgerId ledger, List<BookieId> before) {
+        LedgerMetadata metadata = cluster.metadata(ledger);
+        assertThat(metadata.fragments()).hasSizeLessThanOrEqualTo(64);
         Map<BookieId, Set<Long>> held = new TreeMap<>();
-        for (long entry = 0; entry <= record.lastEntry(); entry++) {
-            for (int i = 0; i < record.replication().writeQuorum(); i++) {
-                int slot = record.replication().slot(entry, i);
-                BookieId bookie = record.fragmentOf(entry).bookies().get(slot);
+        for (long entry = 0; entry <= metadata.lastEntry(); entry++) {
+            for (int i = 0; i < metadata.replication().writeQuorum(); i++) {
+                int slot = metadata.replication().slot(entry, i);
+                BookieId bookie = metadata.fragmentOf(entry).bookies().get(slot);
                 if (!bookie.equals(before.get(slot))) {
                     assertThat(held.computeIfAbsent(bookie, its -> cluster.entries(its, ledger))
                                     .contains(entry))
-                            .as("%s has entry %d of %s", bookie, entry, record.fragments())
+                            .as("%s has entry %d of %s", bookie, entry, metadata.fragments())
                             .isTrue();
                 }
             }
@@ -217,7 +224,7 @@ final class UnreadableCopiesTest {
     }
 
     private void assertCopies(LedgerId ledger, long entry) {
-        Fragment fragment = cluster.record(ledger).fragmentOf(entry);
+        Fragment fragment = cluster.metadata(ledger).fragmentOf(entry);
         for (int i = 0; i < STRIPED.writeQuorum(); i++) {
             assertThat(cluster.entries(fragment.bookies().get(STRIPED.slot(entry, i)), ledger))
                     .contains(entry);

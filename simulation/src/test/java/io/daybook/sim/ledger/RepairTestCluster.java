@@ -32,6 +32,7 @@ import io.daybook.ledger.metadata.repair.RepairMarks;
 import io.daybook.ledger.metadata.repair.RepairReason;
 import io.daybook.sim.ForwardingMetaStore;
 import io.daybook.sim.SimNode;
+import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
@@ -48,60 +49,71 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Simulated bookies b1, b2, … where nothing goes wrong by itself, a client, and machines m1, m2, … that repair. */
-final class RepairedCluster {
+/**
+ * A test fixture: a simulated cluster without random faults. It has the bookies b1, b2, …, a ledger client, and the
+ * auto-recovery machines m1, m2, ….
+ */
+final class RepairTestCluster {
     final SimWorld world;
     final List<MemoryBookie> bookies = new ArrayList<>();
     final ClusterLayout layout;
     final LedgerClient client;
     final RepairMarks marks;
-    final Metrics metrics = new Metrics(); // of those who repair
-    final Loop loop; // of whoever looks at metadata
-    private final LedgerMetadataStore records;
+    // The metrics of all auto-recovery machines.
+    final Metrics metrics = new Metrics();
+    // The loop on which tests access the metadata.
+    final Loop loop;
+    private final LedgerMetadataStore metadataStore;
     private final LedgerPlan plan;
-    private final LedgerChecker witness;
+    private final LedgerChecker checker;
     private int repairers;
-    long requests; // to metadata, by those who repair
+    // The number of metadata requests by the auto-recovery machines.
+    long requests;
 
-    RepairedCluster(int count) {
+    RepairTestCluster(int count) {
         this(count, number -> "");
     }
 
-    /** @param labels what a bookie says about where it stands, by its number */
-    RepairedCluster(int count, IntFunction<String> labels) {
+    /**
+     * Starts a cluster of {@code count} bookies.
+     *
+     * @param labels returns the location labels of the bookie with a given number
+     */
+    RepairTestCluster(int count, IntFunction<String> labels) {
         world = new SimWorld(7);
-        LedgerPlan drawn = LedgerPlan.drawn(world.random("plan"));
+        SimRandom random = world.random("plan");
+        LedgerPlan drawn = LedgerPlan.drawn(random);
         while (drawn.deferredSync() || !drawn.durableFences()) {
-            drawn = LedgerPlan.drawn(world.random("plan"));
+            drawn = LedgerPlan.drawn(random);
         }
         plan = drawn;
-        witness = new LedgerChecker(world, ClientNode.CLUSTER.root(), true);
+        checker = new LedgerChecker(world, ClientNode.CLUSTER.root(), true);
         SimNode admin = world.node("admin");
         loop = admin.loop("main");
         layout = world.await(ClusterLayout.init(admin.metaStore(), ClientNode.CLUSTER, admin.entropy(), loop));
         marks = new RepairMarks(admin.metaStore(), layout);
-        records = new LedgerMetadataStore(admin.metaStore(), layout, admin.entropy());
+        metadataStore = new LedgerMetadataStore(admin.metaStore(), layout, admin.entropy());
         for (int i = 1; i <= count; i++) {
             join(labels.apply(i));
         }
         world.runFor(Duration.ofSeconds(1));
-        client = world.await(new ClientNode(world.node("writer"), ClientConfig.DEFAULT, plan, witness).open());
+        client = world.await(new ClientNode(world.node("writer"), ClientConfig.DEFAULT, plan, checker).open());
     }
 
-    /** One more bookie, which says {@code labels} about where it stands. */
+    /** Starts one more bookie, with the given location labels. */
     BookieId join(String labels) {
-        MemoryBookie bookie = new MemoryBookie(world.node("b" + (bookies.size() + 1)), layout, plan, 100_000, witness);
+        MemoryBookie bookie = new MemoryBookie(world.node("b" + (bookies.size() + 1)), layout, plan, 100_000, checker);
         bookie.labels(labels);
         bookies.add(bookie);
         bookie.start();
         return bookie.id();
     }
 
-    void order(BookieId bookie, UnaryOperator<OperatorCommands> change) {
+    void command(BookieId bookie, UnaryOperator<OperatorCommands> change) {
         world.await(new OperatorCommandStore(world.node("admin").metaStore(), layout).update(bookie, change, loop));
     }
 
-    /** Somebody empties {@code bookie}; what that asks of metadata is not counted. */
+    /** Returns a drain of {@code bookie}. Its metadata requests are not counted in {@link #requests}. */
     Drain drain(BookieId bookie) {
         SimNode node = world.node("operator");
         return new Drain(
@@ -115,7 +127,7 @@ final class RepairedCluster {
                 bookie);
     }
 
-    /** One more machine repairs, and counts bookies as lost after {@code lostAfter}. */
+    /** Starts one more auto-recovery machine, which considers a bookie lost after {@code lostAfter}. */
     AutoRecovery repair(Duration lostAfter) {
         return repair(new RepairConfig(true, lostAfter, DataSize.mebibytes(1), false));
     }
@@ -133,7 +145,7 @@ final class RepairedCluster {
                 metrics);
     }
 
-    /** Counts what repairs ask of metadata. */
+    /** Wraps {@code store} so that its requests are counted. */
     private MetaStore counted(MetaStore store) {
         return new ForwardingMetaStore(store) {
             @Override
@@ -175,38 +187,38 @@ final class RepairedCluster {
         stored.forEach(world::await);
     }
 
-    LedgerId sealed(Replication replication, int entries) {
+    LedgerId closedLedger(Replication replication, int entries) {
         LedgerWriter writer = writer(replication, entries);
         world.await(writer.close());
         return writer.ledger();
     }
 
-    /** A ledger whose record tells of {@code entries} entries that no bookie has. */
-    LedgerId sealedWithout(int entries) {
-        return world.await(records.create(unwritten().withClosed(entries - 1, entries), loop))
+    /** Creates the metadata of a closed ledger with {@code entries} entries that no bookie has. */
+    LedgerId closedLedgerWithoutCopies(int entries) {
+        return world.await(metadataStore.create(unwritten().withClosed(entries - 1, entries), loop))
                 .id();
     }
 
-    /** A closed ledger without entries on the bookies with these numbers. */
+    /** Creates a closed, empty ledger on the bookies with these numbers. */
     LedgerId emptyOn(Integer... numbers) {
         List<BookieId> on =
                 Stream.of(numbers).map(number -> bookies.get(number - 1).id()).toList();
         return closed(List.of(new Fragment(0, on)), -1);
     }
 
-    /** A closed ledger with these fragments, whose entries are known to be lost. */
+    /** Creates a closed ledger with these fragments, and records all of its entries as lost. */
     LedgerId closed(List<Fragment> fragments, long lastEntry) {
-        LedgerMetadata record = unwritten().withFragments(fragments).withClosed(lastEntry, 0);
+        LedgerMetadata metadata = unwritten().withFragments(fragments).withClosed(lastEntry, 0);
         SortedMap<Long, Long> lost = lastEntry < 0 ? new TreeMap<>() : new TreeMap<>(Map.of(0L, lastEntry));
-        return world.await(records.create(DamagedEntries.withLostEntries(record, lost), loop))
+        return world.await(metadataStore.create(DamagedEntries.withLostEntries(metadata, lost), loop))
                 .id();
     }
 
-    /** A ledger on the bookies b1 to b3 whose writer never wrote, and of which it is noted that b1 lacks an entry. */
+    /** Creates an open, empty ledger on b1 to b3, with a repair hint that b1 lacks an entry. */
     LedgerId openWithHint() {
-        LedgerId ledger = world.await(records.create(unwritten(), loop)).id();
+        LedgerId ledger = world.await(metadataStore.create(unwritten(), loop)).id();
         RepairHint hint = new RepairHint(0, 0, bookies.get(0).id(), 0, 0);
-        world.await(records.hints().add(ledger, List.of(hint), loop));
+        world.await(metadataStore.hints().add(ledger, List.of(hint), loop));
         return ledger;
     }
 
@@ -221,8 +233,8 @@ final class RepairedCluster {
                 Map.of());
     }
 
-    LedgerMetadata record(LedgerId ledger) {
-        return world.await(records.readLinearizable(ledger, loop)).value();
+    LedgerMetadata metadata(LedgerId ledger) {
+        return world.await(metadataStore.readLinearizable(ledger, loop)).value();
     }
 
     MemoryBookie bookie(BookieId id) {
@@ -232,9 +244,9 @@ final class RepairedCluster {
                 .orElseThrow();
     }
 
-    /** How many of the bookies b1 to b3 have copies. */
+    /** Returns how many of the bookies b1 to b3 are in the ledger's last ensemble. */
     long inFirstRack(LedgerId ledger) {
-        return record(ledger).lastFragment().bookies().stream()
+        return metadata(ledger).lastFragment().bookies().stream()
                 .filter(bookie -> bookie.value().compareTo("b4") < 0)
                 .count();
     }
@@ -244,12 +256,12 @@ final class RepairedCluster {
         return bodies.keySet();
     }
 
-    /** Tombstones in the slice of {@code ledger}. */
+    /** Returns the tombstones in the slice that {@code ledger} belongs to. */
     long[] tombstones(LedgerId ledger) {
-        return world.await(records.tombstones().ids((int) (ledger.value() % Tombstones.SLICES), loop));
+        return world.await(metadataStore.tombstones().ids((int) (ledger.value() % Tombstones.SLICES), loop));
     }
 
-    /** Marks {@code ledgers} as lacking what the named bookies had, before anybody repairs. */
+    /** Marks {@code ledgers} as under-replicated because the given bookies are lost. */
     void mark(List<LedgerId> ledgers, String... gone) {
         world.await(marks.prepare(loop));
         List<BookieId> missing = Stream.of(gone).map(BookieId::new).toList();

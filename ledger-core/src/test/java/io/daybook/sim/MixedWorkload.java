@@ -14,30 +14,36 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A day in an exploring world in which a bit of everything happens; knows no test library, so that it runs in any JVM. */
-final class BusyDay {
-    private BusyDay() {}
+/**
+ * A small workload that uses the network, the disk and the metadata store under random faults. It needs no test
+ * library, so it can also run in a separate JVM.
+ */
+final class MixedWorkload {
+    private MixedWorkload() {}
 
-    /** Prints the trace hashes of the seeds from 0 to the first argument. */
-    public static void main(String[] seeds) {
-        for (long seed = 0; seed < Long.parseLong(seeds[0]); seed++) {
-            System.out.println(live(seed).traceHash());
+    /** Prints the trace hash of each seed from 0 up to, but excluding, the first argument. */
+    public static void main(String[] args) {
+        for (long seed = 0; seed < Long.parseLong(args[0]); seed++) {
+            System.out.println(run(seed).traceHash());
         }
     }
 
-    /** Two nodes that talk, write, sync, ask for metadata and crash, in an exploring world. */
-    static SimWorld live(long seed) {
+    /**
+     * Runs two nodes that exchange frames, write and sync a file, use the metadata store and crash, and returns their
+     * world.
+     */
+    static SimWorld run(long seed) {
         SimWorld world = SimWorld.exploring(seed, true);
         SimNode server = world.node("server");
         SimNode client = world.node("client");
-        server.program(BusyDay::serve);
+        server.program(MixedWorkload::serve);
         serve(server);
         HostPort at = new HostPort("server", 3181);
         SimLoop loop = client.loop("loop-0");
         for (int i = 0; i < 5; i++) {
             loop.schedule(
                     3_000_000L + i * 1_000_000L,
-                    () -> client.transport().connect(at, loop, new Talker(), Duration.ofSeconds(3)));
+                    () -> client.transport().connect(at, loop, new EchoClient(), Duration.ofSeconds(3)));
         }
         MetaStore meta = client.metaStore();
         meta.create("/a", new byte[] {1}, MetaStore.Mode.PERSISTENT, loop);
@@ -61,12 +67,12 @@ final class BusyDay {
                         new HostPort("server", 3181),
                         conn -> {
                             conn.send(Unpooled.copyLong(1));
-                            return new Writer(log);
+                            return new LoggingEchoServer(log);
                         },
                         loop));
     }
 
-    private static final class Talker implements ConnHandler {
+    private static final class EchoClient implements ConnHandler {
         private int left = 10;
 
         @Override
@@ -86,11 +92,11 @@ final class BusyDay {
         public void onClosed(Conn conn, @Nullable Throwable cause) {}
     }
 
-    private static final class Writer implements ConnHandler {
+    private static final class LoggingEchoServer implements ConnHandler {
         private final DiskFile log;
         private long position;
 
-        Writer(DiskFile log) {
+        LoggingEchoServer(DiskFile log) {
             this.log = log;
         }
 
