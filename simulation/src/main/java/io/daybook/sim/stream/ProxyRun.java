@@ -110,11 +110,11 @@ final class ProxyRun {
     }
 
     private void enableRandomFaults() {
-        SimFaults enableRandomFaults = sim.faults();
+        SimFaults faults = sim.faults();
         if (random.flip()) {
-            enableRandomFaults.metaLostReply = (int) random.magnitude(1_000, 100_000);
-            enableRandomFaults.metaUnavailable = (int) random.magnitude(1_000, 100_000);
-            enableRandomFaults.metaStaleRead = (int) random.magnitude(1_000, 500_000);
+            faults.metaLostReply = (int) random.magnitude(1_000, 100_000);
+            faults.metaUnavailable = (int) random.magnitude(1_000, 100_000);
+            faults.metaStaleRead = (int) random.magnitude(1_000, 500_000);
         }
         if (random.flip()) {
             world.ledgers.appendFailurePerMille(random.below(40));

@@ -132,12 +132,12 @@ final class StreamRun {
     }
 
     private void enableRandomFaults() {
-        SimFaults enableRandomFaults = sim.faults();
+        SimFaults faults = sim.faults();
         if (random.flip()) {
-            enableRandomFaults.metaLostReply = (int) random.magnitude(1_000, 200_000);
-            enableRandomFaults.metaUnavailable = (int) random.magnitude(1_000, 100_000);
-            enableRandomFaults.metaStaleRead = (int) random.magnitude(1_000, 500_000);
-            enableRandomFaults.metaLateWatch = (int) random.magnitude(1_000, 200_000);
+            faults.metaLostReply = (int) random.magnitude(1_000, 200_000);
+            faults.metaUnavailable = (int) random.magnitude(1_000, 100_000);
+            faults.metaStaleRead = (int) random.magnitude(1_000, 500_000);
+            faults.metaLateWatch = (int) random.magnitude(1_000, 200_000);
         }
         if (random.flip()) {
             world.ledgers.appendFailurePerMille(random.below(40));
