@@ -3,8 +3,8 @@ package io.daybook.bookie.ledger;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.ledger.protocol.Status;
-import io.daybook.sim.Lesson;
 import io.daybook.sim.PlantedProgram;
+import io.daybook.sim.RegressionCheck;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -26,9 +26,9 @@ final class BookieLessonsTest {
      */
     @Test
     void rg16ADamagedEntryIsNeverReportedAsAbsent() {
-        Lesson.<String>of(planted -> PlantedProgram.play(planted, DamagedEntry.class))
-                .holds("")
-                .fails("R27 is violated", "DAMAGED_IS_ABSENT", "responses for a damaged entry");
+        RegressionCheck.<String>of(planted -> PlantedProgram.play(planted, DamagedEntry.class))
+                .passesWith("")
+                .failsWith("R27 is violated", "DAMAGED_IS_ABSENT", "responses for a damaged entry");
     }
 
     static final class DamagedEntry implements Runnable {
@@ -60,9 +60,9 @@ final class BookieLessonsTest {
      */
     @Test
     void rg30AnAddThatAFenceMissedIsNeverAcknowledgedEvenIfTheLedgerIsEvicted() {
-        Lesson.<String>of(planted -> PlantedProgram.play(planted, RacingFence.class))
-                .holds("")
-                .fails("R15 is violated", "EFFECT_AFTER_CHECK", "the fencing read of an acknowledged entry");
+        RegressionCheck.<String>of(planted -> PlantedProgram.play(planted, RacingFence.class))
+                .passesWith("")
+                .failsWith("R15 is violated", "EFFECT_AFTER_CHECK", "the fencing read of an acknowledged entry");
     }
 
     static final class RacingFence implements Runnable {
@@ -103,9 +103,9 @@ final class BookieLessonsTest {
      */
     @Test
     void rg31AFenceOutlivesEvictionAndRestart() {
-        Lesson.<String>of(planted -> PlantedProgram.play(planted, RestartedFence.class))
-                .holds("")
-                .fails("R24 is violated", "FENCE_IN_MEMORY", "a late add in life 1");
+        RegressionCheck.<String>of(planted -> PlantedProgram.play(planted, RestartedFence.class))
+                .passesWith("")
+                .failsWith("R24 is violated", "FENCE_IN_MEMORY", "a late add in life 1");
     }
 
     static final class RestartedFence implements Runnable {
@@ -132,7 +132,7 @@ final class BookieLessonsTest {
      */
     @Test
     void rg32AFenceWithAWrongKeyIsRefusedOnKnownAndOnUnknownLedgers() {
-        Lesson.<Boolean>of(checked -> {
+        RegressionCheck.<Boolean>of(checked -> {
                     LedgerBench bench =
                             checked ? LedgerBench.withFacts(SEED, LedgerBench.OPEN_HERE) : new LedgerBench(SEED);
                     bench.add(8, 0, "a");
@@ -151,8 +151,8 @@ final class BookieLessonsTest {
                             .isEqualTo(Status.UNAUTHORIZED);
                     assertThat(first.status).isEqualTo(Status.OK);
                 })
-                .holds(true)
-                .fails("the key is not checked on first access", false, "a fence with a wrong key");
+                .passesWith(true)
+                .failsWith("the key is not checked on first access", false, "a fence with a wrong key");
     }
 
     /** A way of handling the deletion of a ledger on a bookie. */
@@ -166,7 +166,7 @@ final class BookieLessonsTest {
      */
     @Test
     void rg33AFencedLedgerThatWasDeletedIsNeverWritableAgain() {
-        Lesson.<Deletion>of(deletion -> {
+        RegressionCheck.<Deletion>of(deletion -> {
                     LedgerBench bench = new LedgerBench(SEED);
                     bench.add(7, 0, "a");
                     LedgerBench.Fence fence = bench.fence(7, -1, LedgerBench.KEY);
@@ -185,13 +185,13 @@ final class BookieLessonsTest {
                         bench.crashAndRestart();
                     }
                 })
-                .holds(bench -> {
+                .passesWith(bench -> {
                     LedgerBench.Outcome markedDeleted = new LedgerBench.Outcome();
                     bench.loop.enter(() -> bench.registry.ledger(7).markDeleted(markedDeleted));
                     bench.settle();
                     assertThat(markedDeleted.status).isEqualTo(Status.OK);
                 })
-                .fails(
+                .failsWith(
                         "a deleted ledger is forgotten",
                         bench -> {
                             bench.evictIdle();

@@ -15,7 +15,7 @@ import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.identity.BookieIdentity;
 import io.daybook.ledger.metadata.identity.Cookie;
 import io.daybook.ledger.metadata.identity.CookieStore;
-import io.daybook.sim.Lesson;
+import io.daybook.sim.RegressionCheck;
 import io.daybook.sim.SimDisk.CrashOutcome;
 import io.daybook.sim.SimFaults;
 import io.daybook.sim.SimMode;
@@ -84,9 +84,9 @@ final class IdentityTest {
      */
     @Test
     void rg35TheNextStartCompletesAnInterruptedFirstStart() {
-        Lesson.of(this::crashesAtEveryStepOfTheFirstStart)
-                .holds(this::start)
-                .fails(
+        RegressionCheck.of(this::crashesAtEveryStepOfTheFirstStart)
+                .passesWith(this::start)
+                .failsWith(
                         "what is half made is refused",
                         (bookie, layout) -> {
                             boolean journal = node.disk().exists(Layout.cookie(layout.journal()));
@@ -161,7 +161,7 @@ final class IdentityTest {
      */
     @Test
     void rg34ABookieWithAnEmptyDiskUnderItsOldNameDoesNotStart() {
-        Lesson.<Boolean>of(accepted -> {
+        RegressionCheck.<Boolean>of(accepted -> {
                     freshWorld(34);
                     lossAccepted = false;
                     start(BOOKIE, LAYOUT);
@@ -171,8 +171,8 @@ final class IdentityTest {
 
                     assertRefused(BOOKIE, LAYOUT, "/data has no cookie");
                 })
-                .holds(false)
-                .fails("the loss is accepted", true, "Expecting code to raise a throwable");
+                .passesWith(false)
+                .failsWith("the loss is accepted", true, "Expecting code to raise a throwable");
         assertThat(start(BOOKIE, LAYOUT).loss()).as("the data loss is recorded").isTrue();
     }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.daybook.ledger.DigestType;
 import io.daybook.ledger.LedgerEntry;
 import io.daybook.ledger.Password;
-import io.daybook.sim.Lesson;
+import io.daybook.sim.RegressionCheck;
 import io.daybook.vectors.Vector;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -111,19 +111,19 @@ final class DigestLessonsTest {
     @ParameterizedTest
     @EnumSource
     void rg18EveryShapeOfBufferGivesTheSameBytesAndIsVerified(DigestType type) {
-        Lesson.<Handling>of(handling -> {
+        RegressionCheck.<Handling>of(handling -> {
                     for (Shape shape : Shape.values()) {
                         for (int size : SIZES) {
                             packsAndUnpacks(type, shape, size, handling);
                         }
                     }
                 })
-                .holds(buffer -> buffer)
-                .fails(
+                .passesWith(buffer -> buffer)
+                .failsWith(
                         "the reader index is moved",
                         buffer -> buffer.skipBytes(Math.min(8, buffer.readableBytes())),
                         "payload of")
-                .fails(
+                .failsWith(
                         "the array is taken for the content",
                         buffer -> {
                             if (!buffer.hasArray()) {

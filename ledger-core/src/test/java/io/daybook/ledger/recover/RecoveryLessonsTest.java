@@ -22,8 +22,8 @@ import io.daybook.ledger.client.ClientWorld;
 import io.daybook.ledger.metadata.LedgerMetadataFormat;
 import io.daybook.ledger.metadata.LedgerTree;
 import io.daybook.ledger.protocol.Status;
-import io.daybook.sim.Lesson;
 import io.daybook.sim.PlantedProgram;
+import io.daybook.sim.RegressionCheck;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -46,9 +46,9 @@ final class RecoveryLessonsTest {
      */
     @Test
     void rg03AStaleConfirmedIdNeverLeadsARecoveryBelowTheLastFragment() {
-        Lesson.<String>of(bug -> PlantedProgram.play(bug, StaleConfirmedId.class))
-                .holds("")
-                .fails("R48 step 4 is violated", "STARTS_BELOW", "a fragment at 0 would start below 5");
+        RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, StaleConfirmedId.class))
+                .passesWith("")
+                .failsWith("R48 step 4 is violated", "STARTS_BELOW", "a fragment at 0 would start below 5");
     }
 
     /**
@@ -111,9 +111,9 @@ final class RecoveryLessonsTest {
     /** RG-04. Planted bug: the recovery waits until every bookie is fenced, instead of a covering set (R12). */
     @Test
     void rg04APermanentlyLostBookieDoesNotBlockRecovery() {
-        Lesson.<String>of(bug -> PlantedProgram.play(bug, GoneForGood.class))
-                .holds("")
-                .fails("all bookies must be fenced", "WAITS_FOR_ALL_FENCES", "recovery without one bookie");
+        RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, GoneForGood.class))
+                .passesWith("")
+                .failsWith("all bookies must be fenced", "WAITS_FOR_ALL_FENCES", "recovery without one bookie");
     }
 
     static final class GoneForGood implements Runnable {
@@ -147,10 +147,10 @@ final class RecoveryLessonsTest {
     /** RG-14. Planted bugs: the writer or a recovery closes the ledger regardless of its current metadata (R9, R6). */
     @Test
     void rg14TwoConcurrentClosesNeverOverwriteEachOther() {
-        Lesson.<String>of(bug -> PlantedProgram.play(bug, AllPairsOfEnds.class))
-                .holds("")
-                .fails("R9 is violated", "CLOSES_OVER_RECOVERY", "written again after the end")
-                .fails("R6 is violated", "SEALS_BLINDLY", "written again after the end");
+        RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, AllPairsOfEnds.class))
+                .passesWith("")
+                .failsWith("R9 is violated", "CLOSES_OVER_RECOVERY", "written again after the end")
+                .failsWith("R6 is violated", "SEALS_BLINDLY", "written again after the end");
     }
 
     static final class AllPairsOfEnds implements Runnable {

@@ -29,8 +29,8 @@ import io.daybook.ledger.digest.LedgerKeys;
 import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Tag;
-import io.daybook.sim.Lesson;
 import io.daybook.sim.PlantedProgram;
+import io.daybook.sim.RegressionCheck;
 import io.daybook.sim.SimNode;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.charset.StandardCharsets;
@@ -102,9 +102,9 @@ final class WriterLessonsTest {
      */
     @Test
     void rg06AReplacementIsCommittedBeforeItReceivesEntries() {
-        Lesson.<String>of(bug -> PlantedProgram.play(bug, FailureAfterTheAckQuorum.class))
-                .holds("")
-                .fails("R46a is violated", "LIST_BEFORE_COMMIT", "acknowledged copies of entry 1");
+        RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, FailureAfterTheAckQuorum.class))
+                .passesWith("")
+                .failsWith("R46a is violated", "LIST_BEFORE_COMMIT", "acknowledged copies of entry 1");
     }
 
     static final class FailureAfterTheAckQuorum implements Runnable {
@@ -138,9 +138,9 @@ final class WriterLessonsTest {
      */
     @Test
     void rg07AfterTwoFailuresInOneMomentNothingIsAcknowledgedWithTooFewCopies() {
-        Lesson.<String>of(bug -> PlantedProgram.play(bug, TwoFailuresInOneMoment.class))
-                .holds("")
-                .fails("R46 step 6 is violated", "KEEPS_ACKS", "acknowledged copies of entry 1");
+        RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, TwoFailuresInOneMoment.class))
+                .passesWith("")
+                .failsWith("R46 step 6 is violated", "KEEPS_ACKS", "acknowledged copies of entry 1");
     }
 
     static final class TwoFailuresInOneMoment implements Runnable {
@@ -169,9 +169,9 @@ final class WriterLessonsTest {
      */
     @Test
     void rg08AChangeThatLostARaceIsRetried() {
-        Lesson.<String>of(bug -> PlantedProgram.play(bug, LostRace.class))
-                .holds("")
-                .fails("R10 is violated", "GIVES_UP_AFTER_A_LOST_RACE", "acknowledged after the change");
+        RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, LostRace.class))
+                .passesWith("")
+                .failsWith("R10 is violated", "GIVES_UP_AFTER_A_LOST_RACE", "acknowledged after the change");
     }
 
     static final class LostRace implements Runnable {
@@ -210,7 +210,7 @@ final class WriterLessonsTest {
      */
     @Test
     void rg11CompletionsComeOnTheLoopOfTheWriterOnly() {
-        Lesson.<Boolean>of(confined -> {
+        RegressionCheck.<Boolean>of(confined -> {
                     ClientWorld cluster = new ClientWorld(11, 4);
                     SimNode node = cluster.world.node("c");
                     Loops loops = node.loops("db", 2);
@@ -238,8 +238,8 @@ final class WriterLessonsTest {
                     client.close();
                     cluster.world.runFor(Duration.ofMinutes(1));
                 })
-                .holds(true)
-                .fails("responses arrive on another loop", false, "completed on the writer's loop");
+                .passesWith(true)
+                .failsWith("responses arrive on another loop", false, "completed on the writer's loop");
     }
 
     /**
@@ -248,7 +248,7 @@ final class WriterLessonsTest {
      */
     @Test
     void rg13AnOrdinaryCloseForcesEntriesWrittenWithDeferredSync() {
-        Lesson.<Boolean>of(honest -> {
+        RegressionCheck.<Boolean>of(honest -> {
                     ClientWorld cluster = new ClientWorld(13, 4);
                     for (int i = 1; i <= 4; i++) {
                         cluster.bookies.fake("b" + i).forcesNothing = !honest;
@@ -278,8 +278,8 @@ final class WriterLessonsTest {
                     client.close();
                     cluster.world.runFor(Duration.ofMinutes(1));
                 })
-                .holds(true)
-                .fails("bookies do not sync when they are asked to", false, "copies after the crash");
+                .passesWith(true)
+                .failsWith("bookies do not sync when they are asked to", false, "copies after the crash");
     }
 
     /** An application's strategy for retrying a failed append. */
@@ -293,7 +293,7 @@ final class WriterLessonsTest {
      */
     @Test
     void rg15AFailedAppendIsNeverFollowedByAnotherEntryUnderItsId() {
-        Lesson.<Retry>of(retry -> {
+        RegressionCheck.<Retry>of(retry -> {
                     ClientWorld cluster = new ClientWorld(15, 3);
                     LedgerWriter writer =
                             cluster.world.await(cluster.client("w").create(LedgerOptions.DEFAULT));
@@ -315,9 +315,9 @@ final class WriterLessonsTest {
                     assertThat(reader.lastAddConfirmed()).isBetween(0L, 1L);
                     reader.close();
                 })
-                .holds((cluster, writer, text) -> assertThat(outcome(cluster, writer.append(payload(text))))
+                .passesWith((cluster, writer, text) -> assertThat(outcome(cluster, writer.append(payload(text))))
                         .isEqualTo(Outcome.NOT_APPLIED))
-                .fails(
+                .failsWith(
                         "the retry has the id of what failed",
                         (cluster, writer, text) -> {
                             for (BookieId member :

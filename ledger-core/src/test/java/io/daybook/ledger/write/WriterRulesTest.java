@@ -9,8 +9,8 @@ import io.daybook.ledger.LedgerState;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.write.AppendProtocol.Mode;
-import io.daybook.sim.Lesson;
 import io.daybook.sim.PlantedProgram;
+import io.daybook.sim.RegressionCheck;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -20,7 +20,9 @@ import org.junit.jupiter.api.Test;
 final class WriterRulesTest {
 
     private static void needed(String bug, Class<? extends Runnable> schedule, String harm) {
-        Lesson.<String>of(name -> PlantedProgram.play(name, schedule)).holds("").fails(bug, bug, harm);
+        RegressionCheck.<String>of(name -> PlantedProgram.play(name, schedule))
+                .passesWith("")
+                .failsWith(bug, bug, harm);
     }
 
     /** A scenario with a writer on b1, b2 and b3. */

@@ -11,8 +11,8 @@ import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.metadata.ClusterLayout;
-import io.daybook.sim.Lesson;
 import io.daybook.sim.PlantedProgram;
+import io.daybook.sim.RegressionCheck;
 import io.daybook.sim.Scenario;
 import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.ScenarioResult;
@@ -56,9 +56,9 @@ final class LedgerLessonsTest {
      */
     @Test
     void rg02ABookieThatLostItsDataDoesNotDecideWhereALedgerEnds() {
-        Lesson.<String>of(bug -> PlantedProgram.play(bug, RecoveryAfterWipe.class))
-                .holds("")
-                .fails("R81 is violated", "ABSENT_WHILE_SUSPECT", "the acknowledged entries");
+        RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, RecoveryAfterWipe.class))
+                .passesWith("")
+                .failsWith("R81 is violated", "ABSENT_WHILE_SUSPECT", "the acknowledged entries");
     }
 
     /**
@@ -67,9 +67,9 @@ final class LedgerLessonsTest {
      */
     @Test
     void rg34AWipedBookieWithItsOldIdDoesNotCountAsAReplica() {
-        Lesson.<String>of(bug -> PlantedProgram.play(bug, RecoveryAfterWipe.class))
-                .holds("")
-                .fails("R79 is violated", "NO_DOUBTS_AFTER_LOSS", "the acknowledged entries");
+        RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, RecoveryAfterWipe.class))
+                .passesWith("")
+                .failsWith("R79 is violated", "NO_DOUBTS_AFTER_LOSS", "the acknowledged entries");
     }
 
     /**
@@ -162,10 +162,10 @@ final class LedgerLessonsTest {
      */
     @Test
     void rg09TheMetadataAlwaysListsTheBookiesThatWereWrittenTo() {
-        Lesson.<String>of(LedgerLessonsTest::runManySeeds)
-                .holds("takeover")
-                .fails("R46a is violated", "takeover!LIST_BEFORE_COMMIT", "the metadata and the bookies disagree")
-                .fails("R46 step 6 is violated", "takeover!KEEPS_ACKS", "I7 is broken");
+        RegressionCheck.<String>of(LedgerLessonsTest::runManySeeds)
+                .passesWith("takeover")
+                .failsWith("R46a is violated", "takeover!LIST_BEFORE_COMMIT", "the metadata and the bookies disagree")
+                .failsWith("R46 step 6 is violated", "takeover!KEEPS_ACKS", "I7 is broken");
     }
 
     private static void runManySeeds(String name) {

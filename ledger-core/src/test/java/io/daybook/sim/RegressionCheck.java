@@ -9,20 +9,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> the type that selects the variant, such as the name of a planted bug or a flag
  */
-public final class Lesson<R> {
+public final class RegressionCheck<R> {
     private final Consumer<R> body;
 
-    private Lesson(Consumer<R> body) {
+    private RegressionCheck(Consumer<R> body) {
         this.body = body;
     }
 
     /** Creates a check. {@code body} must throw an exception or assertion error when it detects the bug. */
-    public static <R> Lesson<R> of(Consumer<R> body) {
-        return new Lesson<>(body);
+    public static <R> RegressionCheck<R> of(Consumer<R> body) {
+        return new RegressionCheck<>(body);
     }
 
     /** Runs the body with the correct variant, and expects it to pass. */
-    public Lesson<R> holds(R product) {
+    public RegressionCheck<R> passesWith(R product) {
         body.accept(product);
         return this;
     }
@@ -33,7 +33,7 @@ public final class Lesson<R> {
      * @param mistake a description of the bug in the variant
      * @param expectedMessage text that the failure message must contain, to rule out an unrelated failure
      */
-    public Lesson<R> fails(String mistake, R mutant, String expectedMessage) {
+    public RegressionCheck<R> failsWith(String mistake, R mutant, String expectedMessage) {
         Throwable found = failureOf(mutant);
         if (found == null) {
             throw new AssertionError("the test passes in spite of this bug: " + mistake);
