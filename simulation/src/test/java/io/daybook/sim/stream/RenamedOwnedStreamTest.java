@@ -1,6 +1,7 @@
 package io.daybook.sim.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.exec.Loop;
 import io.daybook.namespace.Namespace;
@@ -9,6 +10,7 @@ import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.StreamException;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,5 +58,18 @@ class RenamedOwnedStreamTest {
         append("new", "b");
 
         assertThat(world.readAll(others, "new")).hasSize(2);
+    }
+
+    @Test
+    void anAppendByIdFailsWithDeletedAfterTheProxyHasReleasedTheDeletedStream() {
+        Target byId =
+                Target.named("t").withId(world.await(others.create("t")).id().value());
+        world.await(owned.append(byId, List.of(LogRecord.of("a")), AppendOptions.DEFAULT));
+        world.await(others.delete("t"));
+        world.world.runFor(Duration.ofSeconds(5));
+        assertThat(world.await(owned.state()).streams()).isZero();
+
+        assertThatThrownBy(() -> world.await(owned.append(byId, List.of(LogRecord.of("b")), AppendOptions.DEFAULT)))
+                .isInstanceOf(StreamException.Deleted.class);
     }
 }

@@ -11,6 +11,7 @@ import io.daybook.proxy.wire.ProxyState;
 import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import java.time.Duration;
@@ -128,6 +129,7 @@ final class OwnershipTable {
         stream.state = State.OPENING;
         Promise<StreamWriter> opened = loop.<LogStream>adopt(
                         new StreamRequests(namespace).open(stream.name, target.id()))
+                .recoverWith(StreamException.NotFound.class, missing -> explain(missing, target.id()))
                 .thenCompose(found -> {
                     stream.id = found.id().value();
                     return openWriter(found, target.presumedDead() ? target.unreachableProxy() : "");
@@ -157,6 +159,13 @@ final class OwnershipTable {
                     Duration timeout = owner.equals(deadProxy) ? DEAD_OWNER_TIMEOUT : DIRECT_OWNER_TIMEOUT;
                     return loop.adopt(stream.openWriter(WriterOptions.waiting(timeout)));
                 });
+    }
+
+    /** Fails with Deleted if the stream with this id was deleted, as its writer would have, and else with NotFound. */
+    private Promise<LogStream> explain(StreamException.NotFound missing, long id) {
+        return id == 0
+                ? loop.failed(missing)
+                : loop.adopt(namespace.find(new StreamId(id))).thenCompose(renamed -> loop.failed(missing));
     }
 
     private void onOpened(OwnedStream stream, StreamWriter writer) {
