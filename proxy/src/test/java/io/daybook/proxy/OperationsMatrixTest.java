@@ -211,8 +211,8 @@ class OperationsMatrixTest {
     }
 
     @BeforeAll
-    static void start(@TempDir Path folder) throws IOException {
-        Path file = folder.resolve("secret");
+    static void start(@TempDir Path directory) throws IOException {
+        Path file = directory.resolve("secret");
         Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         Files.writeString(file, Base64.getEncoder().encodeToString(SECRET));
         proxies = new RunningProxies();
@@ -282,10 +282,10 @@ class OperationsMatrixTest {
         return outcome;
     }
 
-    private static int send(String what, @Nullable Secret token) throws Exception {
-        String[] words = what.split(" ", -1);
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url + "/v1/streams" + words[1]))
-                .method(words[0], words[0].equals("POST") ? BodyPublishers.ofString("x") : BodyPublishers.noBody())
+    private static int send(String operation, @Nullable Secret token) throws Exception {
+        String[] parts = operation.split(" ", -1);
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(url + "/v1/streams" + parts[1]))
+                .method(parts[0], parts[0].equals("POST") ? BodyPublishers.ofString("x") : BodyPublishers.noBody())
                 .header("Content-Type", "text/plain");
         if (token != null) {
             request.header("Authorization", "Bearer " + token.reveal());

@@ -54,7 +54,7 @@ class ProxyTlsTest {
             HexFormat.of().parseHex("160301002d01000029" + "0302" + "00".repeat(32) + "00" + "0002002f" + "0100");
 
     @TempDir
-    static Path folder;
+    static Path directory;
 
     private static TestAuthority authority;
     private static TestAuthority foreign;
@@ -64,8 +64,8 @@ class ProxyTlsTest {
 
     @BeforeAll
     static void start() throws IOException {
-        authority = new TestAuthority(folder, "authority");
-        foreign = new TestAuthority(Files.createDirectory(folder.resolve("foreign")), "foreign");
+        authority = new TestAuthority(directory, "authority");
+        foreign = new TestAuthority(Files.createDirectory(directory.resolve("foreign")), "foreign");
         strict = proxy(authority.peer("proxy/p1"), ClientAuth.REQUIRE);
     }
 
@@ -153,8 +153,8 @@ class ProxyTlsTest {
             socket.getOutputStream()
                     .write("GET /v1/streams HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
                             .getBytes(StandardCharsets.US_ASCII));
-            String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            return answer.lines().findFirst().orElseThrow(() -> new IOException("it was closed"));
+            String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            return response.lines().findFirst().orElseThrow(() -> new IOException("it was closed"));
         }
     }
 
@@ -217,8 +217,8 @@ class ProxyTlsTest {
                 socket.setSoTimeout(10_000);
                 socket.getOutputStream().write(bytes);
                 socket.shutdownOutput();
-                String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
-                assertThat(answer).doesNotContain("HTTP");
+                String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
+                assertThat(response).doesNotContain("HTTP");
             } catch (IOException reset) {
                 assertThat(reset).hasMessageContaining("reset");
             }

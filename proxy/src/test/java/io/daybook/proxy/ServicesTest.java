@@ -102,11 +102,11 @@ class ServicesTest {
                 .setFrom(Position.newBuilder().setOffset(990))
                 .setStored(true)
                 .build());
-        ReadResponse answer = session.next();
-        while (answer.getBatchesCount() == 0) {
-            answer = session.next();
+        ReadResponse page = session.next();
+        while (page.getBatchesCount() == 0) {
+            page = session.next();
         }
-        byte[] stored = answer.getBatches(0).toByteArray();
+        byte[] stored = page.getBatches(0).toByteArray();
         assertThat(ByteString.copyFrom(stored).endsWith(request.getEncoded().getBody()))
                 .as("byte for byte")
                 .isTrue();
@@ -150,11 +150,11 @@ class ServicesTest {
 
     /** Collects the responses of a session, followed by the reason why it ended. */
     private static final class SessionResponses implements StreamObserver<AppendResponse> {
-        private final BlockingQueue<String> words = new LinkedBlockingQueue<>();
+        private final BlockingQueue<String> events = new LinkedBlockingQueue<>();
 
         @Override
         public void onNext(AppendResponse response) {
-            words.add("" + response.getFirstOffset());
+            events.add("" + response.getFirstOffset());
         }
 
         @Override
@@ -162,16 +162,16 @@ class ServicesTest {
             Failure failure = Status.trailersFromThrowable(thrown)
                     .get(Metadata.Key.of(
                             "daybook-failure-bin", ProtoUtils.metadataMarshaller(Failure.getDefaultInstance())));
-            words.add(failure.getCode() + " " + failure.getOwner());
+            events.add(failure.getCode() + " " + failure.getOwner());
         }
 
         @Override
         public void onCompleted() {
-            words.add("end");
+            events.add("end");
         }
 
         String next() throws InterruptedException {
-            return Objects.requireNonNull(words.poll(30, TimeUnit.SECONDS), "no answer");
+            return Objects.requireNonNull(events.poll(30, TimeUnit.SECONDS), "no answer");
         }
     }
 
@@ -192,9 +192,9 @@ class ServicesTest {
         calls.fetch(second, "elsewhere").join();
         DataGrpc.DataStub sessions = GrpcClients.newClient(first, DataGrpc.DataStub.class);
 
-        SessionResponses told = new SessionResponses();
-        sessions.appendSession(told).onNext(request("elsewhere", "a"));
-        assertThat(told.next()).isEqualTo("OWNED " + second);
+        SessionResponses redirected = new SessionResponses();
+        sessions.appendSession(redirected).onNext(request("elsewhere", "a"));
+        assertThat(redirected.next()).isEqualTo("OWNED " + second);
 
         SessionResponses responses = new SessionResponses();
         StreamObserver<AppendRequest> session = sessions.appendSession(responses);
@@ -228,10 +228,10 @@ class ServicesTest {
                 .fetch("http://127.0.0.1" + nowhere.substring(nowhere.lastIndexOf(':')), "nowhere")
                 .join();
 
-        SessionResponses told = new SessionResponses();
+        SessionResponses redirected = new SessionResponses();
         DataGrpc.DataStub sessions = GrpcClients.newClient(first, DataGrpc.DataStub.class);
-        sessions.appendSession(told).onNext(request("nowhere", "a"));
-        assertThat(told.next()).isEqualTo("OWNED " + nowhere);
+        sessions.appendSession(redirected).onNext(request("nowhere", "a"));
+        assertThat(redirected.next()).isEqualTo("OWNED " + nowhere);
         SessionResponses responses = new SessionResponses();
         sessions.appendSession(responses)
                 .onNext(request("nowhere", "a").toBuilder().setAvoid(nowhere).build());
@@ -307,9 +307,9 @@ class ServicesTest {
     private static int count(Iterator<ReadResponse> session) {
         int records = 0;
         while (session.hasNext()) {
-            ReadResponse answer = session.next();
-            records += answer.getRecordsCount();
-            assertThat(answer.getTail()).isGreaterThanOrEqualTo(answer.getNext());
+            ReadResponse page = session.next();
+            records += page.getRecordsCount();
+            assertThat(page.getTail()).isGreaterThanOrEqualTo(page.getNext());
         }
         return records;
     }

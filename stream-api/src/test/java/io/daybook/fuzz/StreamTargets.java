@@ -68,8 +68,8 @@ public final class StreamTargets implements Targets {
         Written written = StreamMetadataFormat.write(read, 1_000);
         List<SegmentPage> pages = new ArrayList<>();
         for (int n : StreamMetadataFormat.pages(written.record())) {
-            byte[] made = written.createdPages().get(n);
-            pages.add(made == null ? page : StreamMetadataFormat.page(made));
+            byte[] created = written.createdPages().get(n);
+            pages.add(created == null ? page : StreamMetadataFormat.page(created));
         }
         if (!read.segments()
                 .equals(StreamMetadataFormat.decode(written.record(), pages).segments())) {

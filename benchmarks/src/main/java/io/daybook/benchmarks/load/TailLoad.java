@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * acknowledgement and to the delivery, both from the scheduled time of the append.
  *
  * <p>A second phase of the same length appends in bursts, and measures the delivery latency of the last record before
- * each pause. No later append carries the LAC (last add confirmed) for that record, so this is the worst case for a reader.
+ * each pause. No later append carries the LAC (last add confirmed) for that record, so this is the worst case for a
+ * reader.
  */
 public final class TailLoad implements Workload {
     private static final long CATCH_UP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);

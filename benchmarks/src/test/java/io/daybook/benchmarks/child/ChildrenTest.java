@@ -18,35 +18,35 @@ final class ChildrenTest {
     private static final List<String> SMALL = List.of("-Xmx32m", "-XX:TieredStopAtLevel=1");
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     /** Prints its arguments and runs until it is stopped. */
     public static final class Endless {
-        public static void main(String[] words) throws InterruptedException {
+        public static void main(String[] args) throws InterruptedException {
             Runtime.getRuntime().addShutdownHook(new Thread(() -> {
-                System.out.println("told");
+                System.out.println("shutdown hook ran");
                 System.out.flush();
             }));
-            System.out.println("ready " + String.join(" ", words));
+            System.out.println("ready " + String.join(" ", args));
             new CountDownLatch(1).await();
         }
     }
 
     /** Exits with an exception. */
     public static final class Failing {
-        public static void main(String[] words) {
-            throw new IllegalStateException("no " + words[0]);
+        public static void main(String[] args) {
+            throw new IllegalStateException("no " + args[0]);
         }
     }
 
-    private static JavaCommand command(Class<?> main, String... words) {
-        return JavaCommand.withCurrentClassPath(SMALL, main.getName(), List.of(words));
+    private static JavaCommand command(Class<?> main, String... args) {
+        return JavaCommand.withCurrentClassPath(SMALL, main.getName(), List.of(args));
     }
 
     @Test
     void stopsChildrenGracefullyAndWaitsForTheirExit() throws Exception {
         try (Children children = new Children()) {
-            Child child = children.start("it", command(Endless.class, "a", "b c"), folder.resolve("log"));
+            Child child = children.start("it", command(Endless.class, "a", "b c"), directory.resolve("log"));
             assertThat(child.output().readLine()).isEqualTo("ready a b c");
             ProcessHandle process = ProcessHandle.of(child.pid()).orElseThrow();
             assertThat(children.pids()).containsExactly(child.pid());
@@ -54,9 +54,9 @@ final class ChildrenTest {
             children.stop();
 
             assertThat(process.isAlive()).isFalse();
-            assertThat(child.output().readLine()).as("its hooks ran").isEqualTo("told");
+            assertThat(child.output().readLine()).as("its hooks ran").isEqualTo("shutdown hook ran");
             assertThat(children.pids()).isEmpty();
-            assertThat(children.start("another", command(Endless.class), folder.resolve("log"))
+            assertThat(children.start("another", command(Endless.class), directory.resolve("log"))
                             .output()
                             .readLine())
                     .isEqualTo("ready ");
@@ -74,7 +74,7 @@ final class ChildrenTest {
     @Test
     void childrenIgnoreCtrlC() throws Exception {
         try (Children children = new Children()) {
-            Child child = children.start("it", command(Endless.class), folder.resolve("log"));
+            Child child = children.start("it", command(Endless.class), directory.resolve("log"));
             assertThat(child.output().readLine()).isEqualTo("ready ");
 
             new ProcessBuilder("sh", "-c", "kill -INT " + child.pid()).start().waitFor();
@@ -91,7 +91,7 @@ final class ChildrenTest {
         Children children = new Children();
         children.close();
 
-        assertThatThrownBy(() -> children.start("it", command(Endless.class), folder.resolve("log")))
+        assertThatThrownBy(() -> children.start("it", command(Endless.class), directory.resolve("log")))
                 .isInstanceOf(IOException.class)
                 .hasMessage("it was closed while it started");
     }
@@ -99,7 +99,7 @@ final class ChildrenTest {
     @Test
     void anUncaughtExceptionEndsTheChildAndIsLogged() throws Exception {
         try (Children children = new Children()) {
-            Child child = children.start("it", command(Failing.class, "luck"), folder.resolve("log"));
+            Child child = children.start("it", command(Failing.class, "luck"), directory.resolve("log"));
 
             assertThat(child.exitCode()).isEqualTo(1);
             assertThat(child.log()).anyMatch(line -> line.contains("IllegalStateException: no luck"));
@@ -109,22 +109,22 @@ final class ChildrenTest {
     @Test
     void childExitsWhenItsStandardInputCloses() throws Exception {
         Process process = new ProcessBuilder(command(Endless.class).line())
-                .redirectOutput(folder.resolve("out").toFile())
+                .redirectOutput(directory.resolve("out").toFile())
                 .start();
 
         process.getOutputStream().close();
 
         assertThat(process.waitFor()).isEqualTo(1);
-        assertThat(Files.readString(folder.resolve("out"))).doesNotContain("told");
+        assertThat(Files.readString(directory.resolve("out"))).doesNotContain("shutdown hook ran");
     }
 
     @Test
     void exitWithParentNeedsOnlyItsOwnClassFile() throws Exception {
-        Path classes = ExitWithParent.copyTo(folder.resolve("classes"));
+        Path classes = ExitWithParent.copyTo(directory.resolve("classes"));
         JavaCommand alone = new JavaCommand(SMALL, classes.toString(), Endless.class.getName(), List.of());
 
         try (Children children = new Children()) {
-            Child child = children.startLogged("it", alone, folder.resolve("log"));
+            Child child = children.startLogged("it", alone, directory.resolve("log"));
 
             assertThat(child.exitCode()).isEqualTo(1);
             assertThat(child.lastLogLine())

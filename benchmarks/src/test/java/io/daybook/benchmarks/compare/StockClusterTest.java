@@ -14,13 +14,13 @@ final class StockClusterTest {
     private static final String URI = "zk+hierarchical://127.0.0.1:1/ledgers";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private StockCluster cluster() {
         return new StockCluster(
                 StockRelease.fromClassPath(
-                        folder.resolve("bookkeeper-server-4.17.3.jar").toString()),
-                folder,
+                        directory.resolve("bookkeeper-server-4.17.3.jar").toString()),
+                directory,
                 List.of("-Xmx32m"));
     }
 

@@ -13,15 +13,15 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class StockReleaseTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void wildcardExpandsToAllJarsInADirectory() throws IOException {
-        Path server = Files.createFile(folder.resolve("bookkeeper-server-4.17.3.jar"));
-        Path guava = Files.createFile(folder.resolve("guava.jar"));
-        Files.createFile(folder.resolve("NOTICE"));
+        Path server = Files.createFile(directory.resolve("bookkeeper-server-4.17.3.jar"));
+        Path guava = Files.createFile(directory.resolve("guava.jar"));
+        Files.createFile(directory.resolve("NOTICE"));
 
-        StockRelease release = StockRelease.fromClassPath(folder + "/*");
+        StockRelease release = StockRelease.fromClassPath(directory + "/*");
 
         assertThat(release.jars()).containsExactly(server, guava);
         assertThat(release.version()).isEqualTo("4.17.3");
@@ -39,10 +39,10 @@ final class StockReleaseTest {
 
     @Test
     void aPathWithoutTheServerIsRefused() {
-        assertThatThrownBy(() -> StockRelease.fromClassPath(folder + "/*"))
+        assertThatThrownBy(() -> StockRelease.fromClassPath(directory + "/*"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("no bookkeeper-server jar")
-                .hasMessageContaining(folder.toString());
+                .hasMessageContaining(directory.toString());
     }
 
     @Test

@@ -39,23 +39,23 @@ class CreatedLogsTest {
 
     @Test
     void triesToDeleteAllLogsAndCountsTheFailures() {
-        CreatedLogs made = new CreatedLogs(target);
+        CreatedLogs logs = new CreatedLogs(target);
         for (int i = 0; i < 200; i++) {
-            made.create();
+            logs.create();
         }
         target.completePendingCreates();
         target.stuck(id -> Integer.parseInt(id) % 50 == 0);
 
-        assertThatThrownBy(() -> made.remove(ProgressMonitor.NONE, LONG))
+        assertThatThrownBy(() -> logs.remove(ProgressMonitor.NONE, LONG))
                 .isInstanceOf(RemovalException.class)
                 .hasMessage("4 of the 200 ledgers that this run created could not be removed: log 0 is stuck")
                 .hasCauseInstanceOf(IllegalStateException.class);
 
         assertThat(target.logs()).containsExactly("0", "100", "150", "50");
-        assertThat(made.count()).isEqualTo(4);
+        assertThat(logs.count()).isEqualTo(4);
         target.stuck(id -> false);
-        made.remove(ProgressMonitor.NONE, LONG);
-        assertThat(made.count()).isZero();
+        logs.remove(ProgressMonitor.NONE, LONG);
+        assertThat(logs.count()).isZero();
         assertThat(target.logs()).isEmpty();
     }
 
@@ -64,7 +64,7 @@ class CreatedLogsTest {
         LoadRun run = run(waiting(true, () -> {}));
 
         assertThatThrownBy(() -> run.create(100)).isInstanceOf(CancellationException.class);
-        assertThat(target.asked()).isEqualTo(64);
+        assertThat(target.createRequests()).isEqualTo(64);
         assertThat(run.remainingLogs()).isEqualTo(64);
         run.removeAll(waiting(false, target::completePendingCreates));
 
@@ -92,19 +92,19 @@ class CreatedLogsTest {
 
     @Test
     void stopsWaitingForAnUnresponsiveTargetAfterTheTimeout() {
-        CreatedLogs made = new CreatedLogs(target);
-        made.create();
-        made.create();
+        CreatedLogs logs = new CreatedLogs(target);
+        logs.create();
+        logs.create();
         target.refuse(0);
 
-        assertThatThrownBy(() -> made.remove(ProgressMonitor.NONE, Duration.ofMillis(1)))
+        assertThatThrownBy(() -> logs.remove(ProgressMonitor.NONE, Duration.ofMillis(1)))
                 .isInstanceOf(RemovalException.class)
                 .hasMessageContaining("1 of the 1 ledgers")
                 .hasMessageContaining("the requests to create them got no response");
 
         target.completePendingCreates();
-        assertThat(made.count()).isEqualTo(1);
-        made.remove(ProgressMonitor.NONE, LONG);
+        assertThat(logs.count()).isEqualTo(1);
+        logs.remove(ProgressMonitor.NONE, LONG);
         assertThat(target.logs()).isEmpty();
     }
 }

@@ -32,7 +32,7 @@ final class MemoryTarget implements LoadTarget {
         withTheNext = on;
     }
 
-    int made() {
+    int created() {
         return ask(logs::size);
     }
 

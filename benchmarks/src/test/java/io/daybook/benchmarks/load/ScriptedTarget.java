@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 final class ScriptedTarget implements LoadTarget {
-    private final List<CompletableFuture<LoadLog>> asked = new ArrayList<>();
+    private final List<CompletableFuture<LoadLog>> createRequests = new ArrayList<>();
     private final TreeSet<String> logs = new TreeSet<>();
     private Predicate<String> stuck = id -> false;
 
@@ -24,21 +24,21 @@ final class ScriptedTarget implements LoadTarget {
 
     /** Completes all pending create requests. The logs get the ids 0, 1, and so on. */
     void completePendingCreates() {
-        for (int i = 0; i < asked.size(); i++) {
+        for (int i = 0; i < createRequests.size(); i++) {
             String id = Integer.toString(i);
-            if (!asked.get(i).isDone()) {
+            if (!createRequests.get(i).isDone()) {
                 logs.add(id);
-                asked.get(i).complete(new NamedLog(id));
+                createRequests.get(i).complete(new NamedLog(id));
             }
         }
     }
 
     void refuse(int number) {
-        asked.get(number).completeExceptionally(new IllegalStateException("no bookie for log " + number));
+        createRequests.get(number).completeExceptionally(new IllegalStateException("no bookie for log " + number));
     }
 
-    int asked() {
-        return asked.size();
+    int createRequests() {
+        return createRequests.size();
     }
 
     /** Returns the ids of the logs that exist. */
@@ -58,9 +58,9 @@ final class ScriptedTarget implements LoadTarget {
 
     @Override
     public CompletableFuture<LoadLog> create() {
-        CompletableFuture<LoadLog> answer = new CompletableFuture<>();
-        asked.add(answer);
-        return answer;
+        CompletableFuture<LoadLog> result = new CompletableFuture<>();
+        createRequests.add(result);
+        return result;
     }
 
     @Override

@@ -29,9 +29,9 @@ final class StreamLoadTest {
     void aStreamThatCannotBeOpenedIsRemovedAgain() {
         StreamLoad load = load(name -> CompletableFuture.completedFuture(removed(name)));
 
-        CompletableFuture<LoadLog> made = load.create();
+        CompletableFuture<LoadLog> created = load.create();
 
-        assertThatThrownBy(made::join).hasCause(refused);
+        assertThatThrownBy(created::join).hasCause(refused);
         assertThat(there).isEmpty();
     }
 
@@ -40,9 +40,9 @@ final class StreamLoadTest {
         IllegalStateException undeleted = new IllegalStateException("planted: no stream can be removed");
         StreamLoad load = load(name -> CompletableFuture.failedFuture(undeleted));
 
-        CompletableFuture<LoadLog> made = load.create();
+        CompletableFuture<LoadLog> created = load.create();
 
-        assertThatThrownBy(made::join)
+        assertThatThrownBy(created::join)
                 .hasCause(refused)
                 .satisfies(failure ->
                         assertThat(failure.getCause().getSuppressed()).hasSize(1));
@@ -103,7 +103,7 @@ final class StreamLoadTest {
         return new StreamInfo(name, new StreamId(1), StreamConfig.DEFAULT, 0, 0, null, false, 0, 0, List.of());
     }
 
-    private static <T> T fake(Class<T> type, InvocationHandler answers) {
-        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, answers));
+    private static <T> T fake(Class<T> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
     }
 }

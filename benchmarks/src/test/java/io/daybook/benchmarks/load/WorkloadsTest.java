@@ -71,7 +71,7 @@ class WorkloadsTest {
                     .isGreaterThanOrEqualTo((Long) result.figures().get("acknowledged"));
             assertThat(run.remainingLogs()).isZero();
         }
-        assertThat(target.deleted()).isEqualTo(target.made());
+        assertThat(target.deleted()).isEqualTo(target.created());
     }
 
     @Test
@@ -154,6 +154,6 @@ class WorkloadsTest {
         LoadRun run = new LoadRun(target, Servers.UNKNOWN, plan, impatient, SystemClock.INSTANCE, 1);
 
         assertThatThrownBy(() -> new WriteLoad().run(run)).isInstanceOf(CancellationException.class);
-        assertThat(run.remainingLogs()).isEqualTo(target.made()).isPositive();
+        assertThat(run.remainingLogs()).isEqualTo(target.created()).isPositive();
     }
 }

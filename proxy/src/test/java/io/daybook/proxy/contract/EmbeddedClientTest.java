@@ -42,12 +42,12 @@ class EmbeddedClientTest {
     }
 
     @Test
-    void aClientDoesNotKeepTheJvmAliveAndWorksInAShutdownHook(@TempDir Path folder) throws Exception {
+    void aClientDoesNotKeepTheJvmAliveAndWorksInAShutdownHook(@TempDir Path directory) throws Exception {
         String name = ClientContract.newName();
         String classPath = Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> !entry.matches(".*(armeria|jackson|zookeeper|curator|epoll)[^/]*\\.jar"))
                 .collect(Collectors.joining(File.pathSeparator));
-        Path output = folder.resolve("output");
+        Path output = directory.resolve("output");
         Process application = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",

@@ -50,22 +50,22 @@ class SecuredProxyTest {
     private static final Duration HOUR = Duration.ofHours(1);
 
     @TempDir
-    static Path folder;
+    static Path directory;
 
     private static TestAuthority authority;
     private static RunningProxies proxies;
     private static String url;
 
     private final String name = ClientContract.newName();
-    private final Path tokenFile = folder.resolve(name + ".token");
+    private final Path tokenFile = directory.resolve(name + ".token");
 
     @BeforeAll
     static void start() throws IOException {
         Path key = Files.createFile(
-                folder.resolve("key"),
+                directory.resolve("key"),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         Files.writeString(key, Base64.getEncoder().encodeToString(SECRET));
-        authority = new TestAuthority(folder, "authority");
+        authority = new TestAuthority(directory, "authority");
         proxies = new RunningProxies();
         url = proxies.start(ProxyConfig.DEFAULT
                 .withAccess(new AccessConfig(List.of(key), "daybook", Duration.ofDays(1)))
@@ -86,7 +86,7 @@ class SecuredProxyTest {
                 Instant.now().minusSeconds(60).toEpochMilli(),
                 expiry.toEpochMilli());
         Path next = Files.writeString(
-                folder.resolve("next"), token.signed(TokenKey.secret(SECRET)).reveal());
+                directory.resolve("next"), token.signed(TokenKey.secret(SECRET)).reveal());
         Files.move(next, tokenFile, StandardCopyOption.ATOMIC_MOVE);
     }
 
@@ -191,7 +191,7 @@ class SecuredProxyTest {
     void aProxyWithAForeignAuthorityOrAnotherHostNameIsRefused() throws IOException {
         Map<String, String> foreign = Map.of(
                 "client.proxy.tls.authorities",
-                new TestAuthority(Files.createDirectory(folder.resolve("foreign")), "foreign")
+                new TestAuthority(Files.createDirectory(directory.resolve("foreign")), "foreign")
                         .file()
                         .toString());
         assertThatThrownBy(() -> Daybook.connect(ClientKind.uriOf(url), foreign))

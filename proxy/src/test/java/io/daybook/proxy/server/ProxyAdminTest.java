@@ -36,11 +36,11 @@ class ProxyAdminTest {
     }
 
     @Test
-    void operatorsSeeTheProxyAndItsStreamsAndChangeThemWithTheToken(@TempDir Path folder) throws Exception {
+    void operatorsSeeTheProxyAndItsStreamsAndChangeThemWithTheToken(@TempDir Path directory) throws Exception {
         try (RunningProxies proxies = new RunningProxies()) {
-            String url = proxies.start(ProxyConfig.DEFAULT.withAdmin(AdminSettings.DEFAULT.in(folder)));
+            String url = proxies.start(ProxyConfig.DEFAULT.withAdmin(AdminSettings.DEFAULT.in(directory)));
             String admin = proxies.admin(url);
-            String token = Files.readString(folder.resolve("admin-token")).strip();
+            String token = Files.readString(directory.resolve("admin-token")).strip();
             String streams = admin + "/v1/streams";
 
             assertThat(send("GET", admin + "/readyz", "", "").statusCode()).isEqualTo(200);

@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Converts between a {@link StreamException} and its gRPC form: a status with a message, and a trailer with details. */
+/**
+ * Converts between a {@link StreamException} and its gRPC form: a status with a message, and a trailer with details.
+ */
 public final class Failures {
     private static final Logger LOG = LoggerFactory.getLogger(Failures.class);
     private static final Metadata.Key<Failure> DETAIL =
