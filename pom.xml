@@ -99,7 +99,6 @@
     <errorprone.version>2.42.0</errorprone.version><!-- 2.43 and later need JDK 21 -->
     <!-- The advisory checks never fail a build and double the compile time, so they run only with -Dlong -->
     <errorprone.warnings>-XepDisableAllWarnings</errorprone.warnings>
-    <nullaway.level>ERROR</nullaway.level>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir.version>2.103.0</palantir.version>
 
@@ -789,7 +788,7 @@
                   <compilerArgs>
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
-                    <arg>-Xplugin:ErrorProne ${errorprone.warnings} -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:${nullaway.level} -XepOpt:NullAway:AnnotatedPackages=io.daybook -XepOpt:NullAway:UnannotatedSubPackages=io\.daybook\..*\.proto</arg>
+                    <arg>-Xplugin:ErrorProne ${errorprone.warnings} -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.daybook -XepOpt:NullAway:UnannotatedSubPackages=io\.daybook\..*\.proto</arg>
                   </compilerArgs>
                 </configuration>
               </execution>

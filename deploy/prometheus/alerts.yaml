@@ -8,14 +8,14 @@ groups:
         for: 1m
         annotations:
           summary: "{{ $value }} bookies are down; if another fails, entries with three replicas may become unavailable"
-          action: Start them, or bring their disks back. `daybook bookie list` names them.
+          action: Restart the bookies or restore their disks. `daybook bookie list` shows which are down.
 
       - alert: DaybookCopiesMissing
         expr: max(daybook_repair_marked_ledgers) > 0
         for: 1h
         annotations:
           summary: "{{ $value }} ledgers have been under-replicated for an hour"
-          action: "`daybook cluster audit` tells what each waits for."
+          action: "`daybook cluster audit` shows why each repair is waiting."
 
       - alert: DaybookCopiesAtRisk
         expr: max(daybook_repair_down_bookies) > 0 or max(daybook_repair_suspect_ledgers) > 0
@@ -29,14 +29,14 @@ groups:
         for: 15m
         annotations:
           summary: No auditor is running, so lost replicas are not detected
-          action: See whether repair is switched off, with `daybook cluster audit`, and what the bookies log.
+          action: Run `daybook cluster audit` to see whether repair is disabled, and check the bookies' logs.
 
       - alert: DaybookDiskStalls
         expr: max by (instance) (daybook_journal_slow) == 1
         for: 5m
         annotations:
           summary: The journal disk of {{ $labels.instance }} has stalled repeatedly for 5 minutes
-          action: Look at that disk. `daybook bookie readonly` sends writers to other bookies.
+          action: Check the disk. `daybook bookie readonly` sends writers to other bookies.
 
       - alert: DaybookDeadDisk
         expr: max by (instance, directory) (daybook_directory_failed) == 1
@@ -49,14 +49,14 @@ groups:
         for: 5m
         annotations:
           summary: Syncs of journal {{ $labels.journal }} on {{ $labels.instance }} take ten times as long as on most other journals
-          action: Look at that disk. `daybook bookie readonly` sends writers to other bookies.
+          action: Check the disk. `daybook bookie readonly` sends writers to other bookies.
 
       - alert: DaybookNoRoom
         expr: daybook_flush_blocked == 1
         for: 1m
         annotations:
           summary: "{{ $labels.instance }} cannot flush its write cache because its disk is full"
-          action: Make room there. The bookie goes on by itself.
+          action: Free disk space. The bookie then resumes automatically.
 
       - alert: DaybookAppendsRefused
         expr: sum by (instance) (rate(daybook_journal_refused_appends_total[5m])) > 0

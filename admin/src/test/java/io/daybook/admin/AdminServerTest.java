@@ -46,11 +46,11 @@ final class AdminServerTest {
         try (AdminServer server = AdminServer.builder().metrics(metrics).open()) {
             metrics.timer("daybook.test.sync.seconds").record(2_000_000_000L);
 
-            RawHttp.RawResponse answer = get(server, "/metrics");
+            RawHttp.RawResponse response = get(server, "/metrics");
 
-            assertThat(answer.status()).isEqualTo(200);
-            assertThat(answer.header("content-type")).isEqualTo("text/plain; version=0.0.4; charset=utf-8");
-            assertThat(answer.body())
+            assertThat(response.status()).isEqualTo(200);
+            assertThat(response.header("content-type")).isEqualTo("text/plain; version=0.0.4; charset=utf-8");
+            assertThat(response.body())
                     .contains(
                             "daybook_test_entries_total{journal=\"0\"} 7.0",
                             "daybook_test_sync_seconds_count 1",
@@ -136,28 +136,28 @@ final class AdminServerTest {
     }
 
     @Test
-    void createsTheTokenOnceAndOnlyItsOwnerCanReadIt(@TempDir Path folder) throws IOException {
-        AdminToken made = AdminToken.in(folder, new SecureEntropy());
-        AdminToken read = AdminToken.in(folder, new SecureEntropy());
+    void createsTheTokenOnceAndOnlyItsOwnerCanReadIt(@TempDir Path directory) throws IOException {
+        AdminToken made = AdminToken.in(directory, new SecureEntropy());
+        AdminToken read = AdminToken.in(directory, new SecureEntropy());
 
-        Path file = folder.resolve("admin-token");
+        Path file = directory.resolve("admin-token");
         String secret = Files.readString(file).strip();
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                 .isEqualTo("rw-------");
         assertThat(made.isIn("Bearer " + secret)).isTrue();
         assertThat(read.isIn("bearer " + secret)).isTrue();
         assertThat(made).hasToString("***");
-        try (var files = Files.list(folder)) {
+        try (var files = Files.list(directory)) {
             assertThat(files).containsExactly(file);
         }
     }
 
     @Test
-    void refusesATokenThatOthersCanRead(@TempDir Path folder) throws IOException {
-        AdminToken.in(folder, new SecureEntropy());
-        Files.setPosixFilePermissions(folder.resolve("admin-token"), PosixFilePermissions.fromString("rw-r--r--"));
+    void refusesATokenThatOthersCanRead(@TempDir Path directory) throws IOException {
+        AdminToken.in(directory, new SecureEntropy());
+        Files.setPosixFilePermissions(directory.resolve("admin-token"), PosixFilePermissions.fromString("rw-r--r--"));
 
-        assertThatThrownBy(() -> AdminToken.in(folder, new SecureEntropy()))
+        assertThatThrownBy(() -> AdminToken.in(directory, new SecureEntropy()))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("chmod 600");
     }

@@ -14,21 +14,21 @@ final class BlockingResponderTest {
 
     @Test
     void rejectsRequestsWhenTheQueueBehindAHangingTaskIsFull() {
-        BlockingResponder answers = new BlockingResponder("disks");
+        BlockingResponder responses = new BlockingResponder("disks");
         CompletableFuture<HttpStatus> disk = new CompletableFuture<>();
         List<CompletableFuture<HttpResponse>> taken = Stream.generate(
-                        () -> answers.submit(() -> HttpResponse.of(disk.join())))
+                        () -> responses.submit(() -> HttpResponse.of(disk.join())))
                 .limit(1 + BlockingResponder.QUEUE_SIZE_MAX)
                 .toList();
 
-        CompletableFuture<HttpResponse> tooMany = answers.submit(() -> HttpResponse.of(HttpStatus.OK));
+        CompletableFuture<HttpResponse> tooMany = responses.submit(() -> HttpResponse.of(HttpStatus.OK));
         disk.complete(HttpStatus.OK);
 
         AggregatedHttpResponse refusal = tooMany.join().aggregate().join();
         assertThat(refusal.status()).isEqualTo(HttpStatus.SERVICE_UNAVAILABLE);
         assertThat(refusal.contentUtf8()).contains("256 requests for the disks are already queued");
         assertThat(taken)
-                .extracting(answer -> answer.join().aggregate().join().status())
+                .extracting(response -> response.join().aggregate().join().status())
                 .containsOnly(HttpStatus.OK);
     }
 }

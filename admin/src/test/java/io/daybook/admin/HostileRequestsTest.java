@@ -235,13 +235,13 @@ final class HostileRequestsTest {
     void refuses(Case one) throws Exception {
         int before = CHANGES.get();
 
-        RawHttp.RawResponse answer = RawHttp.exchange(server.address(), one.request());
+        RawHttp.RawResponse response = RawHttp.exchange(server.address(), one.request());
 
-        assertThat(answer.status()).as(answer.toString()).isIn(one.statuses());
-        assertThat(answer.headers().toLowerCase(Locale.ROOT)).doesNotContain("access-control-", "set-cookie");
-        assertThat(answer.body()).doesNotContain("Exception", "\tat ", TOKEN, "root:");
-        if (answer.status() != 0) {
-            assertThat(answer.header("content-type")).isEqualTo("application/problem+json");
+        assertThat(response.status()).as(response.toString()).isIn(one.statuses());
+        assertThat(response.headers().toLowerCase(Locale.ROOT)).doesNotContain("access-control-", "set-cookie");
+        assertThat(response.body()).doesNotContain("Exception", "\tat ", TOKEN, "root:");
+        if (response.status() != 0) {
+            assertThat(response.header("content-type")).isEqualTo("application/problem+json");
         }
         assertThat(CHANGES.get()).isEqualTo(before);
     }
@@ -254,10 +254,10 @@ final class HostileRequestsTest {
     @ParameterizedTest
     @MethodSource("friendly")
     void servesLegitimateRequests(Case one) throws Exception {
-        RawHttp.RawResponse answer = RawHttp.exchange(server.address(), one.request());
+        RawHttp.RawResponse response = RawHttp.exchange(server.address(), one.request());
 
-        assertThat(answer.status()).as(answer.toString()).isIn(one.statuses());
-        assertThat(answer.headers().toLowerCase(Locale.ROOT)).contains("x-content-type-options: nosniff");
+        assertThat(response.status()).as(response.toString()).isIn(one.statuses());
+        assertThat(response.headers().toLowerCase(Locale.ROOT)).contains("x-content-type-options: nosniff");
     }
 
     static List<Case> friendly() {

@@ -54,9 +54,9 @@ final class RawHttp {
 
     /** Returns whether the response is complete according to its Content-Length. */
     private static boolean isComplete(CharSequence received) {
-        RawResponse answer = parse(received.toString());
-        String length = answer.header("content-length");
-        return !length.isEmpty() && answer.body().length() >= Integer.parseInt(length);
+        RawResponse response = parse(received.toString());
+        String length = response.header("content-length");
+        return !length.isEmpty() && response.body().length() >= Integer.parseInt(length);
     }
 
     private static RawResponse parse(String text) {

@@ -24,19 +24,20 @@ import org.junit.jupiter.api.io.TempDir;
 class AccessCommandsTest {
 
     @Test
-    void aTokenAndARuleGrantAccessUntilTheyAreRevoked(@TempDir Path folder) throws IOException {
-        String key = folder.resolve("tokens.key").toString();
+    void aTokenAndARuleGrantAccessUntilTheyAreRevoked(@TempDir Path directory) throws IOException {
+        String key = directory.resolve("tokens.key").toString();
         Ran.daybook("access", "key", key).fine(0);
         Ran.daybook("access", "key", key).refused(ExitCode.CONFLICT, "exists");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(Path.of(key))))
                 .isEqualTo("rw-------");
-        Path old = Files.writeString(folder.resolve("next.key.pub"), "the one that proxies still have");
-        String next = folder.resolve("next.key").toString();
+        Path old = Files.writeString(directory.resolve("next.key.pub"), "the one that proxies still have");
+        String next = directory.resolve("next.key").toString();
         Ran.daybook("access", "key", next).refused(ExitCode.CONFLICT, old + " already exists");
         assertThat(Path.of(next)).doesNotExist();
         Ran issued = Ran.daybook("access", "token", "alice", "--key", key, "--for", "10min")
                 .fine(1);
-        String token = Files.writeString(folder.resolve("token"), issued.text()).toString();
+        String token =
+                Files.writeString(directory.resolve("token"), issued.text()).toString();
         Ran.daybook("access", "token", "alice", "--key", key + ".pub").refused(ExitCode.USAGE, "private one");
 
         AccessConfig access = new AccessConfig(List.of(Path.of(key + ".pub")), "daybook", Duration.ofHours(1));

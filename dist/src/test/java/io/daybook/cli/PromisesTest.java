@@ -216,11 +216,11 @@ final class PromisesTest {
 
     /** Returns all types in the package of {@code one}, whether they are loaded from a directory or from a jar. */
     private static List<Class<?>> typesInPackageOf(Class<?> one) throws Exception {
-        String folder = one.getPackageName().replace('.', '/');
+        String directory = one.getPackageName().replace('.', '/');
         Path module =
                 Path.of(one.getProtectionDomain().getCodeSource().getLocation().toURI());
         try (FileSystem jar = Files.isDirectory(module) ? null : FileSystems.newFileSystem(module);
-                Stream<Path> files = Files.list(jar == null ? module.resolve(folder) : jar.getPath(folder))) {
+                Stream<Path> files = Files.list(jar == null ? module.resolve(directory) : jar.getPath(directory))) {
             List<Class<?>> found = new ArrayList<>();
             for (Path file : files.toList()) {
                 String name = file.getFileName().toString();

@@ -160,7 +160,7 @@ class ProxyCommandsTest {
     void reportsInvalidAddressesAndUnknownStreams() {
         Ran.daybook("proxy", "drain", "here").refused(ExitCode.USAGE, "'here' is not of the form host:port");
         Ran.daybook("proxy", "move", "s", "127.0.0.1:1")
-                .refused(ExitCode.UNAVAILABLE, "no proxy answers at http://127.0.0.1:1");
+                .refused(ExitCode.UNAVAILABLE, "no proxy responds at http://127.0.0.1:1");
         Ran.daybook("proxy", "move", "none", first.address().toString())
                 .refused(ExitCode.NOT_FOUND, "there is no stream 'none'");
     }

@@ -182,13 +182,13 @@ class ShippedFilesTest {
                 .parse(Path.of("src/packages/archive.xml").toFile())
                 .getElementsByTagName("*");
         int found = 0;
-        String folder = "";
+        String directory = "";
         for (int i = 0; i < included.getLength(); i++) {
             String text = included.item(i).getTextContent().replace("${project.basedir}/", "");
             switch (included.item(i).getNodeName()) {
-                case "directory" -> folder = text;
+                case "directory" -> directory = text;
                 case "include" -> {
-                    assertThat(Path.of(folder, text.replace("/**", ""))).exists();
+                    assertThat(Path.of(directory, text.replace("/**", ""))).exists();
                     found++;
                 }
                 default -> {}

@@ -24,7 +24,7 @@ final class StockMigrationTest {
     private static final int BOOKIES = 3;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void everyBookieIsReplacedUnderLoadAndBackAgain() throws Exception {
@@ -32,7 +32,7 @@ final class StockMigrationTest {
             String uri = cluster.uri().toString();
             List<String> old = addresses();
             try (StockProcess before = stockBookies(uri, old);
-                    StockProcess client = StockProcess.start(folder, "StockLoad", List.of(uri))) {
+                    StockProcess client = StockProcess.start(directory, "StockLoad", List.of(uri))) {
                 assertThat(client.line()).as(client.errors()).isEqualTo("READY");
                 for (int k = 0; k < BOOKIES; k++) {
                     cluster.add();
@@ -74,16 +74,16 @@ final class StockMigrationTest {
     }
 
     private StockProcess stockBookies(String uri, List<String> addresses) throws IOException {
-        List<String> arguments = new ArrayList<>(List.of(uri, folder.toString()));
+        List<String> arguments = new ArrayList<>(List.of(uri, directory.toString()));
         addresses.forEach(address -> arguments.add(address.substring(address.indexOf(':') + 1)));
-        StockProcess bookies = StockProcess.start(folder, "StockBookies", arguments);
+        StockProcess bookies = StockProcess.start(directory, "StockBookies", arguments);
         assertThat(bookies.line()).as(bookies.errors()).isEqualTo("READY");
         return bookies;
     }
 
-    private static void tell(StockProcess process, String line, String answer) throws IOException {
+    private static void tell(StockProcess process, String line, String response) throws IOException {
         process.say(line);
-        assertThat(process.line()).as(process.errors()).isEqualTo(answer);
+        assertThat(process.line()).as(process.errors()).isEqualTo(response);
     }
 
     private static int ledgers(StockProcess client) throws IOException {

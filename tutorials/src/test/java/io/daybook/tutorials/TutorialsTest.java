@@ -15,7 +15,7 @@ import io.daybook.tutorials.guide.PaymentProducer;
 import io.daybook.tutorials.guide.Recipes;
 import io.daybook.tutorials.keyvalue.SurviveKill;
 import io.daybook.tutorials.leader.FencedLeaders;
-import io.daybook.tutorials.retention.LetGo;
+import io.daybook.tutorials.retention.TruncateAndRetain;
 import io.daybook.tutorials.snapshot.Snapshots;
 import io.daybook.tutorials.tail.TailFromElsewhere;
 import io.daybook.tutorials.time.TimeTravel;
@@ -149,7 +149,11 @@ class TutorialsTest {
 
     @Test
     void truncationMovesTheHead() throws Exception {
-        assertThat(run(LetGo::main)).hasSize(3).element(1).asString().startsWith("truncated: offsets 60 to 100");
+        assertThat(run(TruncateAndRetain::main))
+                .hasSize(3)
+                .element(1)
+                .asString()
+                .startsWith("truncated: offsets 60 to 100");
     }
 
     @Test

@@ -292,12 +292,12 @@ final class BookKeeperApi implements HttpService, AutoCloseable {
     }
 
     private static Map<String, Object> spaces(
-            List<BookieId> ids, List<CompletableFuture<Response.@Nullable BookieInfo>> answers) {
+            List<BookieId> ids, List<CompletableFuture<Response.@Nullable BookieInfo>> responses) {
         Map<String, Object> all = new LinkedHashMap<>();
         long free = 0;
         long total = 0;
         for (int i = 0; i < ids.size(); i++) {
-            Response.BookieInfo info = answers.get(i).join();
+            Response.BookieInfo info = responses.get(i).join();
             if (info != null) {
                 all.put(ids.get(i).value(), ": {" + space(info.freeBytes(), info.totalBytes()) + "},");
                 free += info.freeBytes();

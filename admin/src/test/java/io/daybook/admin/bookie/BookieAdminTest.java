@@ -51,7 +51,7 @@ final class BookieAdminTest {
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     @TempDir
-    private static Path folder;
+    private static Path directory;
 
     private static BookieAdmin admin;
     private static EmbeddedBookies cluster;
@@ -60,7 +60,8 @@ final class BookieAdminTest {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = EmbeddedBookies.start(EmbeddedBookies.Options.of(1).in(folder).tuned(BookieAdminTest::listen));
+        cluster = EmbeddedBookies.start(
+                EmbeddedBookies.Options.of(1).in(directory).tuned(BookieAdminTest::listen));
         admin.serve(cluster.bookie(0));
         try (Cluster connected =
                         Cluster.open(cluster.uri(), ClientConfig.DEFAULT).join();
@@ -216,11 +217,11 @@ final class BookieAdminTest {
                 "/api/v1/autorecovery/lost_bookie_recovery_delay|lostBookieRecoveryDelay value: 300"
             })
     void respondsInBookKeepersFormat(String path, String expected) throws Exception {
-        HttpResponse<String> answer = get(filled(path));
+        HttpResponse<String> response = get(filled(path));
 
-        assertThat(answer.statusCode()).isEqualTo(200);
+        assertThat(response.statusCode()).isEqualTo(200);
         // The password must not appear in Base64 either.
-        assertThat(answer.body()).contains(filled(expected)).doesNotContain(PASSWORD, "Y2FuYXJ5");
+        assertThat(response.body()).contains(filled(expected)).doesNotContain(PASSWORD, "Y2FuYXJ5");
     }
 
     /** Pins the JSON format: field names, their order, and the type of each value. */
@@ -253,7 +254,7 @@ final class BookieAdminTest {
 
     /** Replaces each value with its type, and empties the lists whose length depends on timing. */
     private static String maskValues(String json) {
-        return json.replace(folder.toString(), "DIR")
+        return json.replace(directory.toString(), "DIR")
                 .replace("\"" + ledger + "\" : ", "\"0\" : ")
                 .replaceAll("(\"(?:slow|p50Millis|p99Millis)\" : )\\[.*]", "$1[ ]")
                 .replaceAll(" : \"[^\"]*\"", " : STRING")
@@ -281,19 +282,19 @@ final class BookieAdminTest {
         "/api/v1/ledger/read?ledger_id=0,401"
     })
     void rejectsInvalidRequestsWithAProblem(String path, int status) throws Exception {
-        HttpResponse<String> answer = get(path);
+        HttpResponse<String> response = get(path);
 
-        assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
-        assertThat(answer.headers().firstValue("content-type")).contains("application/problem+json");
-        assertThat(answer.body()).doesNotContain("Exception");
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
+        assertThat(response.headers().firstValue("content-type")).contains("application/problem+json");
+        assertThat(response.body()).doesNotContain("Exception");
     }
 
     @Test
     void returnsEntriesToCallersWithTheToken() throws Exception {
-        HttpResponse<String> answer =
+        HttpResponse<String> response =
                 send(request("/api/v1/ledger/read?ledger_id=%d&start_entry_id=3&end_entry_id=4".formatted(ledger)));
 
-        assertThat(answer.body())
+        assertThat(response.body())
                 .contains("\"3\" : \"canary-entry 3\"", "\"4\" : ")
                 .doesNotContain("\"5\"", "\"2\"");
     }
@@ -325,7 +326,7 @@ final class BookieAdminTest {
                 .isNotEmpty()
                 .allSatisfy(address -> assertThat(address)
                         .isIn("0100007F", "00000000000000000000000001000000", "0000000000000000FFFF00000100007F"));
-        Path token = folder.resolve("bookie-0").resolve("data").resolve("admin-token");
+        Path token = directory.resolve("bookie-0").resolve("data").resolve("admin-token");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(token)))
                 .isEqualTo("rw-------");
     }
@@ -430,7 +431,7 @@ final class BookieAdminTest {
 
     private static HttpRequest.Builder request(String path) throws IOException {
         String token = Files.readString(
-                        folder.resolve("bookie-0").resolve("data").resolve("admin-token"))
+                        directory.resolve("bookie-0").resolve("data").resolve("admin-token"))
                 .strip();
         return HttpRequest.newBuilder(uri(path)).header("Authorization", "Bearer " + token);
     }

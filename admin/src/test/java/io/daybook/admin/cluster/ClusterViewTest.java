@@ -170,7 +170,7 @@ final class ClusterViewTest {
         bookie("b1", true);
         reports.put("b1", CompletableFuture.completedFuture(Map.of("journals", List.of())));
         OperatorCommandStore orders = new OperatorCommandStore(server.metaStore(), cluster);
-        world.await(orders.update(new BookieId("b1"), told -> told.withReadOnly(true), loop));
+        world.await(orders.update(new BookieId("b1"), reported -> reported.withReadOnly(true), loop));
         BookieRegistry registry = new BookieRegistry(server.metaStore(), cluster);
         world.await(registry.move(new BookieId("b1"), info("b1", new HostPort("b1", 8080)), true, loop));
 

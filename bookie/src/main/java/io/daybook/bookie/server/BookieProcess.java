@@ -241,7 +241,7 @@ public final class BookieProcess {
                 entropy,
                 host,
                 layout -> DirectoryLock.acquire(layout)::close,
-                folder -> EntryIndex.rocks(folder, config.storage().indexCache(), fileBudget.index()),
+                directory -> EntryIndex.rocks(directory, config.storage().indexCache(), fileBudget.index()),
                 Buffers.POOL,
                 metrics);
     }

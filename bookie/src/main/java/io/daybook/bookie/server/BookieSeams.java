@@ -60,7 +60,7 @@ public record BookieSeams(
             LockMaker lock,
             Supplier<EntryIndex> index,
             ByteBufAllocator allocator) {
-        this(loops, transport, disk, metaStore, entropy, host, lock, folder -> index.get(), allocator);
+        this(loops, transport, disk, metaStore, entropy, host, lock, directory -> index.get(), allocator);
     }
 
     /** Returns a copy with another transport and disk, and a new metrics registry. */

@@ -186,15 +186,15 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
     }
 
     @Override
-    public void present(long ledgerId, StatusCallback answer) {
+    public void present(long ledgerId, StatusCallback callback) {
         ServerLoop owner = ownerOf(ledgerId);
-        owner.loop().execute(() -> owner.ledgers().ledger(ledgerId).present(answer));
+        owner.loop().execute(() -> owner.ledgers().ledger(ledgerId).present(callback));
     }
 
     @Override
-    public void markDeleted(long ledgerId, StatusCallback answer) {
+    public void markDeleted(long ledgerId, StatusCallback callback) {
         ServerLoop owner = ownerOf(ledgerId);
-        owner.loop().execute(() -> owner.ledgers().ledger(ledgerId).markDeleted(answer));
+        owner.loop().execute(() -> owner.ledgers().ledger(ledgerId).markDeleted(callback));
     }
 
     @Override
@@ -204,9 +204,9 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
     }
 
     @Override
-    public void dropSurplus(long ledgerId, StatusCallback answer) {
+    public void dropSurplus(long ledgerId, StatusCallback callback) {
         ServerLoop owner = ownerOf(ledgerId);
-        owner.loop().execute(() -> owner.ledgers().ledger(ledgerId).dropSurplus(answer));
+        owner.loop().execute(() -> owner.ledgers().ledger(ledgerId).dropSurplus(callback));
     }
 
     /** Clears the suspect flag of a ledger that turned out to be complete. Must be called on the ledger's loop. */

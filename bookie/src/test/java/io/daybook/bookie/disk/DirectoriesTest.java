@@ -12,38 +12,39 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class DirectoriesTest {
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void createsMissingDirectoriesAndKeepsExistingOnes() throws IOException {
-        Path made = Directories.create(folder.resolve("a/b/c"));
+        Path made = Directories.create(directory.resolve("a/b/c"));
 
         assertThat(made).isDirectory().isEqualTo(Directories.create(made));
     }
 
     @Test
     void acceptsALinkToADirectory() throws IOException {
-        Path link = Files.createSymbolicLink(folder.resolve("link"), Files.createDirectory(folder.resolve("real")));
+        Path link =
+                Files.createSymbolicLink(directory.resolve("link"), Files.createDirectory(directory.resolve("real")));
 
         Directories.create(link);
         Directories.create(link.resolve("below"));
 
         assertThat(link).isSymbolicLink();
-        assertThat(folder.resolve("real/below")).isDirectory();
+        assertThat(directory.resolve("real/below")).isDirectory();
     }
 
     @Test
     void reportsTheTargetOfADanglingLink() throws IOException {
-        Path link = Files.createSymbolicLink(folder.resolve("link"), folder.resolve("unmounted"));
+        Path link = Files.createSymbolicLink(directory.resolve("link"), directory.resolve("unmounted"));
 
         assertThatThrownBy(() -> Directories.create(link.resolve("below")))
                 .hasMessageContaining(link.toString())
-                .hasMessageContaining("it is a link to " + folder.resolve("unmounted"));
+                .hasMessageContaining("it is a link to " + directory.resolve("unmounted"));
     }
 
     @Test
     void refusesAFile() throws IOException {
-        Path file = Files.createFile(folder.resolve("file"));
+        Path file = Files.createFile(directory.resolve("file"));
 
         assertThatThrownBy(() -> Directories.create(file)).isInstanceOf(FileAlreadyExistsException.class);
     }

@@ -46,14 +46,14 @@ class FileDiskTest {
     /** Lists a directory, and renames each file in it to an ASCII-only name. */
     public static final class Renames {
         public static void main(String[] words) {
-            Path folder = Path.of(words[0]);
+            Path directory = Path.of(words[0]);
             try (ThreadLoop loop = ThreadLoop.start("main", SystemClock.INSTANCE)) {
                 FileDisk disk = new FileDisk(List.of(loop));
                 CompletableFuture<Void> done = new CompletableFuture<>();
-                loop.execute(() -> disk.list(folder, loop).thenAccept(names -> {
+                loop.execute(() -> disk.list(directory, loop).thenAccept(names -> {
                     for (String name : names) {
-                        Path to = folder.resolve(Layout.entryLogName(Layout.entryLogNumber(name)));
-                        disk.rename(Layout.file(folder, name), to, loop).thenRun(() -> done.complete(null));
+                        Path to = directory.resolve(Layout.entryLogName(Layout.entryLogNumber(name)));
+                        disk.rename(Layout.file(directory, name), to, loop).thenRun(() -> done.complete(null));
                     }
                 }));
                 done.join();
@@ -102,8 +102,8 @@ class FileDiskTest {
      * the file.
      */
     @Test
-    void findsFilesWhoseNamesTheDefaultCharsetCannotEncode(@TempDir Path folder) throws Exception {
-        Path files = Files.createDirectory(folder.resolve("files"));
+    void findsFilesWhoseNamesTheDefaultCharsetCannotEncode(@TempDir Path directory) throws Exception {
+        Path files = Files.createDirectory(directory.resolve("files"));
         Files.createFile(files.resolve("entries-۰۰۰۰۰۰۰۰۰۰۴۲.log"));
         ProcessBuilder other = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -114,18 +114,18 @@ class FileDiskTest {
                         Renames.class.getName(),
                         files.toString())
                 .redirectErrorStream(true)
-                .redirectOutput(folder.resolve("log").toFile());
+                .redirectOutput(directory.resolve("log").toFile());
         other.environment().put("LC_ALL", "POSIX");
 
         int status = other.start().waitFor();
 
-        assertThat(status).as(Files.readString(folder.resolve("log"))).isZero();
+        assertThat(status).as(Files.readString(directory.resolve("log"))).isZero();
         assertThat(files.resolve("entries-000000000042.log")).exists();
     }
 
     abstract static class Contract extends DiskContract {
         @TempDir
-        Path folder;
+        Path directory;
 
         final ThreadLoop owner = ThreadLoop.start("owner", SystemClock.INSTANCE);
         final ThreadLoop reader = ThreadLoop.start("reader", SystemClock.INSTANCE);
@@ -144,7 +144,7 @@ class FileDiskTest {
 
         @Override
         protected Path directory() {
-            return folder.resolve("files");
+            return directory.resolve("files");
         }
 
         @Override
@@ -162,7 +162,7 @@ class FileDiskTest {
 
         @Test
         void isDoneWhenTheCallReturns() {
-            Path file = folder.resolve("f");
+            Path file = directory.resolve("f");
 
             boolean done = ask(
                     owner,
@@ -186,7 +186,7 @@ class FileDiskTest {
         void needsBlockingLoopsToDelegateTo() {
             var alone = new FileDisk(List.of());
 
-            assertThatThrownBy(() -> alone.list(folder, loop)).isInstanceOf(IllegalStateException.class);
+            assertThatThrownBy(() -> alone.list(directory, loop)).isInstanceOf(IllegalStateException.class);
             assertThatThrownBy(() -> new FileDisk(List.of(loop))).isInstanceOf(IllegalArgumentException.class);
         }
     }
@@ -194,7 +194,7 @@ class FileDiskTest {
     @Nested
     class WithDirectIo {
         @TempDir
-        Path folder;
+        Path directory;
 
         private final ThreadLoop owner = ThreadLoop.start("owner", SystemClock.INSTANCE);
         private final FileDisk disk = new FileDisk(List.of());
@@ -216,7 +216,7 @@ class FileDiskTest {
 
         @Test
         void reusesItsBufferWhenPreallocatingInManySteps() {
-            DiskFile file = ask(owner, () -> disk.create(folder.resolve("f"), Access.DIRECT, owner));
+            DiskFile file = ask(owner, () -> disk.create(directory.resolve("f"), Access.DIRECT, owner));
             long before = DirectMemory.used();
             for (int step = 1; step <= 32; step++) {
                 long size = (long) step << 20;
@@ -230,7 +230,7 @@ class FileDiskTest {
 
         @Test
         void readsAnyPartOfWhatWasWrittenInBlocks() {
-            DiskFile file = ask(owner, () -> disk.create(folder.resolve("f"), Access.DIRECT, owner));
+            DiskFile file = ask(owner, () -> disk.create(directory.resolve("f"), Access.DIRECT, owner));
             int size = 3 << 20;
             ByteBuf expected = alignedBlocks(size, 1);
             ask(owner, () -> file.write(0, expected.retainedDuplicate()));
@@ -253,7 +253,7 @@ class FileDiskTest {
 
         @Test
         void preallocatesZerosWithoutChangingExistingData() throws Exception {
-            DiskFile file = ask(owner, () -> disk.create(folder.resolve("f"), Access.DIRECT, owner));
+            DiskFile file = ask(owner, () -> disk.create(directory.resolve("f"), Access.DIRECT, owner));
             ByteBuf first = alignedBlocks(8192, 3);
             byte[] expected = new byte[4 << 20];
             first.getBytes(0, expected, 0, 8192);
@@ -262,42 +262,42 @@ class FileDiskTest {
             ask(owner, () -> file.preallocate(4 << 20));
             ask(owner, () -> file.preallocate(1 << 20));
 
-            assertThat(Files.readAllBytes(folder.resolve("f"))).isEqualTo(expected);
+            assertThat(Files.readAllBytes(directory.resolve("f"))).isEqualTo(expected);
             assertThat(first.refCnt()).isZero();
             ask(owner, file::close);
         }
     }
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void filesAreForTheOwnerOnly() throws Exception {
         ThreadLoop owner = ThreadLoop.start("owner", SystemClock.INSTANCE);
         var disk = new FileDisk(List.of());
 
-        ask(owner, () -> disk.createDirectories(folder.resolve("a/b"), owner));
-        DiskFile file = ask(owner, () -> disk.create(folder.resolve("a/b/f"), Access.READ_WRITE, owner));
+        ask(owner, () -> disk.createDirectories(directory.resolve("a/b"), owner));
+        DiskFile file = ask(owner, () -> disk.create(directory.resolve("a/b/f"), Access.READ_WRITE, owner));
         ask(owner, file::close);
 
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(folder.resolve("a/b/f"))))
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve("a/b/f"))))
                 .isEqualTo("rw-------");
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(folder.resolve("a"))))
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve("a"))))
                 .isEqualTo("rwx------");
         owner.close();
     }
 
     /** Starts an operation on the loop, and waits for its result. */
     private static <T> T ask(Loop loop, Supplier<? extends CompletionStage<T>> question) {
-        var answer = new CompletableFuture<T>();
+        var response = new CompletableFuture<T>();
         loop.execute(() -> question.get().whenComplete((value, failure) -> {
             if (failure == null) {
-                answer.complete(value);
+                response.complete(value);
             } else {
-                answer.completeExceptionally(failure);
+                response.completeExceptionally(failure);
             }
         }));
-        return await(answer);
+        return await(response);
     }
 
     private static <T> T await(CompletionStage<T> stage) {

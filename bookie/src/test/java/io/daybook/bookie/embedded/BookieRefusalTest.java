@@ -28,7 +28,7 @@ final class BookieRefusalTest {
     static Path shared;
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private static EmbeddedBookies cluster;
 
@@ -46,10 +46,10 @@ final class BookieRefusalTest {
     void aPortThatIsInUse() {
         int port = cluster.address(0).port();
 
-        assertThatThrownBy(() -> start(folder.resolve("b"), cluster.uri(), port))
+        assertThatThrownBy(() -> start(directory.resolve("b"), cluster.uri(), port))
                 .hasCauseInstanceOf(BookieException.Refused.class)
                 .hasMessageContaining("127.0.0.1:" + port);
-        assertThat(folder.resolve("b")).doesNotExist();
+        assertThat(directory.resolve("b")).doesNotExist();
     }
 
     @Test
@@ -61,22 +61,22 @@ final class BookieRefusalTest {
 
     @Test
     void refusesTheDirectoriesOfAnotherBookie() throws Exception {
-        BookieProcess first = start(folder.resolve("b"), cluster.uri(), 0);
+        BookieProcess first = start(directory.resolve("b"), cluster.uri(), 0);
         first.stop().get(30, TimeUnit.SECONDS);
-        BookieConfig other = config(folder.resolve("b"), cluster.uri(), 0).withId(new BookieId("other"));
+        BookieConfig other = config(directory.resolve("b"), cluster.uri(), 0).withId(new BookieId("other"));
 
         assertThatThrownBy(() -> begin(other).get(60, TimeUnit.SECONDS))
                 .hasCauseInstanceOf(BookieException.Refused.class)
                 .hasMessageContaining(first.id().toString());
         // This start uses another port.
-        BookieProcess again = start(folder.resolve("b"), cluster.uri(), 0);
+        BookieProcess again = start(directory.resolve("b"), cluster.uri(), 0);
         again.stop().get(30, TimeUnit.SECONDS);
         assertThat(again.id()).isEqualTo(first.id());
     }
 
     @Test
     void refusesADiskThatCannotBeWritten() throws IOException {
-        Path file = Files.writeString(folder.resolve("file"), "not a directory");
+        Path file = Files.writeString(directory.resolve("file"), "not a directory");
 
         assertThatThrownBy(() -> start(file, cluster.uri(), 0))
                 .hasCauseInstanceOf(BookieException.Refused.class)
@@ -87,26 +87,26 @@ final class BookieRefusalTest {
     void refusesAnUninitializedCluster() {
         MetadataUri elsewhere = MetadataUri.parse(cluster.uri().toString().replace("/ledgers", "/elsewhere"));
 
-        assertThatThrownBy(() -> start(folder.resolve("b"), elsewhere, 0))
+        assertThatThrownBy(() -> start(directory.resolve("b"), elsewhere, 0))
                 .hasCauseInstanceOf(BookieException.Refused.class)
                 .hasMessageContaining("cluster init");
-        assertThat(folder.resolve("b")).doesNotExist();
+        assertThat(directory.resolve("b")).doesNotExist();
     }
 
     @Test
     void reportsAnUnreachableMetadataStore() {
         MetadataUri nowhere = MetadataUri.parse("zk+hierarchical://127.0.0.1:1/ledgers");
-        BookieConfig config = config(folder.resolve("b"), nowhere, 0);
+        BookieConfig config = config(directory.resolve("b"), nowhere, 0);
 
         assertThatThrownBy(() -> begin(config).get(60, TimeUnit.SECONDS))
                 .hasCauseInstanceOf(BookieException.Refused.class)
                 .hasMessageContaining("127.0.0.1:1");
-        assertThat(folder.resolve("b")).doesNotExist();
+        assertThat(directory.resolve("b")).doesNotExist();
     }
 
     @Test
     void refusesMoreMemoryThanTheJvmAllows() {
-        BookieConfig config = config(folder.resolve("b"), cluster.uri(), 0).withMemory(DataSize.gibibytes(100_000));
+        BookieConfig config = config(directory.resolve("b"), cluster.uri(), 0).withMemory(DataSize.gibibytes(100_000));
 
         assertThatThrownBy(() -> begin(config).get(60, TimeUnit.SECONDS))
                 .hasCauseInstanceOf(BookieException.Refused.class)

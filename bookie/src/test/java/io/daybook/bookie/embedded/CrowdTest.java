@@ -56,7 +56,7 @@ final class CrowdTest {
     private static final int AT_ONCE = 500;
 
     @TempDir
-    static Path folder;
+    static Path directory;
 
     private static TestAuthority authority;
     private static EmbeddedBookies cluster;
@@ -67,7 +67,7 @@ final class CrowdTest {
     static void start() throws Exception {
         // Use the production level, because this test measures latency.
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
-        authority = new TestAuthority(folder, "authority");
+        authority = new TestAuthority(directory, "authority");
         cluster = EmbeddedBookies.start(EmbeddedBookies.Options.of(1).tuned(CrowdTest::secured));
         TlsSettings tls = new TlsSettings(TlsMode.REQUIRED, authority.peer("client/app"));
         client = OneLedger.get(LedgerClients.connect(cluster.uri().toString(), ClientConfig.DEFAULT.withTls(tls)));
@@ -119,7 +119,7 @@ final class CrowdTest {
     void slowHandshakesDoNotDelayOtherClients() throws Exception {
         HostPort bookie = cluster.address(0);
         List<String> arguments = List.of(bookie.host(), "" + bookie.port(), "" + CROWD);
-        try (JvmProcess crowd = JvmProcess.startNice(folder, SlowHandshakeClients.class, arguments)) {
+        try (JvmProcess crowd = JvmProcess.startNice(directory, SlowHandshakeClients.class, arguments)) {
             for (int i = 0; i < WARM_UP_VISITS; i++) {
                 slowedBy(crowd);
             }
@@ -191,8 +191,8 @@ final class CrowdTest {
                     frames.add(ByteBufUtil.getBytes(frame));
                     frame.release();
                 }
-                for (byte[] answer : peer.ask(frames)) {
-                    assertThat(WireV3.decodeResponse(Unpooled.wrappedBuffer(answer))
+                for (byte[] response : peer.ask(frames)) {
+                    assertThat(WireV3.decodeResponse(Unpooled.wrappedBuffer(response))
                                     .status())
                             .isEqualTo(expected);
                 }

@@ -56,14 +56,14 @@ final class SecuredBookiesTest {
     private static final Replication BOTH = new Replication(2, 2, 2);
 
     @TempDir
-    static Path folder;
+    static Path directory;
 
     private static TestAuthority authority;
     private static EmbeddedBookies cluster;
 
     @BeforeAll
     static void start() {
-        authority = new TestAuthority(folder, "authority");
+        authority = new TestAuthority(directory, "authority");
         cluster = EmbeddedBookies.start(EmbeddedBookies.Options.of(2).tuned(SecuredBookiesTest::secured));
     }
 
@@ -137,7 +137,7 @@ final class SecuredBookiesTest {
 
     @Test
     void aClientWithoutACertificateOfTheCaCannotWrite() throws Exception {
-        TestAuthority foreign = new TestAuthority(Files.createDirectory(folder.resolve("foreign")), "foreign");
+        TestAuthority foreign = new TestAuthority(Files.createDirectory(directory.resolve("foreign")), "foreign");
         TlsConfig stranger = TlsConfig.of(foreign.issue("client/app", b -> b), authority.file());
         try (LedgerClient plain =
                         OneLedger.get(LedgerClients.connect(cluster.uri().toString()));
@@ -197,7 +197,7 @@ final class SecuredBookiesTest {
     private static void rotate(int times, int broken) throws Exception {
         HostPort strict = cluster.address(0);
         TlsCredentials own = TlsCredentials.load(authority.peer("client/watcher"));
-        Path file = folder.resolve("bookie-strict.pem");
+        Path file = directory.resolve("bookie-strict.pem");
         try (LedgerClient client = client(TlsMode.REQUIRED, authority.peer("client/app"))) {
             LedgerWriter writer = create(client);
             Deque<CompletableFuture<Long>> open = new ArrayDeque<>();
@@ -250,10 +250,11 @@ final class SecuredBookiesTest {
         // A loopback address that the bookie does not recognize as one.
         String unusual = "127.1";
         EmbeddedBookies.Options open = EmbeddedBookies.Options.of(1).in(home).tuned(config -> config.withHost(unusual));
-        SecurityConfig told = new SecurityConfig(TlsSettings.OFF, null, null, true);
+        SecurityConfig reported = new SecurityConfig(TlsSettings.OFF, null, null, true);
 
         refused(open);
-        EmbeddedBookies.start(open.tuned(config -> config.withSecurity(told))).close();
+        EmbeddedBookies.start(open.tuned(config -> config.withSecurity(reported)))
+                .close();
         refused(open);
 
         // Without the marker file, the bookie looks as if an older version had formatted it.

@@ -55,16 +55,16 @@ final class ServerBehaviourTest {
     private static final int GARBAGE = 62;
 
     @TempDir
-    static Path folder;
+    static Path directory;
 
     // Has a plaintext bookie, a bookie with an authentication plug-in, and a bookie with TLS.
     private static EmbeddedBookies cluster;
 
     @BeforeAll
     static void start() throws IOException {
-        Path rules = Files.writeString(folder.resolve("rules"), "user/test read");
+        Path rules = Files.writeString(directory.resolve("rules"), "user/test read");
         SecurityConfig authenticating = new SecurityConfig(TlsSettings.OFF, rules, TwoStepProvider.NAME, false);
-        TlsConfig files = new TestAuthority(folder, "authority").peer("bookie/b3");
+        TlsConfig files = new TestAuthority(directory, "authority").peer("bookie/b3");
         SecurityConfig upgrading = new SecurityConfig(new TlsSettings(TlsMode.COMPATIBLE, files), null, null, false);
         cluster = EmbeddedBookies.start(EmbeddedBookies.Options.of(3).tuned(config -> {
             String home = config.journal().directory().toString();
@@ -129,17 +129,17 @@ final class ServerBehaviourTest {
             assertThat(peer.receive(SILENCE).outcome()).as(name).isEqualTo(Outcome.NOTHING);
             return;
         }
-        Answer answer = sent ? peer.receive(RESPONSE_TIMEOUT) : new Answer(Outcome.CLOSED, null);
+        Answer response = sent ? peer.receive(RESPONSE_TIMEOUT) : new Answer(Outcome.CLOSED, null);
         if (outcome.startsWith("connection closed")) {
-            assertThat(answer.outcome()).as(name).isEqualTo(Outcome.CLOSED);
+            assertThat(response.outcome()).as(name).isEqualTo(Outcome.CLOSED);
             return;
         }
-        assertThat(answer.outcome()).as(name).isEqualTo(Outcome.FRAME);
+        assertThat(response.outcome()).as(name).isEqualTo(Outcome.FRAME);
         if (name.equals("start-tls") && number >= TLS) {
             // The TLS version of the recording.
             peer.secure("TLSv1.2");
         }
-        String actual = meaning(answer.frame());
+        String actual = meaning(response.frame());
         if (deviation != null) {
             assertThat(actual).as("%s, deviating: %s", name, deviation.rule()).contains(deviation.expected());
         } else if (step.get("responseFrameHex") == null) {
@@ -150,7 +150,7 @@ final class ServerBehaviourTest {
             byte[] bare = Arrays.copyOfRange(recorded, 4, recorded.length);
             assertThat(actual).as(name).isEqualTo(meaning(bare));
             if (number >= AUTHENTICATION) {
-                assertThat(answer.frame()).as(name).isEqualTo(bare);
+                assertThat(response.frame()).as(name).isEqualTo(bare);
             }
         }
     }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 final class StockAdminTest {
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void theStockToolsReformatAndRemoveACluster() throws Exception {
@@ -55,7 +55,7 @@ final class StockAdminTest {
         List<String> arguments =
                 new ArrayList<>(List.of(cluster.uri().toString().replace(',', ';')));
         arguments.addAll(List.of(words));
-        try (StockProcess process = StockProcess.start(folder, "StockAdmin", arguments)) {
+        try (StockProcess process = StockProcess.start(directory, "StockAdmin", arguments)) {
             String line = process.line();
             return line == null ? process.errors() : line;
         }

@@ -26,7 +26,7 @@ final class StockAutoRecoveryTest {
     private static final int ENTRIES = 20;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void stockAutoRecoveryRepairsLedgersThatDaybookMarked() throws Exception {
@@ -68,7 +68,7 @@ final class StockAutoRecoveryTest {
     }
 
     private StockProcess stock(String... arguments) throws Exception {
-        StockProcess stock = StockProcess.start(folder, "StockAutoRecovery", List.of(arguments));
+        StockProcess stock = StockProcess.start(directory, "StockAutoRecovery", List.of(arguments));
         assertThat(stock.line()).as(stock.errors()).isEqualTo("READY");
         return stock;
     }

@@ -55,7 +55,7 @@ final class StockBookiesTest {
     private static final OpenOptions WITH_PASSWORD = new OpenOptions(Password.of("p"), null);
 
     @TempDir
-    static Path folder;
+    static Path directory;
 
     private static EmbeddedBookies cluster;
     private static StockProcess stock;
@@ -64,12 +64,12 @@ final class StockBookiesTest {
     @BeforeAll
     static void start() throws Exception {
         cluster = EmbeddedBookies.start(OURS);
-        List<String> arguments = new ArrayList<>(List.of(cluster.uri().toString(), folder.toString()));
+        List<String> arguments = new ArrayList<>(List.of(cluster.uri().toString(), directory.toString()));
         for (int port : StockProcess.freePorts(STOCK)) {
             arguments.add("" + port);
             stockIds.add(new BookieId("127.0.0.1:" + port));
         }
-        stock = StockProcess.start(folder, "StockBookies", arguments);
+        stock = StockProcess.start(directory, "StockBookies", arguments);
         assertThat(stock.line()).as(stock.errors()).isEqualTo("READY");
     }
 

@@ -21,7 +21,7 @@ final class StockInteropTest {
     private static final int ENTRIES = 2_000;
 
     @TempDir
-    static Path folder;
+    static Path directory;
 
     private static EmbeddedBookies cluster;
     private static StockProcess client;
@@ -30,7 +30,7 @@ final class StockInteropTest {
     static void start() throws IOException {
         cluster = EmbeddedBookies.start(4);
         String uri = cluster.uri().toString().replace(',', ';');
-        client = StockProcess.start(folder, "StockClient", List.of(uri, "" + ENTRIES));
+        client = StockProcess.start(directory, "StockClient", List.of(uri, "" + ENTRIES));
     }
 
     @AfterAll

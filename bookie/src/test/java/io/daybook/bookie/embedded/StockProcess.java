@@ -44,12 +44,12 @@ public final class StockProcess implements AutoCloseable {
     }
 
     /**
-     * Runs the driver class {@code main}. Its compiled classes and its standard error are written to {@code folder}.
+     * Runs the driver class {@code main}. Its compiled classes and its standard error are written to {@code directory}.
      */
-    public static StockProcess start(Path folder, String main, List<String> arguments) throws IOException {
-        Path classes = Files.createDirectories(folder.resolve("classes"));
+    public static StockProcess start(Path directory, String main, List<String> arguments) throws IOException {
+        Path classes = Files.createDirectories(directory.resolve("classes"));
         compile(main, classes);
-        Path errors = Files.createTempFile(folder, main, ".log");
+        Path errors = Files.createTempFile(directory, main, ".log");
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx256m",

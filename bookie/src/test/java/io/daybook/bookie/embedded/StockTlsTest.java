@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 final class StockTlsTest {
     @TempDir
-    static Path folder;
+    static Path directory;
 
     private static TestAuthority authority;
     private static TestAuthority foreign;
@@ -34,13 +34,13 @@ final class StockTlsTest {
 
     @BeforeAll
     static void start() throws IOException {
-        authority = new TestAuthority(folder, "authority");
-        foreign = new TestAuthority(Files.createDirectory(folder.resolve("foreign")), "foreign");
-        Path rules = Files.writeString(folder.resolve("rules"), "subject/stock write read recover");
+        authority = new TestAuthority(directory, "authority");
+        foreign = new TestAuthority(Files.createDirectory(directory.resolve("foreign")), "foreign");
+        Path rules = Files.writeString(directory.resolve("rules"), "subject/stock write read recover");
         SecurityConfig compatible = new SecurityConfig(
                 new TlsSettings(TlsMode.COMPATIBLE, authority.peer("bookie/b1")), rules, null, false);
         cluster = EmbeddedBookies.start(EmbeddedBookies.Options.of(1).tuned(config -> config.withSecurity(compatible)));
-        stock = StockProcess.start(folder, "StockTls", List.of(cluster.uri().toString(), folder.toString()));
+        stock = StockProcess.start(directory, "StockTls", List.of(cluster.uri().toString(), directory.toString()));
     }
 
     @AfterAll
@@ -79,7 +79,7 @@ final class StockTlsTest {
     void theDaybookClientUsesTlsWithAStockBookie() throws Exception {
         try (EmbeddedBookies metadata = EmbeddedBookies.start(0);
                 StockProcess other = StockProcess.start(
-                        folder, "StockTls", List.of(metadata.uri().toString(), folder.toString()))) {
+                        directory, "StockTls", List.of(metadata.uri().toString(), directory.toString()))) {
             Path its = authority.issueForMachine("stock-bookie");
             int port = StockProcess.freePorts(1).get(0);
             other.say("bookie %s %s %s %d".formatted(its, its, authority.file(), port));

@@ -25,16 +25,16 @@ final class RocksIndexTest extends EntryIndexContract {
     private static final DataSize MEMORY = DataSize.mebibytes(8);
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Override
     EntryIndex open() {
-        return EntryIndex.rocks(folder.resolve("main"), MEMORY, 256);
+        return EntryIndex.rocks(directory.resolve("main"), MEMORY, 256);
     }
 
     @Test
     void keepsPublishedFilesAcrossAGracefulClose() {
-        Path own = folder.resolve("own");
+        Path own = directory.resolve("own");
         try (EntryIndex index = EntryIndex.rocks(own, MEMORY, 256)) {
             index.publish(contents(1, run(7, 1, 0, 0, 1)));
         }
@@ -50,7 +50,7 @@ final class RocksIndexTest extends EntryIndexContract {
     @Tag("benchmark")
     void deletedLedgersDoNotSlowDownLookups() {
         int deleted = 100_000;
-        try (EntryIndex index = EntryIndex.rocks(folder.resolve("own"), DataSize.mebibytes(256), 256)) {
+        try (EntryIndex index = EntryIndex.rocks(directory.resolve("own"), DataSize.mebibytes(256), 256)) {
             index.publish(contents(
                     1,
                     LongStream.rangeClosed(0, deleted)
@@ -71,7 +71,7 @@ final class RocksIndexTest extends EntryIndexContract {
 
     @Test
     void aFullDiskIsNotTreatedAsDamage() throws IOException {
-        Path own = folder.resolve("own");
+        Path own = directory.resolve("own");
         try (EntryIndex index = EntryIndex.rocks(own, MEMORY, 256)) {
             index.publish(contents(1, run(7, 1, 0, 0, 1)));
         }
@@ -96,7 +96,7 @@ final class RocksIndexTest extends EntryIndexContract {
      */
     @Test
     void neverReturnsWrongResultsFromDamagedFiles() throws IOException {
-        Path good = folder.resolve("good");
+        Path good = directory.resolve("good");
         try (EntryIndex index = EntryIndex.rocks(good, MEMORY, 256)) {
             for (int file = 1; file <= 20; file++) {
                 index.publish(contents(file, run(7, file, 0, file * 10, file * 10 + 1), run(8, file, 1000, file)));
@@ -105,7 +105,7 @@ final class RocksIndexTest extends EntryIndexContract {
         Random random = new Random(1);
         int damaged = 0;
         for (int round = 0; round < 40; round++) {
-            Path copy = folder.resolve("copy" + round);
+            Path copy = directory.resolve("copy" + round);
             copyDirectory(good, copy);
             damage(copy, random, round % 3);
             damaged += check(copy);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 final class RocksLibraryTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     /** A process that keeps an index open until it is killed. */
     public static final class Holder {
@@ -30,7 +30,7 @@ final class RocksLibraryTest {
 
     @Test
     void aKilledProcessLeavesNoLibraryBehind() throws Exception {
-        Path temporary = Files.createDirectories(folder.resolve("temporary"));
+        Path temporary = Files.createDirectories(directory.resolve("temporary"));
         Process first = start(temporary, "first");
         // The two processes run concurrently.
         Process second = start(temporary, "second");
@@ -52,8 +52,8 @@ final class RocksLibraryTest {
                         "-cp",
                         System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
                         Holder.class.getName(),
-                        folder.resolve(name).toString())
-                .redirectError(folder.resolve("log").toFile())
+                        directory.resolve(name).toString())
+                .redirectError(directory.resolve("log").toFile())
                 .start();
     }
 }

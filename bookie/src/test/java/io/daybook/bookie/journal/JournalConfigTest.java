@@ -51,17 +51,17 @@ class JournalConfigTest {
     }
 
     @Test
-    void splitsDirectoriesAtCommasUnlessTheWholeNameExists(@TempDir Path folder) throws IOException {
-        String text = folder.resolve("a,b").toString();
+    void splitsDirectoriesAtCommasUnlessTheWholeNameExists(@TempDir Path directory) throws IOException {
+        String text = directory.resolve("a,b").toString();
         ConfigTree tree = tree("directory", text);
 
         assertThat(JournalConfig.from(tree.section("bookie").section("journal"), HERE)
                         .directories())
-                .containsExactly(folder.resolve("a"), Path.of("b"));
-        Files.createDirectory(folder.resolve("a,b"));
+                .containsExactly(directory.resolve("a"), Path.of("b"));
+        Files.createDirectory(directory.resolve("a,b"));
         assertThat(JournalConfig.from(tree.section("bookie").section("journal"), HERE)
                         .directories())
-                .containsExactly(folder.resolve("a,b"));
+                .containsExactly(directory.resolve("a,b"));
     }
 
     @Test

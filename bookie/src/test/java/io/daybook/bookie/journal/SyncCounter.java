@@ -31,9 +31,9 @@ final class SyncCounter {
             writes++;
         }
         try {
-            Object answer = method.invoke(below, arguments);
+            Object response = method.invoke(below, arguments);
             boolean opens = method.getName().equals("open") || method.getName().equals("create");
-            return opens && answer instanceof Promise<?> opened ? counted(opened) : answer;
+            return opens && response instanceof Promise<?> opened ? counted(opened) : response;
         } catch (InvocationTargetException e) {
             throw e.getCause();
         }

@@ -283,9 +283,9 @@ final class AddGroupTest {
         }
 
         @Override
-        protected void onResult(int from, int number, Status answer) {
+        protected void onResult(int from, int number, Status response) {
             for (int i = from; i < from + number; i++) {
-                assertThat(outcomes.set(i, answer)).as("an earlier answer").isNull();
+                assertThat(outcomes.set(i, response)).as("an earlier answer").isNull();
             }
         }
     }

@@ -157,10 +157,10 @@ public final class RepairBench implements AutoCloseable {
     }
 
     private void ask(Supplier<CompletableFuture<Boolean>> question, Promise<Boolean> yes) {
-        Futures.whenDone(question.get(), loop, (answer, failure) -> {
+        Futures.whenDone(question.get(), loop, (response, failure) -> {
             if (failure != null) {
                 yes.completeExceptionally(failure);
-            } else if (Boolean.TRUE.equals(answer)) {
+            } else if (Boolean.TRUE.equals(response)) {
                 yes.complete(true);
             } else {
                 loop.schedule(TimeUnit.MILLISECONDS.toNanos(20), () -> ask(question, yes));
@@ -199,7 +199,7 @@ public final class RepairBench implements AutoCloseable {
 
     /** Completes with whether {@code bookie} stores any data of {@code ledger}. */
     CompletableFuture<Boolean> storesLedger(BookieId bookie, LedgerId ledger) {
-        return ask(bookie, ledger, 0).thenApply(answer -> answer.status() != Status.NO_SUCH_LEDGER);
+        return ask(bookie, ledger, 0).thenApply(response -> response.status() != Status.NO_SUCH_LEDGER);
     }
 
     /** Completes normally if {@code bookie} returns the entry exactly as it was written. */
@@ -219,15 +219,15 @@ public final class RepairBench implements AutoCloseable {
     }
 
     private Promise<Response.Read> ask(BookieId bookie, LedgerId ledger, long entryId) {
-        Promise<Response.Read> answer = loop.promise();
-        loop.execute(() -> answer.follow(access.clientLoop()
+        Promise<Response.Read> response = loop.promise();
+        loop.execute(() -> response.follow(access.clientLoop()
                 .bookies()
                 .call(
                         bookie,
                         Request.Read.plain(Tag.V2, ledger.value(), entryId),
                         Response.Read.class,
                         Duration.ofSeconds(10))));
-        return answer;
+        return response;
     }
 
     @Override

@@ -220,10 +220,10 @@ final class AccessMatrixTest {
             peer.send(request);
         }
         peer.await(1);
-        Response answer = peer.answers().get(0);
-        Status status = answer instanceof Response.GroupAdd group && group.status() == Status.OK
+        Response response = peer.responses().get(0);
+        Status status = response instanceof Response.GroupAdd group && group.status() == Status.OK
                 ? group.outcomes().status(0)
-                : answer.status();
+                : response.status();
         return status == Status.UNAUTHORIZED;
     }
 

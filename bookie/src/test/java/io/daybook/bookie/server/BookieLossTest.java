@@ -176,8 +176,8 @@ final class BookieLossTest {
         peer.release();
         peer.send(request);
         peer.await(1);
-        Response answer = peer.answers().get(0);
-        return answer.status();
+        Response response = peer.responses().get(0);
+        return response.status();
     }
 
     private BookieIdentity identity() {

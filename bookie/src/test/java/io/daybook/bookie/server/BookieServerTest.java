@@ -120,8 +120,8 @@ final class BookieServerTest {
             peer.send(add(i % 4, i / 4, i));
         }
         peer.await(40);
-        assertThat(peer.answers())
-                .allSatisfy(answer -> assertThat(answer.status()).isEqualTo(Status.OK));
+        assertThat(peer.responses())
+                .allSatisfy(response -> assertThat(response.status()).isEqualTo(Status.OK));
 
         node.crash();
         node.restart();
@@ -134,8 +134,8 @@ final class BookieServerTest {
 
         world.await(again.stop());
         assertThat(again.id()).isEqualTo(server.id());
-        assertThat(peer.answers())
-                .allSatisfy(answer -> assertThat(answer.status()).isEqualTo(Status.OK));
+        assertThat(peer.responses())
+                .allSatisfy(response -> assertThat(response.status()).isEqualTo(Status.OK));
         peer.release();
     }
 
@@ -154,8 +154,8 @@ final class BookieServerTest {
         peer.send(read(1, 0, 2));
         peer.await(2);
 
-        assertThat(peer.answers())
-                .allSatisfy(answer -> assertThat(answer.status()).isEqualTo(Status.OK));
+        assertThat(peer.responses())
+                .allSatisfy(response -> assertThat(response.status()).isEqualTo(Status.OK));
         assertThat(world.metadata().children("/ledgers/available")).containsExactly("readonly");
         restore.run();
         world.runFor(Duration.ofSeconds(30));
@@ -210,7 +210,7 @@ final class BookieServerTest {
         peer.send(add(1, 1, 4));
         peer.await(4);
 
-        assertThat(peer.answers())
+        assertThat(peer.responses())
                 .extracting(Response::status)
                 .containsExactly(Status.OK, Status.READ_ONLY, Status.OK, Status.OK);
         world.await(server.stop());
@@ -231,7 +231,7 @@ final class BookieServerTest {
         }
         peer.await(10);
 
-        assertThat(peer.answers()).extracting(Response::status).containsOnly(Status.OK);
+        assertThat(peer.responses()).extracting(Response::status).containsOnly(Status.OK);
         node.disk().latency(Duration.ofMillis(1), Duration.ofMillis(1));
         world.await(server.stop());
         peer.release();
@@ -245,7 +245,7 @@ final class BookieServerTest {
         Loop loop = admin.loop("admin");
         ClusterLayout cluster = world.await(ClusterLayout.open(admin.metaStore(), URI, loop));
         OperatorCommandStore orders = new OperatorCommandStore(admin.metaStore(), cluster);
-        world.await(orders.update(server.id(), told -> told.withReadOnly(true), loop));
+        world.await(orders.update(server.id(), reported -> reported.withReadOnly(true), loop));
         world.runFor(Duration.ofSeconds(1));
         world.await(server.stop());
 
@@ -256,7 +256,7 @@ final class BookieServerTest {
         assertThat(offered).containsExactly("readonly");
         assertThat(again.whyReadOnly()).hasSize(1);
 
-        world.await(orders.update(server.id(), told -> told.withReadOnly(false), loop));
+        world.await(orders.update(server.id(), reported -> reported.withReadOnly(false), loop));
         world.runFor(Duration.ofSeconds(1));
         assertThat(offered).containsExactly("b1", "readonly");
         world.await(again.stop());
@@ -321,8 +321,8 @@ final class BookieServerTest {
         peer.send(read(7, 0, 4));
         peer.await(2);
 
-        assertThat(peer.answers())
-                .extracting(answer -> answer.status())
+        assertThat(peer.responses())
+                .extracting(response -> response.status())
                 .containsExactly(Status.NO_SUCH_LEDGER, Status.OK);
 
         peer.release();
@@ -330,7 +330,7 @@ final class BookieServerTest {
         world.runFor(Duration.ofMinutes(2));
         peer.send(read(7, 0, 5));
         peer.await(1);
-        assertThat(peer.answers()).extracting(answer -> answer.status()).containsExactly(Status.NO_SUCH_LEDGER);
+        assertThat(peer.responses()).extracting(response -> response.status()).containsExactly(Status.NO_SUCH_LEDGER);
         peer.release();
         world.await(server.stop());
     }
@@ -356,7 +356,9 @@ final class BookieServerTest {
         // The fence can be flushed only when the entry log has free space.
         world.runFor(Duration.ofMinutes(5));
 
-        assertThat(peer.answers()).extracting(Response::status).containsExactly(Status.OK, Status.READ_ONLY, Status.OK);
+        assertThat(peer.responses())
+                .extracting(Response::status)
+                .containsExactly(Status.OK, Status.READ_ONLY, Status.OK);
         assertThat(node.lastExit()).isNull();
 
         node.disk().budget(Long.MAX_VALUE);
@@ -365,7 +367,9 @@ final class BookieServerTest {
         peer.await(4);
         peer.send(add(2, 0, 6));
         peer.await(5);
-        assertThat(peer.answers().subList(3, 5)).extracting(Response::status).containsExactly(Status.FENCED, Status.OK);
+        assertThat(peer.responses().subList(3, 5))
+                .extracting(Response::status)
+                .containsExactly(Status.FENCED, Status.OK);
         world.await(again.stop());
         peer.release();
     }
@@ -383,9 +387,9 @@ final class BookieServerTest {
         world.runUntil(() -> node.lastExit() != null, Duration.ofSeconds(30));
 
         assertThat(node.lastExit().status()).isEqualTo(BookieServer.EXIT_STORAGE_FAILED);
-        assertThat(peer.answers())
-                .noneMatch(answer ->
-                        answer instanceof Response.Add add && add.entryId() == 1 && add.status() == Status.OK);
+        assertThat(peer.responses())
+                .noneMatch(response ->
+                        response instanceof Response.Add add && add.entryId() == 1 && add.status() == Status.OK);
     }
 
     @Test
@@ -428,9 +432,9 @@ final class BookieServerTest {
         peer.send(read(1, 0, 2));
         peer.await(1);
 
-        assertThat(peer.answers())
+        assertThat(peer.responses())
                 .singleElement()
-                .satisfies(answer -> assertThat(answer.status()).isEqualTo(Status.OK));
+                .satisfies(response -> assertThat(response.status()).isEqualTo(Status.OK));
         world.await(again.stop());
         peer.release();
     }
@@ -496,7 +500,7 @@ final class BookieServerTest {
         peer.await(300);
 
         world.await(server.stop());
-        assertThat(peer.answers()).hasSize(300);
+        assertThat(peer.responses()).hasSize(300);
         assertThat(new HostPort("b1", 3181)).isEqualTo(server.address());
     }
 }

@@ -119,9 +119,9 @@ final class GroupRequestTest {
     /** Returns the status received so far for each entry, and checks that none was reported twice. */
     private List<@Nullable Status> statuses(int count) {
         @Nullable Status[] all = new @Nullable Status[count];
-        for (Response answer : peer.answers()) {
-            AddOutcomes outcomes = ((Response.GroupAdd) answer).outcomes();
-            assertThat(answer.status()).isEqualTo(Status.OK);
+        for (Response response : peer.responses()) {
+            AddOutcomes outcomes = ((Response.GroupAdd) response).outcomes();
+            assertThat(response.status()).isEqualTo(Status.OK);
             assertThat(outcomes.count()).isEqualTo(count);
             int at = 0;
             for (int run = 0; run < outcomes.runs(); run++) {

@@ -264,8 +264,8 @@ final class IllegalOrderTest {
             loop.enter(() -> Frames.send(conn, request, ByteBufAllocator.DEFAULT));
         }
 
-        void await(int answers) {
-            assertThat(world.runUntil(() -> statuses.size() >= answers, Duration.ofSeconds(5)))
+        void await(int responses) {
+            assertThat(world.runUntil(() -> statuses.size() >= responses, Duration.ofSeconds(5)))
                     .as("the well-behaved client gets its responses")
                     .isTrue();
         }

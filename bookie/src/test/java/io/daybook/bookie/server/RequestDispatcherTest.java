@@ -115,7 +115,7 @@ final class RequestDispatcherTest {
         world.runFor(Duration.ofSeconds(1));
         long most =
                 loops.all().stream().mapToLong(dispatcher::bytesInFlight).max().orElseThrow();
-        assertThat(peer.answers()).hasSizeLessThan(100);
+        assertThat(peer.responses()).hasSizeLessThan(100);
         assertThat(most).isLessThan(2 * CONNECTION_BYTES);
 
         peer.reading(true);
@@ -132,14 +132,14 @@ final class RequestDispatcherTest {
         world.runFor(Duration.ofSeconds(1));
         long most =
                 loops.all().stream().mapToLong(dispatcher::bytesInFlight).max().orElseThrow();
-        assertThat(peer.answers()).isEmpty();
+        assertThat(peer.responses()).isEmpty();
         assertThat(most).isBetween(CONNECTION_BYTES / 2L, CONNECTION_BYTES + 200_000L);
 
         log.hold(false);
         peer.await(100);
 
-        assertThat(peer.answers())
-                .allSatisfy(answer -> assertThat(answer.status()).isEqualTo(Status.OK));
+        assertThat(peer.responses())
+                .allSatisfy(response -> assertThat(response.status()).isEqualTo(Status.OK));
     }
 
     @Test
@@ -151,14 +151,14 @@ final class RequestDispatcherTest {
             peer.send(Request.Read.poll(tag(100 + i), 1, 0, 60_000));
         }
         peer.await(2);
-        assertThat(peer.answers().get(1).status()).isEqualTo(Status.BUSY);
+        assertThat(peer.responses().get(1).status()).isEqualTo(Status.BUSY);
 
         peer.send(add(1, 1, 10));
         peer.send(add(1, 2, 10));
         peer.await(7);
 
-        assertThat(peer.answers())
-                .filteredOn(answer -> answer instanceof Response.Read read && read.body() != null)
+        assertThat(peer.responses())
+                .filteredOn(response -> response instanceof Response.Read read && read.body() != null)
                 .hasSize(3);
     }
 
@@ -172,7 +172,7 @@ final class RequestDispatcherTest {
         assertThat(peer.closed()).isTrue();
         other.send(add(1, 0, 10));
         other.await(1);
-        assertThat(other.answers().get(0).status()).isEqualTo(Status.OK);
+        assertThat(other.responses().get(0).status()).isEqualTo(Status.OK);
         other.release();
     }
 
@@ -225,7 +225,7 @@ final class RequestDispatcherTest {
             each.release();
             each.send(add(2, i, 10));
             each.await(1);
-            assertThat(each.answers().get(0).operation()).isEqualTo(Operation.ADD);
+            assertThat(each.responses().get(0).operation()).isEqualTo(Operation.ADD);
             each.release();
         }
     }
@@ -267,8 +267,8 @@ final class RequestDispatcherTest {
         peer.send(new Request.BookieInfo(tag(2), 3));
         peer.await(2);
 
-        assertThat(peer.answers().get(0)).isEqualTo(new Response.BookieInfo(tag(1), Status.OK, -1, 400));
-        assertThat(peer.answers().get(1)).isEqualTo(new Response.BookieInfo(tag(2), Status.OK, 1_000, 400));
+        assertThat(peer.responses().get(0)).isEqualTo(new Response.BookieInfo(tag(1), Status.OK, -1, 400));
+        assertThat(peer.responses().get(1)).isEqualTo(new Response.BookieInfo(tag(2), Status.OK, 1_000, 400));
     }
 
     @Test
@@ -316,26 +316,26 @@ final class RequestDispatcherTest {
 
         peer.reading(true);
         peer.await(100);
-        assertThat(peer.answers())
-                .allSatisfy(answer ->
-                        assertThat(((Response.StridedRead) answer).count()).isEqualTo((5 << 20) / 40_100));
+        assertThat(peer.responses())
+                .allSatisfy(response ->
+                        assertThat(((Response.StridedRead) response).count()).isEqualTo((5 << 20) / 40_100));
     }
 
     private int strided(long ledgerId, long first, int stride, int countMax, long bytesMax) {
         peer.release();
         peer.send(new Request.StridedRead(tag(1), ledgerId, first, stride, countMax, bytesMax));
         peer.await(1);
-        var answer = (Response.StridedRead) peer.answers().get(0);
-        assertThat(answer.status()).isEqualTo(Status.OK);
-        assertThat(answer.firstEntry()).isEqualTo(first);
-        Records walk = new Records(answer.records());
+        var response = (Response.StridedRead) peer.responses().get(0);
+        assertThat(response.status()).isEqualTo(Status.OK);
+        assertThat(response.firstEntry()).isEqualTo(first);
+        Records walk = new Records(response.records());
         int count = 0;
         while (walk.next()) {
             assertThat(walk.entryId()).isEqualTo(first + (long) count * stride);
             DIGEST.unpack(ledgerId, walk.entryId(), walk.body()).close();
             count++;
         }
-        assertThat(answer.count()).isEqualTo(count);
+        assertThat(response.count()).isEqualTo(count);
         return count;
     }
 
@@ -343,8 +343,8 @@ final class RequestDispatcherTest {
         peer.release();
         peer.send(new Request.StridedRead(tag(1), ledgerId, first, 1, 1, 1));
         peer.await(1);
-        assertThat(peer.answers().get(0).operation()).isEqualTo(Operation.STRIDED_READ);
-        return peer.answers().get(0).status();
+        assertThat(peer.responses().get(0).operation()).isEqualTo(Operation.STRIDED_READ);
+        return peer.responses().get(0).status();
     }
 
     @Test
@@ -370,9 +370,9 @@ final class RequestDispatcherTest {
         peer.send(new Request.ListEntries(tag(1), 2));
         peer.await(2);
 
-        assertThat(peer.answers()).extracting(Response::status).containsOnlyOnce(Status.OK, Status.UNKNOWN_STATE);
-        byte[] list = peer.answers().stream()
-                .map(answer -> ((Response.ListEntries) answer).availability())
+        assertThat(peer.responses()).extracting(Response::status).containsOnlyOnce(Status.OK, Status.UNKNOWN_STATE);
+        byte[] list = peer.responses().stream()
+                .map(response -> ((Response.ListEntries) response).availability())
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElseThrow();
@@ -394,7 +394,7 @@ final class RequestDispatcherTest {
         peer.send(new Request.ListEntries(tag(0), 1, 7, 9));
         peer.await(1);
 
-        byte[] list = ((Response.ListEntries) peer.answers().get(0)).availability();
+        byte[] list = ((Response.ListEntries) peer.responses().get(0)).availability();
         List<Long> ids = new ArrayList<>();
         AvailabilityOfEntries.decode(Objects.requireNonNull(list)).forEach(ids::add);
         assertThat(ids).containsExactly(7L, 8L, 9L);
@@ -413,9 +413,9 @@ final class RequestDispatcherTest {
         peer.send(new Request.StartTls(tag(7)));
         peer.await(7);
 
-        assertThat(peer.answers()).extracting(Response::operation).contains(Operation.ADD, Operation.START_TLS);
-        assertThat(peer.answers())
-                .filteredOn(answer -> answer.operation() == Operation.ADD)
+        assertThat(peer.responses()).extracting(Response::operation).contains(Operation.ADD, Operation.START_TLS);
+        assertThat(peer.responses())
+                .filteredOn(response -> response.operation() == Operation.ADD)
                 .extracting(Response::status)
                 .containsExactly(Status.IO_ERROR);
     }

@@ -319,11 +319,11 @@ final class SeveralDisksTest {
     }
 
     private List<Status> addToEach(long entryId) {
-        List<Status> answers = new ArrayList<>();
+        List<Status> responses = new ArrayList<>();
         for (long id = 1; id <= LEDGERS; id++) {
-            answers.add(add(id, entryId, false));
+            responses.add(add(id, entryId, false));
         }
-        return answers;
+        return responses;
     }
 
     @Test
@@ -374,7 +374,7 @@ final class SeveralDisksTest {
         }
         world.runFor(Duration.ofSeconds(1));
 
-        assertThat(peer.answers()).noneMatch(answer -> answer.status() == Status.OK);
+        assertThat(peer.responses()).noneMatch(response -> response.status() == Status.OK);
         assertThat(node.alive()).isFalse();
     }
 

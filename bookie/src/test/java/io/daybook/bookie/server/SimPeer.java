@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class SimPeer implements ConnHandler {
     private final SimWorld world;
     private final SimNode node;
-    private final List<Response> answers = new ArrayList<>();
+    private final List<Response> responses = new ArrayList<>();
 
     private SimLoop loop;
 
@@ -62,9 +62,9 @@ final class SimPeer implements ConnHandler {
 
     /** Runs the simulation until {@code n} responses have arrived. */
     void await(int n) {
-        boolean came = world.runUntil(() -> answers.size() >= n, Duration.ofSeconds(30));
+        boolean came = world.runUntil(() -> responses.size() >= n, Duration.ofSeconds(30));
         if (!came) {
-            throw new AssertionError("only %d of %d answers came".formatted(answers.size(), n));
+            throw new AssertionError("only %d of %d answers came".formatted(responses.size(), n));
         }
     }
 
@@ -73,11 +73,11 @@ final class SimPeer implements ConnHandler {
         release();
         send(request);
         await(1);
-        return answers.get(0).status();
+        return responses.get(0).status();
     }
 
-    List<Response> answers() {
-        return answers;
+    List<Response> responses() {
+        return responses;
     }
 
     boolean closed() {
@@ -86,14 +86,14 @@ final class SimPeer implements ConnHandler {
     }
 
     void release() {
-        answers.forEach(Response::release);
-        answers.clear();
+        responses.forEach(Response::release);
+        responses.clear();
     }
 
     @Override
     public void onFrame(Conn from, ByteBuf frame) {
         boolean v2 = frame.getByte(frame.readerIndex()) <= 7;
-        answers.add(v2 ? WireV2.decodeResponse(frame) : WireV3.decodeResponse(frame));
+        responses.add(v2 ? WireV2.decodeResponse(frame) : WireV3.decodeResponse(frame));
     }
 
     @Override

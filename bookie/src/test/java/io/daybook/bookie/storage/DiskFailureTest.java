@@ -144,8 +144,8 @@ final class DiskFailureTest {
     void reportsWhichLedgersLostEntries() {
         StoreFixture fixture = fixture(2);
         putAndFlush(fixture);
-        TreeSet<Long> told = new TreeSet<>();
-        fixture.store.scrub(told::add);
+        TreeSet<Long> reported = new TreeSet<>();
+        fixture.store.scrub(reported::add);
         fixture.node.disk().fail(DISKS.get(2), false);
 
         int damaged = damaged(fixture);
@@ -161,15 +161,15 @@ final class DiskFailureTest {
             }
         });
         assertThat(damaged).isPositive();
-        assertThat(told).isNotEmpty().isEqualTo(concerned);
+        assertThat(reported).isNotEmpty().isEqualTo(concerned);
     }
 
     @Test
     void aFailedDiskThatIsStillReadableKeepsServingReads() {
         StoreFixture fixture = fixture(3);
         putAndFlush(fixture);
-        TreeSet<Long> told = new TreeSet<>();
-        fixture.store.scrub(told::add);
+        TreeSet<Long> reported = new TreeSet<>();
+        fixture.store.scrub(reported::add);
         fixture.node.disk().fail(DISKS.get(2), true);
         put(fixture, 9, 0);
         fixture.flush();
@@ -177,7 +177,7 @@ final class DiskFailureTest {
 
         assertThat(fixture.store.directories()).doesNotContain(DISKS.get(2));
         assertThat(damaged(fixture)).isZero();
-        assertThat(told).isEmpty();
+        assertThat(reported).isEmpty();
     }
 
     @Test
@@ -197,15 +197,15 @@ final class DiskFailureTest {
     void aFileIsNotTreatedAsLostWhenDescriptorsRunOut() {
         StoreFixture fixture = fixture(7);
         putAndFlush(fixture);
-        TreeSet<Long> told = new TreeSet<>();
-        fixture.store.scrub(told::add);
+        TreeSet<Long> reported = new TreeSet<>();
+        fixture.store.scrub(reported::add);
         fixture.node.disk().outOfDescriptors(true);
         // The scrubber starts to read all files after an hour.
         fixture.world.runFor(Duration.ofMinutes(61));
         fixture.node.disk().outOfDescriptors(false);
         fixture.world.runFor(Duration.ofMinutes(1));
 
-        assertThat(told).isEmpty();
+        assertThat(reported).isEmpty();
         assertThat(fixture.store.directories()).isEqualTo(DISKS);
         assertThat(damaged(fixture)).isZero();
     }

@@ -249,16 +249,16 @@ final class StoreFixture {
     }
 
     <T extends @Nullable Object> T await(long ledgerId, java.util.function.Supplier<Promise<T>> question) {
-        Promise<T> answer = node.loop("main").promise();
+        Promise<T> response = node.loop("main").promise();
         owner(ledgerId)
                 .execute(() -> question.get().whenComplete((value, failure) -> {
                     if (failure == null) {
-                        answer.complete(value);
+                        response.complete(value);
                     } else {
-                        answer.completeExceptionally(failure);
+                        response.completeExceptionally(failure);
                     }
                 }));
-        return world.await(answer);
+        return world.await(response);
     }
 
     private <T> T on(long ledgerId, java.util.function.Supplier<T> step) {

@@ -45,7 +45,7 @@ final class StoreOnDiskTest {
     private static final int LEDGERS = 8;
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private final List<ThreadLoop> threads = new ArrayList<>();
     private final List<BookieException.Stopped> failures = new ArrayList<>();
@@ -59,7 +59,7 @@ final class StoreOnDiskTest {
     @BeforeEach
     void open() throws Exception {
         config = new StorageConfig(
-                List.of(folder),
+                List.of(directory),
                 DataSize.mebibytes(8),
                 DataSize.mebibytes(4),
                 DataSize.mebibytes(1),
@@ -321,7 +321,7 @@ final class StoreOnDiskTest {
     }
 
     private Path entries() {
-        return folder.resolve("entries");
+        return directory.resolve("entries");
     }
 
     private List<String> entryLogs() throws IOException {

@@ -358,18 +358,18 @@ final class TieredEntryStoreTest {
     }
 
     private static int memoryBehind(StoreFixture fixture, int count) {
-        StoredRecords answer =
+        StoredRecords response =
                 fixture.await(7, () -> fixture.store.readRecords(7, 0, 1, count, 1 << 20, fixture.owner(7)));
-        ByteBuf memory = answer.bytes();
+        ByteBuf memory = response.bytes();
         while (memory.unwrap() != null) {
             memory = memory.unwrap();
         }
         int capacity = memory.capacity();
-        List<ByteBuf> bodies = answer.bodies();
+        List<ByteBuf> bodies = response.bodies();
         for (int i = 0; i < count; i++) {
             assertThat(StoreFixture.takeShared(bodies.get(i))).isEqualTo(body(7, i, 1, 5000));
         }
-        assertThat(answer.bytes().refCnt()).isZero();
+        assertThat(response.bytes().refCnt()).isZero();
         return capacity;
     }
 

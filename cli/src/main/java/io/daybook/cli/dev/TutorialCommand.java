@@ -9,7 +9,7 @@ import io.daybook.tutorials.copy.ExactlyOnceCopy;
 import io.daybook.tutorials.first.FirstStream;
 import io.daybook.tutorials.keyvalue.SurviveKill;
 import io.daybook.tutorials.leader.FencedLeaders;
-import io.daybook.tutorials.retention.LetGo;
+import io.daybook.tutorials.retention.TruncateAndRetain;
 import io.daybook.tutorials.snapshot.Snapshots;
 import io.daybook.tutorials.tail.TailFromElsewhere;
 import io.daybook.tutorials.time.TimeTravel;
@@ -40,7 +40,7 @@ public final class TutorialCommand implements Callable<Integer> {
             new Lesson("a write-ahead log that survives kill -9", SurviveKill::main),
             new Lesson("a replicated state machine whose old leaders are fenced", FencedLeaders::main),
             new Lesson("an exactly-once copy", ExactlyOnceCopy::main),
-            new Lesson("truncation and retention", LetGo::main),
+            new Lesson("truncation and retention", TruncateAndRetain::main),
             new Lesson("time travel", TimeTravel::main),
             new Lesson("snapshots of a state machine", Snapshots::main),
             new Lesson("a consumer with a cursor", ResumingConsumer::main));

@@ -74,16 +74,16 @@ final class ThreadLoopTest extends LoopContract {
 
     @Test
     void callsItsFailureHandlerAndStopsWhenATaskThrows() {
-        CompletableFuture<Throwable> told = new CompletableFuture<>();
+        CompletableFuture<Throwable> reported = new CompletableFuture<>();
         IllegalStateException bug = new IllegalStateException("a bug");
         ThreadLoop failing =
-                ThreadLoop.start("db-failing-0", SystemClock.INSTANCE, (name, failure) -> told.complete(failure));
+                ThreadLoop.start("db-failing-0", SystemClock.INSTANCE, (name, failure) -> reported.complete(failure));
 
         failing.execute(() -> {
             throw bug;
         });
 
-        assertThat(await(told)).isSameAs(bug);
+        assertThat(await(reported)).isSameAs(bug);
         assertThatThrownBy(() -> failing.execute(() -> {})).isInstanceOf(RejectedExecutionException.class);
         failing.close();
     }

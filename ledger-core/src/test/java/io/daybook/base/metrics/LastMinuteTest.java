@@ -52,12 +52,12 @@ final class LastMinuteTest {
     @Test
     void reportsTheStartAndEndOfSlowCalls() {
         Gauge slow = metrics.gauge("daybook.test.slow");
-        List<String> told = new ArrayList<>();
+        List<String> reported = new ArrayList<>();
         SlowCalls calls = new SlowCalls(slow, "syncs");
 
         for (int i = 0; i < 3; i++) {
             calls.took(TimeUnit.SECONDS.toNanos(2), now, () -> {
-                told.add("512 KiB");
+                reported.add("512 KiB");
                 return "one of 512 KiB";
             });
             pass(1);
@@ -67,7 +67,7 @@ final class LastMinuteTest {
         pass(61);
         calls.took(1_000, now, () -> "");
 
-        assertThat(told).hasSize(1);
+        assertThat(reported).hasSize(1);
         assertThat(during).isEqualTo(1);
         assertThat(slow.value()).isZero();
     }

@@ -319,21 +319,21 @@ public abstract class DiskContract {
 
     /** Starts an operation on the loop, and waits for its result. */
     protected final <T> T on(Supplier<? extends CompletionStage<T>> question) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
+        CompletableFuture<T> response = new CompletableFuture<>();
         loop().execute(() -> {
             try {
                 question.get().whenComplete((value, failure) -> {
                     if (failure == null) {
-                        answer.complete(value);
+                        response.complete(value);
                     } else {
-                        answer.completeExceptionally(failure);
+                        response.completeExceptionally(failure);
                     }
                 });
             } catch (Throwable failure) {
-                answer.completeExceptionally(failure);
+                response.completeExceptionally(failure);
             }
         });
-        return await(answer);
+        return await(response);
     }
 
     protected final Path path(String name) {

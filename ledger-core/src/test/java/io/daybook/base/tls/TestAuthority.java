@@ -18,20 +18,20 @@ import java.util.function.UnaryOperator;
 
 /** A certificate authority for tests. It issues certificates like {@code daybook tls init}, and also invalid ones. */
 public final class TestAuthority {
-    private final Path folder;
+    private final Path directory;
     private final X509Bundle own;
     private final Path file;
 
-    /** Creates an authority that stores its files in {@code folder}. */
-    public TestAuthority(Path folder, String name) {
-        this.folder = folder;
+    /** Creates an authority that stores its files in {@code directory}. */
+    public TestAuthority(Path directory, String name) {
+        this.directory = directory;
         try {
             this.own = new CertificateBuilder()
                     .subject("O=daybook, CN=" + name)
                     .setIsCertificateAuthority(true)
                     .setKeyUsage(true, KeyUsage.keyCertSign, KeyUsage.cRLSign)
                     .buildSelfSigned();
-            this.file = write(folder, name + ".pem", pem(own.getCertificate()));
+            this.file = write(directory, name + ".pem", pem(own.getCertificate()));
         } catch (Exception refused) {
             throw new IllegalStateException(refused);
         }
@@ -137,7 +137,7 @@ public final class TestAuthority {
 
     private Path written(String name, Callable<String> text) {
         try {
-            return write(folder, name.replace('/', '-') + ".pem", text.call());
+            return write(directory, name.replace('/', '-') + ".pem", text.call());
         } catch (Exception refused) {
             throw new IllegalStateException(refused);
         }
@@ -178,10 +178,10 @@ public final class TestAuthority {
     }
 
     /** Atomically writes a file that only its owner can read. */
-    static Path write(Path folder, String name, String text) throws IOException {
-        Path next = Files.writeString(folder.resolve(name + ".new"), text, StandardCharsets.US_ASCII);
+    static Path write(Path directory, String name, String text) throws IOException {
+        Path next = Files.writeString(directory.resolve(name + ".new"), text, StandardCharsets.US_ASCII);
         Files.setPosixFilePermissions(next, PosixFilePermissions.fromString("rw-------"));
         return Files.move(
-                next, folder.resolve(name), StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
+                next, directory.resolve(name), StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
     }
 }

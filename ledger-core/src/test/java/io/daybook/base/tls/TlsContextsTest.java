@@ -25,13 +25,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 class TlsContextsTest {
     @TempDir
-    private Path folder;
+    private Path directory;
 
     private TestAuthority authority;
 
     @BeforeEach
     void found() {
-        authority = new TestAuthority(folder, "authority");
+        authority = new TestAuthority(directory, "authority");
     }
 
     @Test
@@ -48,13 +48,13 @@ class TlsContextsTest {
     void readsKeyAndCertificateFromTwoFilesAndFromPkcs12() throws Exception {
         X509Bundle bundle = TestAuthority.good("client/app").buildIssuedBy(authority.bundle());
         Path key = TestAuthority.write(
-                folder,
+                directory,
                 "k.pem",
                 TestAuthority.pem(
                         "PRIVATE KEY", bundle.getKeyPair().getPrivate().getEncoded()));
-        Path certificate = TestAuthority.write(folder, "c.pem", TestAuthority.pem(bundle.getCertificate()));
-        Path password = TestAuthority.write(folder, "password", "s3cret\n");
-        Path store = TestAuthority.write(folder, "app.p12", "");
+        Path certificate = TestAuthority.write(directory, "c.pem", TestAuthority.pem(bundle.getCertificate()));
+        Path password = TestAuthority.write(directory, "password", "s3cret\n");
+        Path store = TestAuthority.write(directory, "app.p12", "");
         KeyStore pkcs12 = KeyStore.getInstance("PKCS12");
         pkcs12.load(null, null);
         pkcs12.setKeyEntry("it", bundle.getKeyPair().getPrivate(), "s3cret".toCharArray(), new Certificate[] {
@@ -115,7 +115,7 @@ class TlsContextsTest {
     }
 
     private void refused(String text, String why) throws Exception {
-        Path file = TestAuthority.write(folder, "wrong.pem", text);
+        Path file = TestAuthority.write(directory, "wrong.pem", text);
         assertThatThrownBy(() -> TlsCredentials.load(TlsConfig.of(file, authority.file())))
                 .isInstanceOf(TlsException.class)
                 .hasMessageContaining(why)
@@ -142,7 +142,7 @@ class TlsContextsTest {
 
             String good = Files.readString(file);
             for (String broken : new String[] {"", good.substring(0, good.length() / 2), "-----BEGIN"}) {
-                TestAuthority.write(folder, "bookie-b1.pem", broken);
+                TestAuthority.write(directory, "bookie-b1.pem", broken);
                 checkForChanges(contexts);
                 assertThat(contexts.server()).isSameAs(first);
             }
@@ -153,9 +153,10 @@ class TlsContextsTest {
                     "bookie/b1", builder -> builder.notAfter(Instant.now().minus(Duration.ofHours(1))));
             checkForChanges(contexts);
             assertThat(contexts.server()).as("expired").isSameAs(first);
-            new TestAuthority(Files.createDirectory(folder.resolve("foreign")), "foreign").issue("bookie/b1", b -> b);
+            new TestAuthority(Files.createDirectory(directory.resolve("foreign")), "foreign")
+                    .issue("bookie/b1", b -> b);
             Files.copy(
-                    folder.resolve("foreign/bookie-b1.pem"),
+                    directory.resolve("foreign/bookie-b1.pem"),
                     file,
                     StandardCopyOption.REPLACE_EXISTING,
                     StandardCopyOption.COPY_ATTRIBUTES);

@@ -295,8 +295,8 @@ final class LedgerClientTest {
     void refusesOversizedEntriesAndWindowOverflowWithoutSending() {
         LedgerClient its = smallWindowClient();
         LedgerWriter writer = await(its.create(LedgerOptions.DEFAULT));
-        int[] told = new int[1];
-        writer.onWritable(() -> told[0]++);
+        int[] reported = new int[1];
+        writer.onWritable(() -> reported[0]++);
 
         List<CompletableFuture<Long>> appends = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
@@ -315,7 +315,7 @@ final class LedgerClientTest {
                         e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED));
         assertThat(await(appends.get(3))).isEqualTo(3);
         cluster.world.runUntilIdle();
-        assertThat(told[0]).isEqualTo(1);
+        assertThat(reported[0]).isEqualTo(1);
         assertThat(writer.writable()).isTrue();
         assertThat(await(writer.append(payload("y")))).isEqualTo(4);
     }

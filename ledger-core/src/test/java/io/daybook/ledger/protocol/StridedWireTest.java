@@ -42,10 +42,10 @@ final class StridedWireTest {
     void aResponseIsDecodedWithoutACopy() {
         ByteBuf frame = bytes(RESPONSE);
 
-        var answer = (Response.StridedRead) WireV3.decodeResponse(frame);
+        var response = (Response.StridedRead) WireV3.decodeResponse(frame);
 
-        assertThat(answer.records()).isSameAs(frame);
-        Records walk = new Records(answer.records());
+        assertThat(response.records()).isSameAs(frame);
+        Records walk = new Records(response.records());
         assertThat(walk.next()).isTrue();
         assertThat(walk.ledgerId()).isEqualTo(5);
         assertThat(walk.entryId()).isEqualTo(10);
@@ -54,7 +54,7 @@ final class StridedWireTest {
         assertThat(walk.entryId()).isEqualTo(13);
         assertThat(walk.length()).isEqualTo(1);
         assertThat(walk.next()).isFalse();
-        answer.release();
+        response.release();
         assertThat(frame.refCnt()).isZero();
     }
 

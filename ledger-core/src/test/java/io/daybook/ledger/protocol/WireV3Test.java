@@ -141,8 +141,8 @@ final class WireV3Test {
         assertThat(request).isInstanceOf(Request.Refused.class);
         assertThat(request.operation()).isEqualTo(operation);
         assertThat(((Request.Refused) request).status()).isEqualTo(status);
-        Response answer = Response.refusing(request, status);
-        assertThat(Messages.hex(WireV3.encode(answer, Messages.ALLOCATOR))).isEqualTo(answerHex);
+        Response response = Response.refusing(request, status);
+        assertThat(Messages.hex(WireV3.encode(response, Messages.ALLOCATOR))).isEqualTo(answerHex);
     }
 
     @Test

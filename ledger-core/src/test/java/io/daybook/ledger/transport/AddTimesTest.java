@@ -22,7 +22,7 @@ final class AddTimesTest extends PoolFixture {
 
         until(10);
 
-        assertThat(told.ends).allMatch(end -> end.status() == Status.OK && end.failure() == null);
+        assertThat(reported.ends).allMatch(end -> end.status() == Status.OK && end.failure() == null);
         assertThat(bookie.connections).hasSize(1);
     }
 
@@ -34,7 +34,7 @@ final class AddTimesTest extends PoolFixture {
 
         until(3);
 
-        assertThat(told.ends).extracting(end -> end.failure().sent()).containsExactly(true, false, false);
+        assertThat(reported.ends).extracting(end -> end.failure().sent()).containsExactly(true, false, false);
         assertThat(onLoopGet(() -> pool.outstandingBytes(BOOKIE))).isZero();
     }
 
@@ -59,7 +59,7 @@ final class AddTimesTest extends PoolFixture {
 
         until(10);
 
-        assertThat(told.ends).allMatch(end -> end.status() == Status.OK && end.failure() == null);
+        assertThat(reported.ends).allMatch(end -> end.status() == Status.OK && end.failure() == null);
     }
 
     @Test
@@ -71,7 +71,7 @@ final class AddTimesTest extends PoolFixture {
         });
         long start = world.now();
         add(3, 0, Duration.ofSeconds(1));
-        for (int entry = 1; told.ends.stream().noneMatch(end -> end.entryId() == 0); entry++) {
+        for (int entry = 1; reported.ends.stream().noneMatch(end -> end.entryId() == 0); entry++) {
             add(3, entry, Duration.ofSeconds(1));
             world.runFor(Duration.ofMillis(50));
         }
@@ -89,7 +89,7 @@ final class AddTimesTest extends PoolFixture {
 
         until(10);
 
-        assertThat(told.ends.subList(5, 10)).allMatch(end -> end.failure() != null);
+        assertThat(reported.ends.subList(5, 10)).allMatch(end -> end.failure() != null);
         assertThat(Duration.ofNanos(world.now() - silent)).isBetween(Duration.ofMillis(900), Duration.ofMillis(1300));
     }
 
@@ -98,7 +98,7 @@ final class AddTimesTest extends PoolFixture {
         bookie.script(null);
         add(3, 0, Duration.ofMillis(100));
         until(1);
-        assertThat(told.ends.get(0).failure().sent()).isTrue();
+        assertThat(reported.ends.get(0).failure().sent()).isTrue();
         assertThat(onLoopGet(() -> pool.outstandingBytes(BOOKIE))).isEqualTo(100);
 
         bookie.script((conn, request) -> {
@@ -108,7 +108,7 @@ final class AddTimesTest extends PoolFixture {
         add(3, 1, TIMEOUT);
         until(2);
 
-        assertThat(told.ends.get(1).entryId()).isEqualTo(1);
+        assertThat(reported.ends.get(1).entryId()).isEqualTo(1);
         assertThat(onLoopGet(() -> pool.outstandingBytes(BOOKIE))).isZero();
     }
 }

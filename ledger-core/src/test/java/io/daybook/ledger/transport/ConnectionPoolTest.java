@@ -33,7 +33,7 @@ final class ConnectionPoolTest extends PoolFixture {
         until(10);
 
         for (int i = 0; i < 10; i++) {
-            assertThat(told.ends.get(i)).isEqualTo(new AddResults.Result(i, Status.OK, null));
+            assertThat(reported.ends.get(i)).isEqualTo(new AddResults.Result(i, Status.OK, null));
         }
         assertThat(bookie.requests)
                 .hasSize(10)
@@ -51,7 +51,7 @@ final class ConnectionPoolTest extends PoolFixture {
         until(2);
 
         assertThat(bookie.requests).hasSize(2).allMatch(r -> r.tag().v3());
-        assertThat(told.ends).allMatch(end -> end.status() == Status.OK && end.failure() == null);
+        assertThat(reported.ends).allMatch(end -> end.status() == Status.OK && end.failure() == null);
     }
 
     @Test
@@ -138,8 +138,8 @@ final class ConnectionPoolTest extends PoolFixture {
 
         until(1);
 
-        assertThat(told.ends.get(0).failure().sent()).isFalse();
-        assertThat(told.ends.get(0).failure())
+        assertThat(reported.ends.get(0).failure().sent()).isFalse();
+        assertThat(reported.ends.get(0).failure())
                 .hasMessageContaining("request to bookie b1 was not sent: no connection to it");
     }
 
@@ -179,7 +179,7 @@ final class ConnectionPoolTest extends PoolFixture {
         world.network().reset("client", "b1");
 
         until(1);
-        assertThat(told.ends.get(0).failure().sent()).isTrue();
+        assertThat(reported.ends.get(0).failure().sent()).isTrue();
         assertThat(failure(read).sent()).isTrue();
         assertThat(onLoopGet(() -> pool.outstandingBytes(BOOKIE))).isZero();
         bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.refusing(request, Status.OK)));
@@ -330,10 +330,10 @@ final class ConnectionPoolTest extends PoolFixture {
         bookie.script((conn, request) ->
                 ScriptedBookie.send(conn, new Response.Plain(request.tag(), request.operation(), Status.UNAUTHORIZED)));
 
-        Response.ReadLac answer = world.await(call(new Request.ReadLac(Tag.V2, 3), Response.ReadLac.class, TIMEOUT));
+        Response.ReadLac response = world.await(call(new Request.ReadLac(Tag.V2, 3), Response.ReadLac.class, TIMEOUT));
 
-        assertThat(answer.status()).isEqualTo(Status.UNAUTHORIZED);
-        assertThat(answer.ledgerId()).isEqualTo(3);
+        assertThat(response.status()).isEqualTo(Status.UNAUTHORIZED);
+        assertThat(response.ledgerId()).isEqualTo(3);
     }
 
     @Test
@@ -424,11 +424,11 @@ final class ConnectionPoolTest extends PoolFixture {
         world.network().reset("client", "b1");
 
         until(3);
-        assertThat(told.ends)
+        assertThat(reported.ends)
                 .filteredOn(end -> end.failure().possiblyOversized())
                 .extracting(AddResults.Result::entryId)
                 .isEqualTo(frameBytesMax == Long.MAX_VALUE ? List.of(1L) : List.of());
-        assertThat(told.ends.get(0).entryId()).isEqualTo(1);
+        assertThat(reported.ends.get(0).entryId()).isEqualTo(1);
     }
 
     @Test
@@ -441,8 +441,8 @@ final class ConnectionPoolTest extends PoolFixture {
         add(1, 2, TIMEOUT);
         world.runFor(Duration.ofSeconds(1));
 
-        assertThat(told.ends).extracting(AddResults.Result::entryId).containsExactlyInAnyOrder(0L, 1L, 2L);
-        assertThat(told.ends)
+        assertThat(reported.ends).extracting(AddResults.Result::entryId).containsExactlyInAnyOrder(0L, 1L, 2L);
+        assertThat(reported.ends)
                 .filteredOn(end -> end.failure() != null)
                 .singleElement()
                 .satisfies(end -> {

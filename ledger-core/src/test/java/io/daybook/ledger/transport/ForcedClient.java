@@ -79,13 +79,13 @@ public final class ForcedClient implements AutoCloseable {
         }
         out.write(all.toByteArray());
         out.flush();
-        List<byte[]> answers = new ArrayList<>();
-        while (answers.size() < frames.size()) {
-            byte[] answer = new byte[in.readInt()];
-            in.readFully(answer);
-            answers.add(answer);
+        List<byte[]> responses = new ArrayList<>();
+        while (responses.size() < frames.size()) {
+            byte[] response = new byte[in.readInt()];
+            in.readFully(response);
+            responses.add(response);
         }
-        return answers;
+        return responses;
     }
 
     String ask(String text) throws IOException {

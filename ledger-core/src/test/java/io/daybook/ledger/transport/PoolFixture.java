@@ -29,7 +29,7 @@ abstract class PoolFixture {
     final SimNode node = world.node("client");
     final SimLoop loop = node.loop("loop-0");
     final ScriptedBookie bookie = new ScriptedBookie(world.node("b1"));
-    final AddResults told = new AddResults();
+    final AddResults reported = new AddResults();
     final List<ByteBuf> bodies = new ArrayList<>();
     ConnectionPool pool = pool(PoolConfig.DEFAULT);
 
@@ -73,14 +73,14 @@ abstract class PoolFixture {
         Request.GroupAdd group = AddResults.group(ledgerId, first, sizes);
         bodies.add(group.entries());
         onLoop(() -> {
-            told.inCall = true;
-            pool.add(BOOKIE, group, timeout, told.of(first));
-            told.inCall = false;
+            reported.inCall = true;
+            pool.add(BOOKIE, group, timeout, reported.of(first));
+            reported.inCall = false;
         });
     }
 
-    <R extends Response> Promise<R> call(Request request, Class<R> answer, Duration timeout) {
-        return onLoopGet(() -> pool.call(BOOKIE, request, answer, timeout));
+    <R extends Response> Promise<R> call(Request request, Class<R> response, Duration timeout) {
+        return onLoopGet(() -> pool.call(BOOKIE, request, response, timeout));
     }
 
     UnreachableException failure(Promise<?> promise) {
@@ -95,9 +95,9 @@ abstract class PoolFixture {
     }
 
     void until(int ends) {
-        world.runUntil(() -> told.ends.size() >= ends, Duration.ofSeconds(60));
-        assertThat(told.ends).hasSize(ends);
-        assertThat(told.toldInCall).isFalse();
+        world.runUntil(() -> reported.ends.size() >= ends, Duration.ofSeconds(60));
+        assertThat(reported.ends).hasSize(ends);
+        assertThat(reported.toldInCall).isFalse();
         assertThat(bodies).allMatch(body -> body.refCnt() == 0);
     }
 

@@ -59,7 +59,7 @@ final class TlsNegativesTest {
             HexFormat.of().parseHex("160301002d01000029" + "0302" + "00".repeat(32) + "00" + "0002002f" + "0100");
 
     @TempDir
-    static Path folder;
+    static Path directory;
 
     private static NettyLoops loops;
     private static TestAuthority authority;
@@ -72,8 +72,8 @@ final class TlsNegativesTest {
     @BeforeAll
     static void found() throws IOException {
         loops = NettyLoops.start("test", 1, SystemClock.INSTANCE);
-        authority = new TestAuthority(folder, "authority");
-        foreign = new TestAuthority(Files.createDirectory(folder.resolve("foreign")), "foreign");
+        authority = new TestAuthority(directory, "authority");
+        foreign = new TestAuthority(Files.createDirectory(directory.resolve("foreign")), "foreign");
         server = transport(TlsMode.REQUIRED, authority.peer("bookie/b1"));
         bookie = listen(server, new Echoing());
         client = transport(TlsMode.REQUIRED, authority.peer("client/app"));
@@ -266,7 +266,7 @@ final class TlsNegativesTest {
         Conn conn = Awaiting.real(from.connect(new Transport.Peer(at, "b1", tls), loop(), asking, CONNECT_TIMEOUT));
         loop().execute(() -> conn.send(Unpooled.copiedBuffer("hello", StandardCharsets.US_ASCII)));
         try {
-            return asking.answer.get(10, TimeUnit.SECONDS);
+            return asking.response.get(10, TimeUnit.SECONDS);
         } finally {
             conn.close();
         }
@@ -302,17 +302,17 @@ final class TlsNegativesTest {
 
     /** Captures the response to one frame. */
     private static final class Asking extends Echo {
-        private final CompletableFuture<String> answer = new CompletableFuture<>();
+        private final CompletableFuture<String> response = new CompletableFuture<>();
 
         @Override
         public void onFrame(Conn conn, ByteBuf frame) {
-            answer.complete(frame.toString(StandardCharsets.US_ASCII));
+            response.complete(frame.toString(StandardCharsets.US_ASCII));
             frame.release();
         }
 
         @Override
         public void onClosed(Conn conn, @Nullable Throwable cause) {
-            answer.completeExceptionally(new IOException("closed", cause));
+            response.completeExceptionally(new IOException("closed", cause));
         }
     }
 }

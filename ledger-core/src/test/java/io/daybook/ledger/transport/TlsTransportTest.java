@@ -30,7 +30,7 @@ final class TlsTransportTest extends TransportContract {
     private static final int FRAME_SIZE_MAX = 2 << 20;
 
     @TempDir
-    static Path folder;
+    static Path directory;
 
     private static TlsSettings ofServer;
     private static TlsSettings ofClient;
@@ -42,7 +42,7 @@ final class TlsTransportTest extends TransportContract {
 
     @BeforeAll
     static void certify() {
-        TestAuthority authority = new TestAuthority(folder, "authority");
+        TestAuthority authority = new TestAuthority(directory, "authority");
         ofServer = new TlsSettings(TlsMode.REQUIRED, authority.peer("bookie/b1"));
         ofClient = new TlsSettings(TlsMode.REQUIRED, authority.peer("client/app"));
     }

@@ -186,8 +186,8 @@ final class DeferredWriterTest {
     void r109AWindowOfOneEntryBecomesWritableWithoutAnExplicitForce() {
         useWindowOf(1);
         LedgerWriter writer = writer(DEFERRED.withReplication(new Replication(2, 2, 2)));
-        AtomicInteger told = new AtomicInteger();
-        writer.onWritable(told::incrementAndGet);
+        AtomicInteger reported = new AtomicInteger();
+        writer.onWritable(reported::incrementAndGet);
 
         CompletableFuture<Long> stored = writer.append(payload("a"));
         assertThat(failure(writer.append(payload("b")))).isInstanceOf(LedgerException.WindowFull.class);
@@ -195,7 +195,7 @@ final class DeferredWriterTest {
 
         assertThat(await(stored)).isZero();
         assertThat(writer.writable()).isTrue();
-        assertThat(told).hasPositiveValue();
+        assertThat(reported).hasPositiveValue();
     }
 
     @Test
@@ -250,14 +250,14 @@ final class DeferredWriterTest {
     @Test
     void r40IdsMayArriveInAnyOrderAndAreAcknowledgedInIdOrder() {
         LedgerWriter writer = writer(EXPLICIT);
-        List<Long> told = new ArrayList<>();
+        List<Long> reported = new ArrayList<>();
         for (long id : new long[] {3, 1, 2, 0, 5, 4}) {
             Futures.whenDone(
-                    writer.append(id, payload("entry " + id)), writer.loop(), (entry, failure) -> told.add(entry));
+                    writer.append(id, payload("entry " + id)), writer.loop(), (entry, failure) -> reported.add(entry));
         }
-        cluster.world.runUntil(() -> told.size() == 6, Duration.ofSeconds(5));
+        cluster.world.runUntil(() -> reported.size() == 6, Duration.ofSeconds(5));
 
-        assertThat(told).containsExactly(0L, 1L, 2L, 3L, 4L, 5L);
+        assertThat(reported).containsExactly(0L, 1L, 2L, 3L, 4L, 5L);
         var closed = await(writer.close());
         assertThat(closed.length()).isEqualTo(6 * 7);
         LedgerReader reader = await(client.open(writer.ledger(), OpenOptions.DEFAULT));

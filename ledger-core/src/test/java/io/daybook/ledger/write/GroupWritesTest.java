@@ -252,9 +252,9 @@ final class GroupWritesTest {
                         d.frameSizeMax(),
                         d.wire()));
         List<LedgerWriter> writers = neighbours(2, () -> writer(cluster, client, "3/3/3"));
-        int[] told = {0};
+        int[] reported = {0};
         writers.get(0).onWritable(() -> {
-            told[0]++;
+            reported[0]++;
             throw new IllegalStateException("planted: this listener fails");
         });
 
@@ -266,7 +266,7 @@ final class GroupWritesTest {
         assertThat(writers.get(0).writable()).isFalse();
         all.forEach(cluster.world::await);
 
-        assertThat(told[0]).isEqualTo(1);
+        assertThat(reported[0]).isEqualTo(1);
         readsBack(cluster, client, writers.get(1), 3);
         client.close();
     }

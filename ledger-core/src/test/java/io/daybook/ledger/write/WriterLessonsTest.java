@@ -355,15 +355,15 @@ final class WriterLessonsTest {
         Futures.whenDone(
                 cluster.bookies.of(writer.loop()).call(member, add, Response.Add.class, Duration.ofSeconds(1)),
                 writer.loop(),
-                (answer, failure) -> {});
+                (response, failure) -> {});
     }
 
     private static Outcome outcome(ClientWorld cluster, CompletableFuture<Long> append) {
         cluster.world.runUntil(append::isDone, Duration.ofMinutes(1));
         List<Outcome> found = new ArrayList<>();
         append.whenComplete((entry, failure) -> {
-            if (Futures.cause(failure) instanceof LedgerException told) {
-                found.add(told.outcome());
+            if (Futures.cause(failure) instanceof LedgerException reported) {
+                found.add(reported.outcome());
             }
         });
         assertThat(found).as("typed failures").hasSize(1);

@@ -104,12 +104,12 @@ public record NamespaceLayout(String root) {
         return root + "/truncated";
     }
 
-    public String trashFolder() {
+    public String trashDirectory() {
         return root + "/trash";
     }
 
     public String trash(StreamId id) {
-        return trashFolder() + "/" + id;
+        return trashDirectory() + "/" + id;
     }
 
     public String instances() {

@@ -112,7 +112,7 @@ public final class StreamDirectory {
     public Promise<StreamMetadata> delete(StreamName name, StreamId id) {
         return change(
                         "delete stream '%s'".formatted(name),
-                        () -> store.ensure(layout.trashFolder(), loop)
+                        () -> store.ensure(layout.trashDirectory(), loop)
                                 .thenCompose(created -> streams.readLinearizable(id, loop))
                                 .thenCompose(found -> {
                                     if (found == null || !found.value().name().equals(name.value())) {

@@ -94,7 +94,7 @@ final class AbandonedSegments {
         return hasSession(owner)
                 .thenCompose(live -> live
                         ? loop.completed(stream)
-                        : TailQuery.ask(handle, ledgers, loop, TAIL_TIMEOUT).thenCompose(tail -> {
+                        : TailQuery.run(handle, ledgers, loop, TAIL_TIMEOUT).thenCompose(tail -> {
                             Observation now = new Observation(stream.epoch(), tail.offset(), store.sessionId());
                             if (suspicion == null || !suspicion.first().equals(now)) {
                                 return suspect(

@@ -144,7 +144,7 @@ public final class Janitor implements AutoCloseable {
     private Promise<Void> runRound() {
         return listStreams()
                 .thenCompose(streams -> forEachStream(streams, "maintain", this::maintain))
-                .thenCompose(done -> children(layout.trashFolder()))
+                .thenCompose(done -> children(layout.trashDirectory()))
                 .thenCompose(deleted -> forEachStream(deleted, "purge", this::purge))
                 .thenCompose(done -> auditOrphansIfDue());
     }

@@ -44,21 +44,23 @@ class AccessStoreTest {
 
     @Test
     void reportsARevocationImmediatelyAndAfterAnOutage() {
-        List<StreamRules> told = new ArrayList<>();
-        world.await(store.follow(told::add));
+        List<StreamRules> reported = new ArrayList<>();
+        world.await(store.follow(reported::add));
         AccessStore other = store("b");
 
         world.await(other.revoke(new Revoked("t1", "", 7)));
         world.runFor(Duration.ofMillis(100));
-        assertThat(told.get(told.size() - 1).revoked()).containsExactly(new Revoked("t1", "", 7));
+        assertThat(reported.get(reported.size() - 1).revoked()).containsExactly(new Revoked("t1", "", 7));
 
         world.metadata().outage(true);
         world.runFor(Duration.ofSeconds(20));
-        assertThat(told.get(told.size() - 1).revoked()).as("still counts").hasSize(1);
+        assertThat(reported.get(reported.size() - 1).revoked())
+                .as("still counts")
+                .hasSize(1);
         world.metadata().outage(false);
         world.await(other.revoke(new Revoked("t2", "", 8)));
         world.runFor(Duration.ofSeconds(3));
-        assertThat(told.get(told.size() - 1).revoked()).hasSize(2);
+        assertThat(reported.get(reported.size() - 1).revoked()).hasSize(2);
     }
 
     @Test

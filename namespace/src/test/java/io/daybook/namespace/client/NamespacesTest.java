@@ -173,9 +173,9 @@ class NamespacesTest {
 
     @Test
     void aBugOnTheLoopFailsPendingCallsAndCloseStillWorks() {
-        CompletableFuture<String> told = new CompletableFuture<>();
+        CompletableFuture<String> reported = new CompletableFuture<>();
         NettyLoops threads =
-                NettyLoops.start("broken", 1, SystemClock.INSTANCE, (name, failure) -> told.complete(name));
+                NettyLoops.start("broken", 1, SystemClock.INSTANCE, (name, failure) -> reported.complete(name));
         Loop loop = threads.loops().all().get(0);
         NettyTransport transport = NettyTransport.open(threads, DataSize.mebibytes(5));
         MetaStore store = soon(ZooKeeperMetaStore.open(cluster.uri(), Duration.ofSeconds(10), loop));
@@ -201,7 +201,7 @@ class NamespacesTest {
             throw new IllegalStateException("a bug");
         });
 
-        assertThat(soon(told)).isEqualTo("broken-0");
+        assertThat(soon(reported)).isEqualTo("broken-0");
         for (CompletableFuture<?> each : waiting) {
             assertThatThrownBy(() -> soon(each)).isInstanceOf(IllegalArgumentException.class);
         }

@@ -44,13 +44,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 final class OldDataTest {
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void dataOf49a57d6IsCompleteAndAcceptsAppends() throws Exception {
         unpack("data-of-49a57d6.zip");
         EmbeddedBookies.Options options =
-                EmbeddedBookies.Options.of(1).in(folder).tuned(config -> config.withId(new BookieId("first")));
+                EmbeddedBookies.Options.of(1).in(directory).tuned(config -> config.withId(new BookieId("first")));
 
         try (EmbeddedBookies cluster = EmbeddedBookies.start(options);
                 Namespace namespace =
@@ -74,7 +74,7 @@ final class OldDataTest {
         try (InputStream bytes = OldDataTest.class.getResourceAsStream(archive);
                 ZipInputStream files = new ZipInputStream(bytes)) {
             for (ZipEntry file = files.getNextEntry(); file != null; file = files.getNextEntry()) {
-                Path target = folder.resolve(file.getName());
+                Path target = directory.resolve(file.getName());
                 Files.createDirectories(target.getParent());
                 Files.copy(files, target);
             }

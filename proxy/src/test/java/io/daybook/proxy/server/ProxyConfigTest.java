@@ -73,7 +73,7 @@ class ProxyConfigTest {
     void aMalformedAdvertisedAddressOnlyFailsCallsToIt() {
         assertThatThrownBy(() ->
                         new ProxyCalls().state("http://[10.0.0.7:3180]:3180").join())
-                .hasMessageContaining("no proxy answers at http://[10.0.0.7:3180]:3180");
+                .hasMessageContaining("no proxy responds at http://[10.0.0.7:3180]:3180");
     }
 
     @Test

@@ -43,7 +43,7 @@ final class JanitorTest {
     }
 
     private List<String> trash() {
-        return world.world.metadata().children(layout.trashFolder());
+        return world.world.metadata().children(layout.trashDirectory());
     }
 
     private static <T> Promise<T> unavailable(Loop loop) {
@@ -68,7 +68,7 @@ final class JanitorTest {
     void malformedStreamIdsAreSkipped() {
         deletedStream();
         world.await(operator.ensure(layout.streams() + "/00/0-no-id", operatorLoop));
-        world.await(operator.ensure(layout.trashFolder() + "/0-no-id", operatorLoop));
+        world.await(operator.ensure(layout.trashDirectory() + "/0-no-id", operatorLoop));
 
         world.janitor();
         world.world.runFor(LONGER_THAN_ALL_DELAYS);

@@ -361,9 +361,9 @@ class StreamHandlesTest {
 
     private @Nullable Throwable failureOf(Callable<CompletableFuture<?>> call) {
         try {
-            CompletableFuture<?> answer = call.call();
-            assertDone(List.of(answer), IMMEDIATELY);
-            world.await(answer);
+            CompletableFuture<?> response = call.call();
+            assertDone(List.of(response), IMMEDIATELY);
+            world.await(response);
             return null;
         } catch (Exception failure) {
             return failure;

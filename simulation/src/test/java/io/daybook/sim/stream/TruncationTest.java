@@ -241,7 +241,7 @@ class TruncationTest {
         world.world.runFor(Duration.ofMinutes(40));
 
         assertThat(ledgers()).isZero();
-        assertThat(world.world.metadata().children(world.layout().trashFolder()))
+        assertThat(world.world.metadata().children(world.layout().trashDirectory()))
                 .isEmpty();
         String bucket =
                 world.world.metadata().children(world.layout().streams()).get(0);
@@ -265,7 +265,7 @@ class TruncationTest {
         world.world.runFor(Duration.ofHours(2));
 
         assertThat(ledgers()).isZero();
-        assertThat(world.world.metadata().children(world.layout().trashFolder()))
+        assertThat(world.world.metadata().children(world.layout().trashDirectory()))
                 .isEmpty();
     }
 

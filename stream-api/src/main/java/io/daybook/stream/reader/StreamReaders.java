@@ -89,7 +89,7 @@ public final class StreamReaders {
 
     private CompletableFuture<Tail> queryTail(
             StreamId stream, StreamMetadataHandle records, Loop loop, boolean skipsDeleted) {
-        return TailQuery.ask(records, ledgers, loop, TIMEOUT, skipsDeleted)
+        return TailQuery.run(records, ledgers, loop, TIMEOUT, skipsDeleted)
                 .thenApply(tail -> tail.atLeast(knownTail.applyAsLong(stream)));
     }
 

@@ -66,8 +66,8 @@ public final class TailQuery {
     }
 
     /** Starts a query. Must be called on {@code loop}. Fails with {@code Deleted} or {@code Unavailable}. */
-    public static Promise<Tail> ask(StreamMetadataHandle records, LedgerClient ledgers, Loop loop, Duration timeout) {
-        return ask(records, ledgers, loop, timeout, false);
+    public static Promise<Tail> run(StreamMetadataHandle records, LedgerClient ledgers, Loop loop, Duration timeout) {
+        return run(records, ledgers, loop, timeout, false);
     }
 
     /**
@@ -75,7 +75,7 @@ public final class TailQuery {
      *
      * @param skipsDeleted whether to treat an open segment whose ledger is missing as empty
      */
-    static Promise<Tail> ask(
+    static Promise<Tail> run(
             StreamMetadataHandle records, LedgerClient ledgers, Loop loop, Duration timeout, boolean skipsDeleted) {
         TailQuery query = new TailQuery(records, ledgers, loop, timeout, skipsDeleted);
         query.start();

@@ -248,10 +248,10 @@ public final class OwnedStreams implements AutoCloseable {
 
     private <T> CompletableFuture<T> submit(
             Target stream, long bytes, boolean mayRetry, Function<StreamWriter, CompletableFuture<T>> step) {
-        Promise<T> answer = loop.promise();
-        StreamTask<T> request = new StreamTask<>(stream, bytes, mayRetry, step, answer);
-        loop.run(() -> quotas.admit(stream, bytes, () -> identifyAndServe(request), answer::completeExceptionally));
-        return answer;
+        Promise<T> result = loop.promise();
+        StreamTask<T> request = new StreamTask<>(stream, bytes, mayRetry, step, result);
+        loop.run(() -> quotas.admit(stream, bytes, () -> identifyAndServe(request), result::completeExceptionally));
+        return result;
     }
 
     private <T> void identifyAndServe(StreamTask<T> request) {

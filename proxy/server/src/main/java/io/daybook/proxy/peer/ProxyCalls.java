@@ -186,7 +186,7 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
         if (request.getSerializedSize() > ServiceLimits.REQUEST_BYTES_MAX) {
             // Only a body with millions of tiny records grows this much as a protobuf message.
             return CompletableFuture.failedFuture(new StreamException.TooLarge(
-                    "an append of %d records to stream %s is too large to forward to its owner; append fewer at once"
+                    "an append of %d records to stream %s is too large to forward to its owner; send fewer records per request"
                             .formatted(records.size(), route.name())));
         }
         return this.<AppendResponse>forward(
@@ -348,6 +348,6 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
     }
 
     private static StreamException noResponse(String address, Outcome outcome, Throwable cause) {
-        return new StreamException.Unavailable(outcome, "no proxy answers at %s".formatted(address), cause);
+        return new StreamException.Unavailable(outcome, "no proxy responds at %s".formatted(address), cause);
     }
 }

@@ -14,8 +14,8 @@ import io.daybook.stream.WriterOptions;
 import java.time.Duration;
 
 /** Deletes old records, first by truncating the stream and then with a retention policy. */
-public final class LetGo {
-    private LetGo() {}
+public final class TruncateAndRetain {
+    private TruncateAndRetain() {}
 
     public static void main(String... args) {
         try (Daybook daybook = Daybook.connect(args[0])) {
