@@ -75,12 +75,16 @@ public interface LedgerReader extends AutoCloseable {
      * same cases as that of {@link #read}.
      *
      * @param first the id of the first entry
-     * @param last the id of the last entry, inclusive
+     * @param last the id of the last entry, inclusive, or {@code first - 1} for an empty range. This lets
+     *     {@code readBytes(0, lastAddConfirmed())} read an empty ledger.
      * @return a future of the payloads; element {@code i} is entry {@code first + i}
-     * @throws IllegalArgumentException if {@code first} is negative or above {@code last}, or the range has more than
-     *     16,777,216 entries
+     * @throws IllegalArgumentException if {@code first} is negative or above {@code last + 1}, or the range has more
+     *     than 16,777,216 entries
      */
     default CompletableFuture<List<byte[]>> readBytes(long first, long last) {
+        if (first >= 0 && last == first - 1) {
+            return CompletableFuture.completedFuture(List.of());
+        }
         // The caller gets a copy of the future, so cancelling it cannot skip the stage that releases the entries.
         return read(first, last).thenApply(LedgerReader::copyAndRelease).copy();
     }

@@ -213,7 +213,9 @@ final class StreamAppend extends StreamCommand.SingleStreamCommand {
         if (output.json()) {
             JsonOutput.print(new Appended(name(), appended, tail, producer == null ? null : skipped));
         } else {
-            System.err.printf("appended %,d records to %s; its tail is %d%n", appended, name(), tail);
+            System.err.printf(
+                    "appended %,d %s to %s; its tail is %d%n",
+                    appended, appended == 1 ? "record" : "records", name(), tail);
             if (skipped > 0) {
                 System.err.printf("%,d were already stored%n", skipped);
             }

@@ -79,7 +79,7 @@ final class StreamCheck extends ConnectedCommand {
             } else {
                 problems.forEach(System.out::println);
                 System.err.printf(
-                        "%d segments were compared and %,d records read; %d problems%n",
+                        "segments checked: %d, records read: %,d, problems: %d%n",
                         info.segments().size(), read, problems.size());
             }
         }

@@ -132,7 +132,7 @@ class StreamCommandsTest {
         assertThat(feed("1\n2\n3\n4\n", "append", "once", "--producer", "file-7")
                         .fine(2)
                         .err())
-                .contains("appended 1 records")
+                .contains("appended 1 record to")
                 .contains("3 were already stored");
         feed("1\n", "append", "once", "--producer", "file-8").fine(1);
 
@@ -153,7 +153,7 @@ class StreamCommandsTest {
         assertThat(feed("anna,1\nbert,2\ncarl,3\ndora,4\n", "append", "cut", "--producer", "p")
                         .fine(3)
                         .err())
-                .contains("cannot compare line 3", "appended 1 records");
+                .contains("cannot compare line 3", "appended 1 record to");
     }
 
     @Test
@@ -315,7 +315,7 @@ class StreamCommandsTest {
     @Test
     void aStreamThatLostALedgerIsDetectedAndCanBeWrittenAgain() {
         feed("1\n2\n", "append", "broken", "--create").fine(1);
-        assertThat(run("check", "broken", "--records").fine(1).err()).contains("2 records", "0 problems");
+        assertThat(run("check", "broken", "--records").fine(1).err()).contains("records read: 2", "problems: 0");
         Matcher segment = Pattern.compile("\"sequence\":(\\d+),\"ledger\":(\\d+)")
                 .matcher(run("info", "broken", "-o", "json").text());
         assertThat(segment.find()).isTrue();

@@ -90,7 +90,7 @@ public record ClusterLayout(
                     if (node == null) {
                         throw new MetaException(
                                 Kind.NO_NODE,
-                                "there is no cluster at %s; create one with 'daybook cluster init --metadata %s'"
+                                "there is no cluster at %s; check the path in the URI, or create a new cluster with 'daybook cluster init --metadata %s'"
                                         .formatted(uri, uri));
                     }
                     return store.get(uri.root() + "/LAYOUT", loop);

@@ -109,6 +109,9 @@ public record MetadataUri(
         if (lower.equals("zk") || lower.equals("zk+null")) {
             return null;
         }
+        if (lower.equals("daybook")) {
+            throw invalidUri(text, "daybook:// is the address of a proxy; on the command line, use --proxy HOST:PORT");
+        }
         if (!lower.startsWith("zk+")) {
             throw invalidUri(text, "the scheme '" + scheme + "' is not zk, the only supported metadata store");
         }

@@ -51,6 +51,16 @@ final class ByteArrayApiTest {
     }
 
     @Test
+    void readBytesReadsAnEmptyLedger() {
+        LedgerWriter writer = await(client.create(LedgerOptions.DEFAULT));
+        await(writer.close());
+        var reader = open(writer);
+
+        assertThat(await(reader.readBytes(0, reader.lastAddConfirmed()))).isEmpty();
+        assertThatThrownBy(() -> reader.readBytes(1, -1)).isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
     void readBytesFailsBeyondTheLastEntry() {
         LedgerWriter writer = await(client.create(LedgerOptions.DEFAULT));
         await(writer.close());

@@ -72,4 +72,10 @@ final class MetadataUriTest {
                 .hasMessageContaining(text)
                 .hasMessageContaining(why);
     }
+
+    @Test
+    void pointsToTheProxyOptionForAProxyAddress() {
+        assertThatThrownBy(() -> MetadataUri.parse("daybook://127.0.0.1:3180"))
+                .hasMessageContaining("--proxy HOST:PORT");
+    }
 }
