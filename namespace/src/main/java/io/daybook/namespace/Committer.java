@@ -21,29 +21,32 @@ final class Committer {
     private final StreamCursor cursor;
     private final ConsumerOptions options;
 
-    /** All records before this offset have been processed. Guarded by this, as are the next two fields. */
-    private long processed;
+    /** All records before this offset have been processed. This field and the next two are guarded by {@code this}. */
+    private long processedOffset;
 
-    private long submitted;
+    private long submittedOffset;
 
-    /** Completes when the next auto-commit is due. Cancelling it removes the timer, which refers to the client. */
+    /**
+     * Completes when the next auto-commit is due. Cancelling this future removes its timer, which would otherwise keep
+     * the client from being garbage-collected.
+     */
     private @Nullable CompletableFuture<Boolean> autoCommitTimer;
 
     private volatile boolean connectionClosing;
     private volatile @Nullable StreamException loss;
-    private volatile @Nullable Failure unreported;
+    private volatile @Nullable Failure unreportedFailure;
     private volatile @Nullable Throwable lastReported;
 
     private record Failure(long offset, RuntimeException cause) {}
 
     Committer(StreamCursor cursor, ConsumerOptions options) {
         this.cursor = cursor;
-        this.processed = cursor.offset();
-        this.submitted = processed;
+        this.processedOffset = cursor.offset();
+        this.submittedOffset = processedOffset;
         this.options = options;
     }
 
-    /** Starts to watch the cursor. Calls {@code onLoss} when it is taken over or deleted. */
+    /** Starts to watch the cursor. Calls {@code onLoss} when the cursor is taken over or deleted. */
     void watch(Runnable onLoss) {
         cursor.closed().whenComplete((released, failure) -> {
             if (failure != null
@@ -55,11 +58,11 @@ final class Committer {
         });
     }
 
-    /** Throws if the cursor was lost, and once for a background commit that has failed. */
+    /** Throws if the cursor was lost or a background commit has failed. A failed commit is reported only once. */
     void check() {
         StreamException lost = loss;
         if (lost != null) {
-            throw reported(lost);
+            throw markReported(lost);
         }
         throwUnreported();
     }
@@ -70,8 +73,8 @@ final class Committer {
             return;
         }
         synchronized (this) {
-            processed = Math.max(processed, offset);
-            if (processed > submitted && autoCommitTimer == null) {
+            processedOffset = Math.max(processedOffset, offset);
+            if (processedOffset > submittedOffset && autoCommitTimer == null) {
                 CompletableFuture<Boolean> timer = new CompletableFuture<>();
                 autoCommitTimer = timer;
                 timer.thenRun(this::flush);
@@ -102,8 +105,8 @@ final class Committer {
             autoCommitTimer.cancel(false);
             autoCommitTimer = null;
         }
-        if (processed > submitted) {
-            commitInBackground(processed);
+        if (processedOffset > submittedOffset) {
+            commitInBackground(processedOffset);
         }
     }
 
@@ -112,26 +115,26 @@ final class Committer {
         try {
             await(submit(offset));
         } catch (RuntimeException failure) {
-            throw reported(failure);
+            throw markReported(failure);
         } finally {
-            unreported = null;
+            unreportedFailure = null;
         }
     }
 
     CompletableFuture<Void> commitInBackground(long offset) {
         CompletableFuture<Void> commit = submit(offset);
-        // The caller gets a future of its own, so that cancelling it does not hide the outcome from this object.
+        // Return a separate future, so that this object still sees the outcome if the caller cancels.
         CompletableFuture<Void> result = commit.newIncompleteFuture();
         commit.whenComplete((done, failure) -> {
             if (failure == null) {
-                Failure earlier = unreported;
+                Failure earlier = unreportedFailure;
                 if (earlier != null && earlier.offset() <= offset) {
-                    unreported = null;
+                    unreportedFailure = null;
                 }
                 result.complete(null);
             } else {
                 Throwable cause = Futures.cause(failure);
-                unreported = new Failure(
+                unreportedFailure = new Failure(
                         offset, cause instanceof RuntimeException known ? known : new IllegalStateException(cause));
                 result.completeExceptionally(cause);
             }
@@ -140,7 +143,7 @@ final class Committer {
     }
 
     private synchronized CompletableFuture<Void> submit(long offset) {
-        submitted = Math.max(submitted, offset);
+        submittedOffset = Math.max(submittedOffset, offset);
         return cursor.commit(offset);
     }
 
@@ -154,12 +157,14 @@ final class Committer {
         flush();
         return Waiting.unwrapped(cursor.release().handle((released, thrown) -> {
             Throwable failure = thrown == null ? null : Futures.cause(thrown);
-            // A cursor that is no longer held needs no release. A commit that was lost with it is reported below.
+            // A cursor that is no longer held needs no release. If a commit failed because the cursor was lost,
+            // throwUnreported() reports that failure.
             boolean notHeld = failure instanceof StreamException.CursorFenced
                     || failure instanceof StreamException.Deleted
                     || failure instanceof StreamException.Closed;
             if (failure != null && !notHeld && !failure.equals(lastReported)) {
-                throw reported(failure instanceof RuntimeException known ? known : new IllegalStateException(failure));
+                throw markReported(
+                        failure instanceof RuntimeException known ? known : new IllegalStateException(failure));
             }
             throwUnreported();
             return null;
@@ -171,16 +176,16 @@ final class Committer {
      * because try-with-resources would then try to add the exception to itself as a suppressed exception.
      */
     private void throwUnreported() {
-        Failure failure = unreported;
+        Failure failure = unreportedFailure;
         if (failure != null) {
-            unreported = null;
+            unreportedFailure = null;
             if (failure.offset() > cursor.offset() && !failure.cause().equals(lastReported)) {
-                throw reported(failure.cause());
+                throw markReported(failure.cause());
             }
         }
     }
 
-    private RuntimeException reported(RuntimeException failure) {
+    private RuntimeException markReported(RuntimeException failure) {
         lastReported = failure;
         return failure;
     }

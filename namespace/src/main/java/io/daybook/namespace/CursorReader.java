@@ -75,7 +75,7 @@ public final class CursorReader implements StreamReader {
         return opened;
     }
 
-    /** Returns the blocking form of this reader, which must not be used afterwards. */
+    /** Converts this reader to a blocking one. This object must not be used afterwards. */
     LogReader toBlocking() {
         return new LogReader(stream, reader, committer);
     }
@@ -171,7 +171,7 @@ public final class CursorReader implements StreamReader {
                 super.complete(records);
                 return;
             }
-            // The loss of the cursor closes the reader. In that case, the loss is the failure to report.
+            // Losing the cursor closes the reader. Report the loss instead of the resulting Closed failure.
             Throwable failure = Futures.cause(thrown);
             StreamException loss = committer.loss();
             super.completeExceptionally(failure instanceof StreamException.Closed && loss != null ? loss : failure);

@@ -37,7 +37,7 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
     private final StreamReader reader;
     private final @Nullable Committer committer;
 
-    /** The records that have been fetched and not yet returned: {@link #peeked}, and then these. */
+    /** The records that have been fetched but not yet returned. If {@link #peeked} is set, it precedes them. */
     private Iterator<ReadRecord> buffered = Collections.emptyIterator();
 
     private @Nullable ReadRecord peeked;
@@ -101,7 +101,8 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
         if (committer == null) {
             return;
         }
-        // Without its cursor the reader must not return buffered records, which the next consumer also receives.
+        // A reader that no longer holds its cursor must not return buffered records, because the next consumer receives
+        // those records too.
         if (closed || committer.isConnectionClosing()) {
             throw new StreamException.Closed(
                     StreamException.Outcome.NOT_APPLIED,
@@ -115,7 +116,7 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
         try {
             return await(reader.next(RECORDS_MAX, BYTES_MAX, maxWait));
         } catch (StreamException.Closed readerClosed) {
-            // The loss of the cursor closes the reader, and is the failure to report.
+            // Losing the cursor closes the reader. Report the loss instead of the resulting Closed failure.
             if (committer != null) {
                 committer.check();
             }

@@ -248,7 +248,8 @@ public final class LogWriter implements AutoCloseable {
         try {
             Waiting.await(writer.close());
         } catch (StreamException failure) {
-            // If close threw the same instance as an append, try-with-resources would fail to suppress it.
+            // Do not throw the same instance as an earlier call: try-with-resources cannot add an exception to itself
+            // as a suppressed exception.
             if (!failure.equals(lastThrown)) {
                 throw failure;
             }

@@ -4,8 +4,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The service interface of a client for one URI scheme. {@link Daybook#connect} finds the implementations on the class
- * path with {@link java.util.ServiceLoader}. Applications do not use this interface.
+ * The service provider interface (SPI) for a client implementation that handles one URI scheme. {@link Daybook#connect}
+ * finds the implementations on the class path with {@link java.util.ServiceLoader}. Applications do not use this
+ * interface.
  */
 public interface NamespaceProvider {
 

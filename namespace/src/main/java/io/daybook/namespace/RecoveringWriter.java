@@ -60,7 +60,7 @@ final class RecoveringWriter implements StreamWriter {
     private volatile State state = State.ACTIVE;
     private long nextNumber;
 
-    /** The requests that the delegate has not completed, plus one while the backlog is being sent. */
+    /** The number of requests that the delegate has not completed, plus one while the backlog is being sent. */
     private int inFlight;
 
     /** The requests whose results arrived during RECOVERING, and are withheld until the stream has been reopened. */
@@ -74,11 +74,14 @@ final class RecoveringWriter implements StreamWriter {
     /** Completes when the state is ACTIVE again. */
     private CompletableFuture<Void> resumed = CompletableFuture.completedFuture(null);
 
-    /** The number of the last append that was stored despite a failure. Resending an earlier one would reorder them. */
-    private long lastStored = -1;
+    /**
+     * The request number of the last append that was stored although another request failed. An earlier append must not
+     * be resent, because its records would then follow those of this append.
+     */
+    private long lastStoredNumber = -1;
 
-    /** The number of the first close or seal, or -1 after an abort. Later requests do not reopen the stream. */
-    private long closedAt = Long.MAX_VALUE;
+    /** The request number of the first close or seal, or -1 after an abort. Later requests do not reopen the stream. */
+    private long closeRequestNumber = Long.MAX_VALUE;
 
     /** The earliest failed append, if the options make the writer stop there. All later appends fail. */
     private @Nullable Stop stop;
@@ -173,7 +176,7 @@ final class RecoveringWriter implements StreamWriter {
     @Override
     public void abort() {
         synchronized (this) {
-            closedAt = -1;
+            closeRequestNumber = -1;
         }
         StreamWriter aborted = delegate;
         aborted.abort();
@@ -218,7 +221,7 @@ final class RecoveringWriter implements StreamWriter {
         synchronized (this) {
             request.number = nextNumber++;
             if (request.kind == Kind.CLOSE || request.kind == Kind.SEAL) {
-                closedAt = Math.min(closedAt, request.number);
+                closeRequestNumber = Math.min(closeRequestNumber, request.number);
             }
             failure = rejection != null ? rejection : stoppedFailure(request);
             if (failure == null && state == State.ACTIVE) {
@@ -243,7 +246,7 @@ final class RecoveringWriter implements StreamWriter {
     }
 
     private <T> void send(Request<T> request, StreamWriter target, boolean fromBacklog) {
-        request.sends++;
+        request.sendCount++;
         CompletableFuture<T> sent = request.sendTo(target, fromBacklog);
         request.refused = sent.isCompletedExceptionally();
         sent.whenComplete(
@@ -264,7 +267,7 @@ final class RecoveringWriter implements StreamWriter {
             if (withhold) {
                 withheld.add(request);
             } else if (state == State.RECOVERING) {
-                lastStored = Math.max(lastStored, request.number);
+                lastStoredNumber = Math.max(lastStoredNumber, request.number);
             }
         }
         if (!withhold) {
@@ -276,7 +279,7 @@ final class RecoveringWriter implements StreamWriter {
     private boolean needsRecovery(Request<?> request) {
         return request.failure instanceof StreamException.Unavailable unavailable
                 && request.kind != Kind.CLOSE
-                && request.number <= closedAt
+                && request.number <= closeRequestNumber
                 && (unavailable.attempt() != null || request.isSafeToResend());
     }
 
@@ -331,7 +334,8 @@ final class RecoveringWriter implements StreamWriter {
                 .flatMap(request -> Optional.ofNullable(request.attempt()).stream())
                 .sorted(Comparator.comparingLong(AppendAttempt::firstOffset))
                 .toList();
-        // Neither waits nor takes over: a process that has acquired the stream during the outage keeps it.
+        // Reopen without waiting and without a takeover. If another process has acquired the stream during the outage,
+        // that process keeps it.
         WriterOptions reopening =
                 WriterOptions.DEFAULT.withStopOnRefusal(options.stopOnRefusal()).withOrdered(options.ordered());
         stream.openWriter(reopening)
@@ -359,9 +363,9 @@ final class RecoveringWriter implements StreamWriter {
         boolean aborted;
         synchronized (this) {
             delegate = next;
-            aborted = closedAt < 0;
+            aborted = closeRequestNumber < 0;
         }
-        // A direct writer has already stopped, but a proxy writer stays open after a failure.
+        // After a failure, a direct writer has already stopped, but a proxy writer stays open and must be closed.
         previous.close();
         if (aborted) {
             next.abort();
@@ -369,8 +373,9 @@ final class RecoveringWriter implements StreamWriter {
     }
 
     /**
-     * Finds the offset below which the attempts were stored. The stored appends of one owner are a prefix of its
-     * appends, so a binary search between the indexes {@code low} and {@code high} needs only a few lookups.
+     * Finds the offset that separates the stored attempts from the others. If an append was stored, all earlier appends
+     * of the same owner were stored too. A binary search between the indexes {@code low} and {@code high} therefore
+     * finds the offset with a few lookups.
      */
     private static CompletableFuture<Long> findStoredEnd(
             StreamWriter writer, List<AppendAttempt> attempts, int low, int high) {
@@ -391,8 +396,8 @@ final class RecoveringWriter implements StreamWriter {
         synchronized (this) {
             requests.stream()
                     .filter(request -> request.isStoredBelow(storedEnd))
-                    .forEach(request -> lastStored = Math.max(lastStored, request.number));
-            overtakenBelow = lastStored;
+                    .forEach(request -> lastStoredNumber = Math.max(lastStoredNumber, request.number));
+            overtakenBelow = lastStoredNumber;
         }
         ArrayDeque<Request<?>> newestFirst = new ArrayDeque<>();
         for (Request<?> request : requests) {
@@ -402,7 +407,7 @@ final class RecoveringWriter implements StreamWriter {
                 report(request);
             } else if (request instanceof Append append && append.isStoredBelow(storedEnd)) {
                 append.completeAsDuplicate();
-            } else if (request.kind == Kind.CLOSE || (resendable && request.sends < SENDS_MAX)) {
+            } else if (request.kind == Kind.CLOSE || (resendable && request.sendCount < SENDS_MAX)) {
                 newestFirst.push(request);
             } else {
                 report(request);
@@ -427,7 +432,7 @@ final class RecoveringWriter implements StreamWriter {
                 continue;
             }
             Throwable failure = request.failure;
-            // A proxy writer fails many requests with the same instance.
+            // A proxy writer fails many requests with the same exception instance, so attach the reason only once.
             if (failure != null && !failure.equals(reason) && failure.getSuppressed().length == 0) {
                 failure.addSuppressed(reason);
             }
@@ -435,7 +440,7 @@ final class RecoveringWriter implements StreamWriter {
         }
     }
 
-    /** Sends the backlog without blocking, as the delegate has space. */
+    /** Sends the backlog without blocking. Pauses whenever the delegate's queue is full. */
     private void sendBacklog() {
         while (sendNextOfBacklog()) {
             CompletableFuture<Void> space = delegate.writable();
@@ -446,7 +451,10 @@ final class RecoveringWriter implements StreamWriter {
         }
     }
 
-    /** Sends one request. Returns false if another recovery is needed, or if none is left and the state is ACTIVE. */
+    /**
+     * Sends the next request of the backlog. Returns false if another recovery is needed. Also returns false, and
+     * switches to ACTIVE, if the backlog is empty.
+     */
     private boolean sendNextOfBacklog() {
         Request<?> next;
         CompletableFuture<Void> nowActive = null;
@@ -476,7 +484,7 @@ final class RecoveringWriter implements StreamWriter {
         return true;
     }
 
-    /** Completes {@link #closed} when {@code writer} stops for a reason that reopening the stream cannot remove. */
+    /** Completes {@link #closed} when {@code writer} stops permanently, so that reopening the stream would not help. */
     private void watch(StreamWriter writer) {
         writer.closed().whenComplete((done, thrown) -> {
             Throwable failure = thrown == null ? null : Futures.cause(thrown);
@@ -506,7 +514,10 @@ final class RecoveringWriter implements StreamWriter {
         SEAL
     }
 
-    /** One call of the application. One thread at a time uses its fields, and hands it over through the lock. */
+    /**
+     * One call of the application. Only one thread at a time uses the fields; the writer's lock makes them visible to
+     * the next thread.
+     */
     private abstract static class Request<T> {
         final Kind kind;
         final CompletableFuture<T> result = new LoopFuture<>();
@@ -514,7 +525,7 @@ final class RecoveringWriter implements StreamWriter {
         /** The position of this request in the order of the calls. */
         long number;
 
-        int sends;
+        int sendCount;
 
         /** Whether the request failed before the call that submitted it returned. */
         boolean refused;

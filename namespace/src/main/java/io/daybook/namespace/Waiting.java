@@ -14,7 +14,7 @@ import java.util.function.Function;
  * of a {@code CompletionException}, and cancelling one cancels the operation.
  */
 final class Waiting {
-    /** The options of the calls that acquire a stream and take no options. */
+    /** The options that are used when the application acquires a stream without passing any. */
     static final WriterOptions WAIT_FOR_OWNER = WriterOptions.ORDERED.withOrdered(false);
 
     private Waiting() {}

@@ -25,7 +25,7 @@ public final class OrderedMode {
         if (writable.isDone() || Threads.onIoThread()) {
             return writable.isDone();
         }
-        // The future fails only if the client was closed, which the append itself then reports.
+        // The future fails only if the client was closed. Ignore that failure here, because the append reports it.
         return Blocking.await(
                 writable.handle((space, closed) -> true),
                 e -> new StreamException.Interrupted(

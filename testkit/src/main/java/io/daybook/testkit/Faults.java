@@ -16,8 +16,8 @@ final class Faults {
     private final Set<Conn> connections = ConcurrentHashMap.newKeySet();
 
     private volatile Duration diskDelay = Duration.ZERO;
-    private volatile boolean full;
-    private volatile boolean cut;
+    private volatile boolean diskFull;
+    private volatile boolean disconnected;
 
     /** Wraps the transport and disk of {@code real} so that they apply these faults. */
     BookieSeams wrap(BookieSeams real) {
@@ -32,17 +32,17 @@ final class Faults {
         return diskDelay;
     }
 
-    void full(boolean now) {
-        full = now;
+    void diskFull(boolean enabled) {
+        diskFull = enabled;
     }
 
     boolean isFull() {
-        return full;
+        return diskFull;
     }
 
-    void cut(boolean now) {
-        cut = now;
-        if (now) {
+    void disconnected(boolean enabled) {
+        disconnected = enabled;
+        if (enabled) {
             connections.forEach(Conn::close);
         }
     }
@@ -50,7 +50,7 @@ final class Faults {
     /** Registers a new connection from a client, and closes it immediately if the network is cut. */
     void opened(Conn connection) {
         connections.add(connection);
-        if (cut) {
+        if (disconnected) {
             connection.close();
         }
     }
@@ -61,8 +61,8 @@ final class Faults {
 
     void clear() {
         diskDelay = Duration.ZERO;
-        full = false;
-        cut = false;
+        diskFull = false;
+        disconnected = false;
     }
 
     /** Returns a description of each active fault. */
@@ -71,10 +71,10 @@ final class Faults {
         if (!diskDelay.isZero()) {
             active.add("its disk slower by " + diskDelay.toMillis() + " ms");
         }
-        if (full) {
+        if (diskFull) {
             active.add("its disk full");
         }
-        if (cut) {
+        if (disconnected) {
             active.add("its connections cut");
         }
         return active;

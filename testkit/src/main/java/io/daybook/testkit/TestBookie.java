@@ -81,11 +81,11 @@ public final class TestBookie {
     /**
      * Slows down the bookie's disks.
      *
-     * @param longer the delay that is added to each read and each sync
+     * @param extraDelay the delay that is added to each read and each sync
      * @return this bookie
      */
-    public TestBookie slowDisk(Duration longer) {
-        faults.setDiskDelay(longer);
+    public TestBookie slowDisk(Duration extraDelay) {
+        faults.setDiskDelay(extraDelay);
         return this;
     }
 
@@ -96,7 +96,7 @@ public final class TestBookie {
      * @return this bookie
      */
     public TestBookie fullDisk() {
-        faults.full(true);
+        faults.diskFull(true);
         if (running) {
             registrations.awaitRegistered(id(), true);
         }
@@ -110,7 +110,7 @@ public final class TestBookie {
      * @return this bookie
      */
     public TestBookie cut() {
-        faults.cut(true);
+        faults.disconnected(true);
         return this;
     }
 

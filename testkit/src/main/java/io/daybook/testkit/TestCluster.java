@@ -17,10 +17,10 @@ import java.util.stream.Collectors;
  */
 public final class TestCluster {
     /**
-     * A small journal file, because a bookie fills its first file at startup, which would take most of the startup
-     * time.
+     * The size of a journal file. It is small because a bookie fills its first file at startup, and a large file would
+     * dominate the startup time.
      */
-    private static final DataSize JOURNAL_FILE = DataSize.mebibytes(16);
+    private static final DataSize JOURNAL_FILE_SIZE = DataSize.mebibytes(16);
 
     private final EmbeddedBookies servers;
     private final Registrations registrations;
@@ -49,7 +49,7 @@ public final class TestCluster {
         }
         EmbeddedBookies servers = EmbeddedBookies.start(EmbeddedBookies.Options.of(n)
                 .standing(k -> faults.get(k)::wrap)
-                .tuned(config -> config.withJournal(config.journal().withFileSizeMax(JOURNAL_FILE))));
+                .tuned(config -> config.withJournal(config.journal().withFileSizeMax(JOURNAL_FILE_SIZE))));
         try {
             return new TestCluster(servers, Registrations.open(servers.uri()), faults);
         } catch (RuntimeException unreachable) {

@@ -75,10 +75,10 @@ public final class AccessStore {
     }
 
     private Promise<StreamRules> changeRule(Rule changed, UnaryOperator<Set<Permission>> change) {
-        return change(record -> {
+        return change(accessRecord -> {
             List<Rule> rules = new ArrayList<>();
             Set<Permission> permissions = EnumSet.noneOf(Permission.class);
-            for (Rule rule : StreamRules.of(record.build()).rules()) {
+            for (Rule rule : StreamRules.of(accessRecord.build()).rules()) {
                 if (rule.principal().equals(changed.principal())
                         && rule.prefix().equals(changed.prefix())) {
                     permissions.addAll(rule.permissions());
@@ -90,7 +90,9 @@ public final class AccessStore {
             if (!after.isEmpty()) {
                 rules.add(new Rule(changed.principal(), changed.prefix(), after));
             }
-            record.clearRules().addAllRules(rules.stream().map(StreamRules::of).toList());
+            accessRecord
+                    .clearRules()
+                    .addAllRules(rules.stream().map(StreamRules::of).toList());
         });
     }
 
@@ -99,11 +101,12 @@ public final class AccessStore {
      * tokens.
      */
     public Promise<StreamRules> revoke(Revoked revoked) {
-        return change(record -> {
-            List<Revoked> all = StreamRules.of(record.build()).revoked().stream()
+        return change(accessRecord -> {
+            List<Revoked> all = StreamRules.of(accessRecord.build()).revoked().stream()
                     .filter(each -> each.millis() > revoked.millis() - REVOCATION_LIFETIME_MILLIS)
                     .toList();
-            record.clearRevocations()
+            accessRecord
+                    .clearRevocations()
                     .addAllRevocations(all.stream().map(StreamRules::of).toList())
                     .addRevocations(StreamRules.of(revoked));
         });
@@ -111,15 +114,15 @@ public final class AccessStore {
 
     /**
      * Returns the key with which the proxies of this namespace sign their requests to each other. If the namespace has
-     * no key yet, stores and returns {@code fresh}.
+     * no key yet, stores and returns {@code newKey}.
      */
-    public Promise<byte[]> proxyKey(byte[] fresh) {
-        return update(record -> {
-                    if (record.getProxyKey().isEmpty()) {
-                        record.setProxyKey(ByteString.copyFrom(fresh));
+    public Promise<byte[]> proxyKey(byte[] newKey) {
+        return update(accessRecord -> {
+                    if (accessRecord.getProxyKey().isEmpty()) {
+                        accessRecord.setProxyKey(ByteString.copyFrom(newKey));
                     }
                 })
-                .thenApply(record -> record.getProxyKey().toByteArray());
+                .thenApply(accessRecord -> accessRecord.getProxyKey().toByteArray());
     }
 
     /**
@@ -165,7 +168,7 @@ public final class AccessStore {
         }
     }
 
-    // ---- the node
+    // ---- reading and writing the ZooKeeper node
 
     private Promise<AccessRecord> readNode() {
         return store.getLinearizable(path, loop).thenApply(AccessStore::parse);
@@ -184,8 +187,8 @@ public final class AccessStore {
     }
 
     /**
-     * Applies {@code change} with compare-and-set. It must be idempotent, because it is applied again after a lost
-     * response.
+     * Applies {@code change} with compare-and-set. {@code change} must be idempotent, because it is applied again after
+     * a lost response.
      */
     private Promise<AccessRecord> update(Consumer<AccessRecord.Builder> change) {
         return Retry.until(

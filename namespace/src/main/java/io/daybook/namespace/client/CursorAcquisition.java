@@ -21,10 +21,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Acquires one cursor, and creates it first if it does not exist. While another consumer holds the cursor, its node is
- * polled. The holder counts as dead once the node has not changed for a whole lease, measured on the local clock.
+ * Acquires one cursor, and creates it first if it does not exist. While another consumer holds the cursor, the cursor's
+ * node is polled. The holder counts as dead once the node has not changed for a whole lease, measured on the local
+ * clock.
  *
- * <p>Thread safety: all state belongs to the loop.
+ * <p>Thread safety: confined to the loop.
  */
 final class CursorAcquisition {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -42,7 +43,7 @@ final class CursorAcquisition {
     private final Promise<StreamCursor> result;
 
     /** The value of the last write, which may have been applied even if it failed. */
-    private @Nullable CursorRecord attempted;
+    private @Nullable CursorRecord lastWrite;
 
     private CursorNodes.@Nullable Version seenVersion;
     private long seenNanos;
@@ -107,12 +108,13 @@ final class CursorAcquisition {
 
     /** Reads the cursor and claims it if possible. Leaves {@link #result} incomplete if another consumer holds it. */
     private Promise<Void> attempt() {
-        // A write with an unknown outcome is read back even after a cancellation, so that the cursor is released.
-        if (result.isDone() && attempted == null) {
+        // If a write had an unknown outcome, read the node even after a cancellation. The write may have acquired the
+        // cursor, which must then be released.
+        if (result.isDone() && lastWrite == null) {
             return loop.completed(null);
         }
         return nodes.read(stream, name, loop).thenCompose(found -> {
-            if (found != null && attempted != null && attempted.equals(found.value())) {
+            if (found != null && lastWrite != null && lastWrite.equals(found.value())) {
                 hold(found.value(), found.version());
             }
             if (result.isDone()) {
@@ -146,8 +148,8 @@ final class CursorAcquisition {
         return loop.<Long>adopt(startOffset.get()).thenCompose(offset -> {
             CursorRecord first = CursorRecord.newBuilder()
                     .setOffset(offset)
-                    // Using the time makes the epoch higher than that of a deleted cursor with this name, whose holder
-                    // may still be running.
+                    // A deleted cursor with this name may still have a running holder. Starting at the current time
+                    // gives the new cursor a higher epoch than that holder's.
                     .setLeaseEpoch(loop.clock().millis())
                     .setUpdatedMs(loop.clock().millis())
                     .build();
@@ -163,7 +165,7 @@ final class CursorAcquisition {
                 .setKept(options.kept())
                 .setUpdatedMs(loop.clock().millis())
                 .build();
-        attempted = next;
+        lastWrite = next;
         Promise<CursorNodes.Version> written = found.value().getHolder().isEmpty()
                 ? nodes.replace(stream, name, next, found.version(), loop)
                 : nodes.takeOver(stream, name, next, found.version(), loop);

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * after a third of the lease. The node is read only after a failed write, after the lease has run out, and when a
  * watch reports that a cursor of the stream may have been taken over or deleted.
  *
- * <p>Thread safety: the methods of {@link StreamCursor} may be called from any thread. All state belongs to the loop.
+ * <p>Thread safety: the methods of {@link StreamCursor} may be called from any thread. All state is confined to the loop.
  */
 final class HeldCursor implements StreamCursor {
     private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(30);
@@ -186,7 +186,8 @@ final class HeldCursor implements StreamCursor {
     }
 
     /**
-     * Fails a commit after the cursor was lost. If it was deleted and has been created again, reports it as taken over.
+     * Fails a commit after the cursor was lost. A cursor that was deleted and then created again is reported as taken
+     * over.
      */
     private void reject(StreamException reason, Promise<Void> result) {
         if (reason instanceof StreamException.Deleted) {
@@ -230,9 +231,10 @@ final class HeldCursor implements StreamCursor {
     }
 
     private Promise<CursorNodes.Version> attemptWrite(CursorRecord next) {
-        // Earlier releases delete a cursor without raising the version of its parent, so a cursor that was created
-        // again can reach the same version. The watch reports the deletion, but not while this process is paused or
-        // disconnected. The node is therefore read first if the lease has run out.
+        // Earlier releases delete a cursor without raising the version of its parent node. If such a cursor is created
+        // again, its node can reach the version that this object expects, and compare-and-set would succeed. The watch
+        // reports the deletion, but not while this process is paused or disconnected. So if the lease has expired, read
+        // the node before writing it.
         boolean readFirst = versionInDoubt || loop.clock().nanos() - writtenNanos >= leaseNanos;
         versionInDoubt = true;
         if (!readFirst) {
@@ -325,7 +327,10 @@ final class HeldCursor implements StreamCursor {
         });
     }
 
-    /** Compares the holder too, because a cursor that was deleted and created again can reach the same epoch. */
+    /**
+     * Returns whether {@code found} shows this object as the holder. The epoch alone is not enough, because a cursor
+     * that was deleted and created again can reach the same epoch.
+     */
     private boolean isOurs(CursorRecord found) {
         boolean releasedByUs = releasing && found.getHolder().isEmpty() && found.getOffset() == requestedOffset;
         return found.getLeaseEpoch() == leaseEpoch && (found.getHolder().equals(written.getHolder()) || releasedByUs);

@@ -148,7 +148,7 @@ record NamedStream(
                         ? truncationOffset(
                                 before.value(),
                                 OptionalLong.of(components.clock().localMillis()))
-                        // The second lookup rejects an offset beyond the tail, which a cursor can have.
+                        // A cursor can be beyond the tail. The second lookup rejects such an offset.
                         : offsetOf(before).thenCompose(offset -> offsetOf(StartPosition.offset(offset))))
                 .thenCompose(offset -> components.deletion().truncate(id, offset)));
     }
@@ -240,7 +240,10 @@ record NamedStream(
         });
     }
 
-    /** Completes once the clock has been checked. A process that only reads never starts the checks. */
+    /**
+     * Completes once the local clock has been compared with the clock of the metadata store. The first call starts
+     * these comparisons, so a process that only reads never makes them.
+     */
     private Promise<Void> checkClock() {
         ClusterClock clock = components.clock();
         return Retry.until(

@@ -71,7 +71,7 @@ public record NamespaceConfig(
     }
 
     /**
-     * Creates a configuration with the default number of segments per record and without an admin address.
+     * Creates a configuration with the default {@code recordSegmentsMax} and without an admin address.
      *
      * @deprecated use {@link #builder}
      */
@@ -88,7 +88,7 @@ public record NamespaceConfig(
 
     /** Returns a copy with the given {@link #streamRoot}. */
     public NamespaceConfig withStreamRoot(String next) {
-        // Bypasses the builder's setter, which is stricter than the constructor and than this method.
+        // Bypass the builder's setter, which rejects some values that this method accepts.
         Builder builder = toBuilder();
         builder.streamRoot = next;
         return builder.build();
@@ -96,7 +96,7 @@ public record NamespaceConfig(
 
     /** Returns a copy with the given {@link #namespace}. */
     public NamespaceConfig withNamespace(String next) {
-        // Bypasses the builder's setter, which is stricter than the constructor and than this method.
+        // Bypass the builder's setter, which rejects some values that this method accepts.
         Builder builder = toBuilder();
         builder.namespace = next;
         return builder.build();

@@ -106,17 +106,17 @@ public final class Namespaces {
     @Deprecated
     public static CompletableFuture<Namespace> connect(String uri, NamespaceConfig config, ClientConfig client) {
         Objects.requireNonNull(config, "a namespace needs a configuration, such as NamespaceConfig.DEFAULT");
-        MetadataUri place = MetadataUri.parse(uri);
-        Promise<Cluster> opened = Cluster.open(place, client);
+        MetadataUri metadataUri = MetadataUri.parse(uri);
+        Promise<Cluster> opened = Cluster.open(metadataUri, client);
         Loop loop = opened.loop();
         Promise<Namespace> connected = loop.promise();
         // The resources that have been opened so far, in the order of closing. Confined to the loop.
-        List<Runnable> parts = new ArrayList<>();
+        List<Runnable> closeActions = new ArrayList<>();
         opened.thenCompose(cluster -> {
-                    parts.add(cluster::close);
+                    closeActions.add(cluster::close);
                     return cluster.openLedgers().thenCompose(ledgers -> {
-                        parts.add(0, ledgers::close);
-                        return open(config, cluster, ledgers, parts);
+                        closeActions.add(0, ledgers::close);
+                        return open(config, cluster, ledgers, closeActions);
                     });
                 })
                 .onComplete(
@@ -127,8 +127,8 @@ public final class Namespaces {
                             }
                         },
                         failure -> {
-                            connected.completeExceptionally(unreachable(place, failure));
-                            new Closing("a namespace that did not open", parts).close();
+                            connected.completeExceptionally(unreachable(metadataUri, failure));
+                            new Closing("a namespace that did not open", closeActions).close();
                         });
         return connected;
     }
@@ -155,7 +155,7 @@ public final class Namespaces {
     @Deprecated
     @SuppressWarnings("InlineMeSuggester")
     public static CompletableFuture<Namespace> open(NamespaceConfig config, Cluster cluster, LedgerClient ledgers) {
-        Objects.requireNonNull(cluster, "which cluster? It is null");
+        Objects.requireNonNull(cluster, "cluster must not be null");
         return open(config, cluster, ledgers, List.of());
     }
 
@@ -179,15 +179,20 @@ public final class Namespaces {
 
     private static Janitor janitor(
             NamespaceConfig config, NamespaceLayout layout, MetaStore store, LedgerClient ledgers, Loop loop) {
-        StreamNodes records = new StreamNodes(store, layout, config.recordSegmentsMax());
-        return new Janitor(store, layout, records, ledgers, JanitorConfig.of(config.writer()), config.address(), loop);
+        StreamNodes streamNodes = new StreamNodes(store, layout, config.recordSegmentsMax());
+        return new Janitor(
+                store, layout, streamNodes, ledgers, JanitorConfig.of(config.writer()), config.address(), loop);
     }
 
-    /** Finds the paths of the namespace. Only a {@link SameClusterStore} identifies a cluster to bind it to. */
+    /**
+     * Finds the paths of the namespace. The namespace is bound to a cluster only if {@code store} is a
+     * {@link SameClusterStore}, because other stores do not identify their cluster.
+     */
     private static CompletableFuture<NamespaceLayout> layout(
             NamespaceConfig config, MetaStore store, LedgerClient ledgers, Loop loop) {
-        return store instanceof SameClusterStore same
-                ? new ClusterBinding(store, same.cluster(), ledgers, config.streamRoot(), config.namespace(), loop)
+        return store instanceof SameClusterStore clusterStore
+                ? new ClusterBinding(
+                                store, clusterStore.cluster(), ledgers, config.streamRoot(), config.namespace(), loop)
                         .resolve()
                 : CompletableFuture.completedFuture(NamespaceLayout.of(config.streamRoot(), config.namespace()));
     }
@@ -283,21 +288,21 @@ public final class Namespaces {
             ByteBufAllocator allocator,
             List<Runnable> closeAfter) {
         Loop loop = loops.of(0);
-        StreamNodes records = new StreamNodes(store, layout, config.recordSegmentsMax());
+        StreamNodes streamNodes = new StreamNodes(store, layout, config.recordSegmentsMax());
         Instances instances = new Instances(store, layout, entropy, loop, config.address(), config.adminAddress());
-        StreamDirectory directory = new StreamDirectory(store, layout, records, entropy, loop);
-        ClusterClock checked = ClusterClock.create(store, layout.root(), "writer", clock, loop, ledgers.metrics());
-        StreamWriters writers =
-                new StreamWriters(records, ledgers, instances, config.writer(), loops, entropy, checked, allocator);
-        StreamReaders readers = new StreamReaders(records, ledgers, config.reader(), loops, writers::committedTail);
+        StreamDirectory directory = new StreamDirectory(store, layout, streamNodes, entropy, loop);
+        ClusterClock clusterClock = ClusterClock.create(store, layout.root(), "writer", clock, loop, ledgers.metrics());
+        StreamWriters writers = new StreamWriters(
+                streamNodes, ledgers, instances, config.writer(), loops, entropy, clusterClock, allocator);
+        StreamReaders readers = new StreamReaders(streamNodes, ledgers, config.reader(), loops, writers::committedTail);
         NamespaceComponents components = new NamespaceComponents(
                 instances,
                 directory,
                 new NameListing(store, layout, loop),
                 new CursorNodes(store, layout),
                 new RecordDeletion(
-                        store, layout, records, ledgers, config.writer().upkeep(), checked, loop),
-                checked,
+                        store, layout, streamNodes, ledgers, config.writer().upkeep(), clusterClock, loop),
+                clusterClock,
                 writers,
                 readers,
                 ledgers,

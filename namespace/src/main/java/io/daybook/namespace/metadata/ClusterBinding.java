@@ -33,15 +33,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterBinding {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterBinding.class);
-    private static final List<String> CONTENT = List.of("streams", "access", "config");
+    private static final List<String> CONTENT_NODES = List.of("streams", "access", "config");
 
     private final MetaStore store;
     private final ClusterLayout cluster;
     private final LedgerClient ledgers;
     private final String streamRoot;
     private final String clusterId;
-    private final NamespaceLayout primary;
-    private final NamespaceLayout separate;
+    private final NamespaceLayout primaryLayout;
+    private final NamespaceLayout separateLayout;
     private final Loop loop;
 
     private enum Verdict {
@@ -64,8 +64,8 @@ public final class ClusterBinding {
         // Clusters of very old BookKeeper releases have no instance id.
         this.clusterId = Objects.requireNonNullElse(
                 cluster.instanceId(), "root" + cluster.root().replace('/', ':'));
-        this.primary = NamespaceLayout.of(streamRoot, namespace);
-        this.separate = NamespaceLayout.of(streamRoot + "/.clusters/" + clusterId, namespace);
+        this.primaryLayout = NamespaceLayout.of(streamRoot, namespace);
+        this.separateLayout = NamespaceLayout.of(streamRoot + "/.clusters/" + clusterId, namespace);
         this.loop = loop;
     }
 
@@ -74,12 +74,12 @@ public final class ClusterBinding {
      * an unbound namespace cannot be determined, and with Unavailable if the metadata store does not respond.
      */
     public Promise<NamespaceLayout> resolve() {
-        return retrying(() -> owner(primary)
+        return retrying(() -> owner(primaryLayout)
                 .thenCompose(owner -> clusterId.equals(owner)
-                        ? loop.completed(primary)
-                        : owner(separate).thenCompose(separated -> {
-                            if (separated != null) {
-                                return loop.completed(separate);
+                        ? loop.completed(primaryLayout)
+                        : owner(separateLayout).thenCompose(separateOwner -> {
+                            if (separateOwner != null) {
+                                return loop.completed(separateLayout);
                             }
                             return owner == null ? determineOwner().thenCompose(this::apply) : useSeparatePath();
                         })));
@@ -90,62 +90,63 @@ public final class ClusterBinding {
      * bound to another cluster, or if all its ledgers are elsewhere.
      */
     public Promise<NamespaceLayout> adopt() {
-        return retrying(() -> owner(primary)
+        return retrying(() -> owner(primaryLayout)
                         .thenCompose(owner -> owner != null
                                 ? loop.completed(owner.equals(clusterId))
                                 : determineOwner()
-                                        .thenCompose(verdict ->
-                                                verdict == Verdict.FOREIGN ? loop.completed(false) : bind(primary))))
+                                        .thenCompose(verdict -> verdict == Verdict.FOREIGN
+                                                ? loop.completed(false)
+                                                : bind(primaryLayout))))
                 .thenApply(bound -> {
                     if (!bound) {
                         throw new StreamException.Invalid(
                                 "cannot bind %s to the cluster at %s: its streams belong to another cluster; this cluster uses %s instead"
-                                        .formatted(primary.root(), cluster.root(), separate.root()));
+                                        .formatted(primaryLayout.root(), cluster.root(), separateLayout.root()));
                     }
-                    return primary;
+                    return primaryLayout;
                 });
     }
 
     private Promise<NamespaceLayout> apply(Verdict verdict) {
         if (verdict == Verdict.OURS) {
-            return bind(primary).thenCompose(bound -> bound ? loop.completed(primary) : useSeparatePath());
+            return bind(primaryLayout).thenCompose(bound -> bound ? loop.completed(primaryLayout) : useSeparatePath());
         }
         // Another process may have bound the namespace, and started to use it, while the ledgers were examined.
-        return owner(primary).thenCompose(owner -> {
+        return owner(primaryLayout).thenCompose(owner -> {
             if (owner == null && verdict == Verdict.UNDECIDED) {
                 throw new StreamException.Invalid(
                         "cannot determine whether the namespace at %s belongs to the cluster at %s, because several clusters share this ZooKeeper; run 'daybook cluster bind' with the cluster that it belongs to, or choose another --stream-root"
-                                .formatted(primary.root(), cluster.root()));
+                                .formatted(primaryLayout.root(), cluster.root()));
             }
-            return clusterId.equals(owner) ? loop.completed(primary) : useSeparatePath();
+            return clusterId.equals(owner) ? loop.completed(primaryLayout) : useSeparatePath();
         });
     }
 
     private Promise<Verdict> determineOwner() {
-        return store.children(primary.root(), loop).thenCompose(children -> {
-            if (children == null || children.stream().noneMatch(CONTENT::contains)) {
+        return store.children(primaryLayout.root(), loop).thenCompose(children -> {
+            if (children == null || children.stream().noneMatch(CONTENT_NODES::contains)) {
                 return loop.completed(Verdict.OURS);
             }
             return OtherClusters.findAny(store, cluster, streamRoot, loop)
-                    .thenCompose(other -> LedgerCensus.take(store, primary, ledgers, other == null, loop)
+                    .thenCompose(other -> LedgerCensus.take(store, primaryLayout, ledgers, other == null, loop)
                             .thenApply(census -> verdict(census, other == null)));
         });
     }
 
-    private static Verdict verdict(LedgerCensus.Result census, boolean alone) {
+    private static Verdict verdict(LedgerCensus.Result census, boolean onlyCluster) {
         if (census.held() == 0 && census.missing() > 0) {
             return Verdict.FOREIGN;
         }
-        return alone || (census.held() > 0 && census.missing() == 0) ? Verdict.OURS : Verdict.UNDECIDED;
+        return onlyCluster || (census.held() > 0 && census.missing() == 0) ? Verdict.OURS : Verdict.UNDECIDED;
     }
 
     private Promise<NamespaceLayout> useSeparatePath() {
         LOG.warn(
                 "the namespace at {} belongs to another cluster, so the cluster at {} keeps its streams at {}",
-                primary.root(),
+                primaryLayout.root(),
                 cluster.root(),
-                separate.root());
-        return bind(separate).thenApply(bound -> separate);
+                separateLayout.root());
+        return bind(separateLayout).thenApply(bound -> separateLayout);
     }
 
     /** Binds a namespace unless it is bound already, and completes with whether it is bound to this cluster. */
@@ -167,7 +168,7 @@ public final class ClusterBinding {
     }
 
     private <T> Promise<T> retrying(Supplier<Promise<T>> attempt) {
-        String action = "open the namespace at " + primary.root();
+        String action = "open the namespace at " + primaryLayout.root();
         return MetadataRetry.run(loop, action, Outcome.NOT_APPLIED, attempt)
                 .recoverWith(
                         LedgerException.class,

@@ -102,7 +102,7 @@ public final class CursorNodes {
     /** Reads all cursors of a stream, including every one that was created before the call. */
     public Promise<TreeMap<String, CursorRecord>> list(StreamId stream, Loop loop) {
         TreeMap<String, CursorRecord> found = new TreeMap<>();
-        // Plain reads can be stale, but are never older than a linearizable read that precedes them.
+        // Start with a linearizable read. The plain reads that follow then see at least the state that it saw.
         return store.getLinearizable(layout.cursors(stream), loop)
                 .thenCompose(current -> store.children(layout.cursors(stream), loop))
                 .thenCompose(nodes -> Async.forEach(loop, nodes == null ? List.<String>of() : nodes, 1, child -> {

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
-/** Determines whether a cluster holds the ledgers of a namespace's streams. Belongs to one loop. */
+/** Determines whether a cluster holds the ledgers of a namespace's streams. Confined to one loop. */
 final class LedgerCensus {
     private static final String STREAM_KEY = "daybook.stream";
     private static final int PARALLELISM = 32;
@@ -95,7 +95,10 @@ final class LedgerCensus {
                 });
     }
 
-    /** Every cluster numbers its ledgers from 0, so only the stream id in a ledger's metadata identifies it. */
+    /**
+     * Returns whether this cluster has {@code ledger} for {@code stream}. Every cluster numbers its ledgers from 0, so
+     * the ledger id is not enough: the stream id in the ledger's metadata must match too.
+     */
     private Promise<Boolean> holds(StreamId stream, LedgerId ledger) {
         byte[] expected =
                 ByteBuffer.allocate(Long.BYTES).putLong(stream.value()).array();

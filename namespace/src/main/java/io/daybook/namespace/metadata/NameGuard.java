@@ -20,7 +20,7 @@ import java.util.OptionalLong;
  * A late duplicate therefore cannot repeat a rename after the stream was renamed back, or a create after a delete.
  * Names share buckets, so the version can also change because of an unrelated stream.
  *
- * <p>Thread safety: belongs to one loop.
+ * <p>Thread safety: confined to one loop.
  */
 final class NameGuard {
     private static final byte[] EMPTY = {};
@@ -30,16 +30,16 @@ final class NameGuard {
     private final String bucket;
     private final Loop loop;
 
-    private OptionalLong required;
+    private OptionalLong requiredVersion;
     private int version;
     private boolean inDoubt;
 
-    /** Creates the guard of one change. {@code required} is the version that the request carries, if any. */
-    NameGuard(MetaStore store, NamespaceLayout layout, StreamName name, OptionalLong required, Loop loop) {
+    /** Creates the guard of one change. {@code requiredVersion} is the version that the request carries, if any. */
+    NameGuard(MetaStore store, NamespaceLayout layout, StreamName name, OptionalLong requiredVersion, Loop loop) {
         this.store = store;
         this.name = name;
         this.bucket = layout.nameBucket(name.bucket());
-        this.required = required;
+        this.requiredVersion = requiredVersion;
         this.loop = loop;
     }
 
@@ -64,14 +64,15 @@ final class NameGuard {
     }
 
     /**
-     * Writes {@code operations} without raising the version. This is safe if every change that can undo them raises it.
+     * Writes {@code operations} without raising the version. This is safe only if every change that can undo these
+     * operations raises the version itself.
      */
     Promise<Void> write(List<Op> operations) {
         return write(new Op.CheckVersion(bucket, version), operations);
     }
 
     private Promise<Void> write(Op condition, List<Op> operations) {
-        if (required.isPresent() && required.getAsLong() != version) {
+        if (requiredVersion.isPresent() && requiredVersion.getAsLong() != version) {
             return loop.failed(conflict());
         }
         List<Op> all = new ArrayList<>(List.of(condition));
@@ -79,7 +80,7 @@ final class NameGuard {
         return store.multi(all, loop).recoverWith(MetaException.class, failure -> {
             if (failure.kind() == MetaException.Kind.AMBIGUOUS) {
                 inDoubt = true;
-                required = OptionalLong.of(version);
+                requiredVersion = OptionalLong.of(version);
             }
             return loop.failed(failure);
         });
@@ -96,6 +97,6 @@ final class NameGuard {
         return new StreamException.ConditionFailed(
                 version,
                 "the name '%s' has version %d, not %d; send the request again with that version"
-                        .formatted(name, version, required.getAsLong()));
+                        .formatted(name, version, requiredVersion.getAsLong()));
     }
 }

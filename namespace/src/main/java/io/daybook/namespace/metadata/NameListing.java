@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Names are spread over up to 256 buckets, and each page needs all of them. While a client is paging, the names stay
  * cached, and only the buckets whose children have changed are listed again.
  *
- * <p>Thread safety: belongs to one loop.
+ * <p>Thread safety: confined to one loop.
  */
 public final class NameListing {
     private static final Duration CACHE_LIFETIME = Duration.ofSeconds(30);
@@ -60,7 +60,7 @@ public final class NameListing {
     }
 
     private Promise<Snapshot> read(Snapshot previous) {
-        // Plain reads can be stale, but are never older than a linearizable read that precedes them.
+        // Start with a linearizable read. The plain reads that follow then see at least the state that it saw.
         return retrying(() -> store.getLinearizable(layout.names(), loop)
                         .thenCompose(current -> store.children(layout.names(), loop)))
                 .thenCompose(ids -> Async.map(

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * acknowledged in between. Callers that arrive during a read share the next one. Results for a name are delivered in
  * the order of the calls.
  *
- * <p>Thread safety: belongs to one loop.
+ * <p>Thread safety: confined to one loop.
  */
 final class NameLookups {
     private final Function<StreamName, Promise<@Nullable StreamId>> read;
@@ -57,8 +57,8 @@ final class NameLookups {
                             }
                         },
                         failure -> {
-                            // The read has already been retried until its timeout, so the callers of the next read fail
-                            // too instead of waiting for another timeout.
+                            // The read has already been retried until its timeout. Also fail the callers that wait for
+                            // the next read, so that they do not have to wait for a second timeout.
                             waiting.remove(name.value());
                             callers.forEach(caller -> caller.completeExceptionally(failure));
                             next.forEach(caller -> caller.completeExceptionally(failure));

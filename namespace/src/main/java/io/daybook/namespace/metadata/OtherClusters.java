@@ -49,7 +49,7 @@ final class OtherClusters {
                     if (children != null && children.contains("INSTANCEID") && children.contains("available")) {
                         found = path;
                     }
-                    // A node with many children holds another application's data.
+                    // Do not descend into a node with many children, which presumably holds another application's data.
                     if (children == null || depth == 0 || children.size() > CHILDREN_MAX) {
                         return loop.completed(null);
                     }

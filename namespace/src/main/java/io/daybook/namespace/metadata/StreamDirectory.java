@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * <p>All operations fail with Unavailable if the metadata store does not respond in time. If a {@code nameVersion} is
  * given and the name has a different version, the operation fails with ConditionFailed.
  *
- * <p>Thread safety: belongs to one loop.
+ * <p>Thread safety: confined to one loop.
  */
 public final class StreamDirectory {
 
@@ -316,8 +316,8 @@ public final class StreamDirectory {
         }
 
         /**
-         * Makes one attempt. After a lost response, it checks whether the id exists rather than the name, because the
-         * stream may have been renamed or deleted since.
+         * Makes one attempt. After a lost response, first checks whether the stream was created. The check uses the id
+         * and not the name, because the stream may have been renamed or deleted since.
          */
         Promise<StreamId> attempt() {
             return guard.read()
@@ -330,7 +330,10 @@ public final class StreamDirectory {
             return store.getLinearizable(layout.stream(id), loop).thenApply(node -> node != null);
         }
 
-        /** Parent nodes are created only when they turn out to be missing, which saves most streams two writes. */
+        /**
+         * Writes the nodes of the stream. Parent nodes are created only if they turn out to be missing, which usually
+         * saves two writes.
+         */
         private Promise<Void> write() {
             return writeNodes()
                     .recoverWith(

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * creates that node again after a session expiry, and checks the nodes of other processes.
  *
  * <p>Thread safety: the methods of {@link Ownership}, {@link #opened}, {@link #newHolderId}, {@link #register} and
- * {@link #close} may be called from any thread. All other state belongs to the loop.
+ * {@link #close} may be called from any thread. All other state is confined to the loop.
  */
 public final class Instances implements Ownership {
     private static final Logger LOG = LoggerFactory.getLogger(Instances.class);
@@ -85,7 +85,7 @@ public final class Instances implements Ownership {
         });
     }
 
-    /** The node of an expired session is gone, or soon will be, so the new session needs its own. */
+    /** Registers this process again in a new session, because the ephemeral node expires with the old session. */
     private void onSession(Session state) {
         if (state == Session.RENEWED) {
             createNode(NO_TIMEOUT)

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * <p>A live writer can lose its metadata session for a while, and keeps appending meanwhile. An owner therefore counts
  * as dead only if two checks, {@link JanitorConfig#ownerAbsence} apart, both find no session and the same tail offset.
  *
- * <p>Thread safety: belongs to one loop.
+ * <p>Thread safety: confined to one loop.
  */
 final class AbandonedSegments {
     private static final Logger LOG = LoggerFactory.getLogger(AbandonedSegments.class);
@@ -107,8 +107,8 @@ final class AbandonedSegments {
     }
 
     /**
-     * Returns whether the owner has a session. A plain read can prove that it has; only a negative result needs a
-     * linearizable read.
+     * Returns whether the owner has a session. A plain read is enough if it finds the owner's node. A missing node is
+     * confirmed with a linearizable read.
      */
     private Promise<Boolean> hasSession(StreamOwner owner) {
         String path = layout.instance(owner.instanceId());

@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * <p>Several processes may run a janitor, but only the winner of a {@link LeaderElection} starts any work. The election
  * merely avoids duplicate work: concurrent rounds are safe.
  *
- * <p>Thread safety: {@link #start} and {@link #close} may be called from any thread. All state belongs to the loop.
+ * <p>Thread safety: {@link #start} and {@link #close} may be called from any thread. All state is confined to the loop.
  */
 public final class Janitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Janitor.class);
@@ -45,14 +45,14 @@ public final class Janitor implements AutoCloseable {
 
     private final MetaStore store;
     private final NamespaceLayout layout;
-    private final StreamUpkeep upkeep;
+    private final StreamMaintenance maintenance;
     private final OrphanAudit orphans;
     private final Duration auditInterval;
 
     private final Loop loop;
     private final Pacer pacer;
     private final PeriodicTask rounds;
-    private final TruncationQueue truncated;
+    private final TruncationQueue truncationQueue;
     private final PeriodicTask urgentWork;
     private final LeaderElection election;
 
@@ -75,14 +75,14 @@ public final class Janitor implements AutoCloseable {
         Duration interval = config.interval();
         this.store = store;
         this.layout = layout;
-        this.upkeep = new StreamUpkeep(store, layout, streams, ledgers, config, loop);
+        this.maintenance = new StreamMaintenance(store, layout, streams, ledgers, config, loop);
         this.orphans = new OrphanAudit(layout.root(), streams, ledgers, loop);
         this.auditInterval = config.auditInterval();
         this.loop = loop;
         this.pacer = new Pacer(loop);
         this.nextAudit = Deadline.after(loop.clock(), auditInterval);
         this.rounds = new PeriodicTask(loop, "maintenance of " + layout.root(), interval, this::runRoundIfLeader);
-        this.truncated = new TruncationQueue(store, layout, loop);
+        this.truncationQueue = new TruncationQueue(store, layout, loop);
         this.urgentWork = new PeriodicTask(
                 loop,
                 "urgent maintenance of " + layout.root(),
@@ -104,7 +104,7 @@ public final class Janitor implements AutoCloseable {
     public void close() {
         rounds.close();
         urgentWork.close();
-        upkeep.clock().close();
+        maintenance.clock().close();
         election.close()
                 .onComplete(
                         done -> {},
@@ -120,10 +120,11 @@ public final class Janitor implements AutoCloseable {
     }
 
     private Promise<Void> runRoundIfLeader() {
-        // Read before the clock check, because winning the election during that check triggers another round.
+        // Read the leadership before the clock check. Winning the election during the check triggers another round, so
+        // this call need not run one too.
         boolean leader = election.isLeader();
         // A standby checks its clock too, so that skew is reported before it takes over.
-        return upkeep.clock().ready().thenCompose(ready -> leader ? runRound() : loop.completed(null));
+        return maintenance.clock().ready().thenCompose(ready -> leader ? runRound() : loop.completed(null));
     }
 
     private Promise<Void> runUrgentWork() {
@@ -131,14 +132,14 @@ public final class Janitor implements AutoCloseable {
             return loop.completed(null);
         }
         List<String> suspects =
-                upkeep.dueSuspects().stream().map(StreamId::toString).toList();
+                maintenance.dueSuspects().stream().map(StreamId::toString).toList();
         return forEachStream(suspects, "maintain", this::maintain)
-                .thenCompose(done -> truncated.list())
+                .thenCompose(done -> truncationQueue.list())
                 .thenCompose(streams -> forEachStream(streams, "maintain", this::maintainTruncated));
     }
 
     private Promise<Void> maintainTruncated(StreamId stream) {
-        return truncated.process(stream, () -> upkeep.maintain(stream));
+        return truncationQueue.process(stream, () -> maintenance.maintain(stream));
     }
 
     private Promise<Void> runRound() {
@@ -194,7 +195,7 @@ public final class Janitor implements AutoCloseable {
     }
 
     private Promise<Void> maintain(StreamId stream) {
-        return upkeep.maintain(stream).thenAccept(settled -> {});
+        return maintenance.maintain(stream).thenAccept(settled -> {});
     }
 
     /** Deletes the ledgers of a deleted stream that are due and, once none is left, its metadata. */
@@ -202,13 +203,13 @@ public final class Janitor implements AutoCloseable {
         return store.get(layout.trash(stream), loop)
                 .thenCompose(trash -> trash == null
                         ? loop.completed(false)
-                        : upkeep.purgeLedgers(stream, deletionTimeMillis(stream, trash)))
+                        : maintenance.purgeLedgers(stream, deletionTimeMillis(stream, trash)))
                 .thenCompose(purged -> purged ? deleteMetadata(stream) : loop.completed(null));
     }
 
     /**
-     * Returns when a stream was deleted. The trash node has one time from the deleting process and one from the
-     * metadata store. Using the later one ensures that a slow clock cannot shorten the deletion delay.
+     * Returns when a stream was deleted. The trash node has two timestamps: one from the deleting process and one from
+     * the metadata store. The later one is used, so that a slow clock cannot shorten the deletion delay.
      */
     private long deletionTimeMillis(StreamId stream, Node trash) {
         try {
@@ -218,7 +219,10 @@ public final class Janitor implements AutoCloseable {
         }
     }
 
-    /** Deletes the trash node last, so that the next round resumes an interrupted purge. */
+    /**
+     * Deletes the cursors and the metadata of a stream. The trash node is deleted last, so that the next round resumes
+     * an interrupted purge.
+     */
     private Promise<Void> deleteMetadata(StreamId stream) {
         String cursors = layout.cursors(stream);
         return children(cursors)

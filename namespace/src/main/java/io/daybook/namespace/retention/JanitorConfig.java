@@ -7,7 +7,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The timing of the janitor. The last three durations must be the same as those of the namespace's writers.
+ * The timing of the janitor. {@code readGrace}, {@code fencedDeleteDelay} and {@code ownerLease} must have the same
+ * values as in the namespace's writers.
  *
  * @param interval the time from the end of one round to the start of the next
  * @param auditInterval the minimum time between two audits for orphaned ledgers

@@ -34,11 +34,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Deletes the garbage ledgers of streams, and the ledgers of deleted streams, after their deletion delay.
  *
- * <p>A bookie drops the fence of a ledger when the ledger is deleted. A ledger whose writer was fenced, and did not
- * close it, is therefore deleted only after this process has seen it as garbage for two owner leases. By then the lease
- * of every previous owner has expired.
+ * <p>When a ledger is deleted, bookies forget that it was fenced, and a fenced writer could append to it again. If the
+ * writer did not close the ledger itself, this process therefore waits for two owner leases after it first sees the
+ * ledger as garbage. By then the lease of every previous owner has expired.
  *
- * <p>Thread safety: belongs to one loop. All methods must be called on it, and their promises complete on it.
+ * <p>Thread safety: confined to one loop. All methods must be called on that loop, and their promises complete on it.
  */
 final class LedgerCollector {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerCollector.class);
@@ -69,7 +69,7 @@ final class LedgerCollector {
         this.nextEviction = Deadline.after(loop.clock(), Duration.ZERO);
     }
 
-    /** Deletes the garbage ledgers that are due, and completes with their number. */
+    /** Deletes the garbage ledgers that are due, and completes with the number deleted. */
     Promise<Integer> collectGarbage(StreamMetadata metadata) {
         List<LedgerId> due = metadata.garbage().stream()
                 .filter(garbage -> isDue(garbage, metadata.hasCheckedTime(garbage)))
@@ -93,7 +93,7 @@ final class LedgerCollector {
                         .noneMatch(segment -> segment.ledger().equals(ledger));
     }
 
-    /** Removes deleted ledgers from the garbage list, and completes with their number. */
+    /** Removes deleted ledgers from the garbage list, and completes with the number removed. */
     private Promise<Integer> removeFromMetadata(StreamMetadataHandle handle, Set<LedgerId> deleted) {
         deleted.forEach(firstSeenNanos::remove);
         return handle.change(UpkeepMutations.collected(deleted), deadline(), () -> true)
@@ -128,12 +128,12 @@ final class LedgerCollector {
                     .map(GarbageLedger::ledger)
                     .toList();
             return existing(due)
-                    .thenCompose(left -> deleteLedgers(metadata, left, "the stream was deleted")
-                            .thenApply(deleted -> due.size() == all.size() && deleted.containsAll(left)))
+                    .thenCompose(remaining -> deleteLedgers(metadata, remaining, "the stream was deleted")
+                            .thenApply(deleted -> due.size() == all.size() && deleted.containsAll(remaining)))
                     .thenApply(purged -> {
                         if (purged) {
-                            // The times are dropped only now. The metadata still lists the deleted ledgers, so they
-                            // must stay due until the last one has been deleted.
+                            // Keep the first-seen times until all ledgers are deleted. Otherwise a deleted ledger,
+                            // which the metadata still lists, would start its deletion delay again.
                             due.forEach(firstSeenNanos::remove);
                         }
                         return purged;
@@ -141,7 +141,10 @@ final class LedgerCollector {
         });
     }
 
-    /** Filters out the ledgers that earlier rounds have deleted and logged, which a deleted stream still lists. */
+    /**
+     * Returns the ledgers that still exist. The metadata of a deleted stream also lists the ledgers that earlier rounds
+     * deleted. Skipping them avoids logging their deletion twice.
+     */
     private Promise<List<LedgerId>> existing(List<LedgerId> listed) {
         List<LedgerId> existing = new ArrayList<>();
         return Async.forEach(
@@ -149,7 +152,8 @@ final class LedgerCollector {
                         listed,
                         1,
                         ledger -> loop.adopt(ledgers.metadata(ledger)).handle((metadata, failure) -> {
-                            // Other failures recur when the ledger is deleted, and are logged there.
+                            // After any other failure, assume that the ledger exists. The deletion will then fail too,
+                            // and log the failure.
                             if (failure == null || !(Futures.cause(failure) instanceof LedgerException.NoSuchLedger)) {
                                 existing.add(ledger);
                             }
@@ -194,16 +198,16 @@ final class LedgerCollector {
     // ---- deletion delays
 
     /**
-     * Returns whether a ledger may be deleted. A ledger is due when this process has seen it as garbage for the
-     * deletion delay, or when its stored deletion time has passed and that time came from a checked clock. A fenced
-     * ledger must in addition have been seen for two owner leases.
+     * Returns whether a ledger may be deleted. A ledger is due when this process has seen it as garbage for the whole
+     * deletion delay. It is also due when its stored deletion time has passed, provided that this time came from a
+     * {@link CheckedClock}. In both cases, a fenced ledger must also have been seen as garbage for two owner leases.
      */
-    private boolean isDue(GarbageLedger garbage, boolean checkedTime) {
+    private boolean isDue(GarbageLedger garbage, boolean deletionTimeIsTrusted) {
         Duration age = timeSinceFirstSeen(garbage.ledger());
         Duration delay = deletionDelay(garbage.closed());
         boolean leasesExpired =
                 garbage.closed() || age.compareTo(settings.ownerLease().multipliedBy(2)) >= 0;
-        boolean timeReached = checkedTime && garbage.notBeforeMillis() <= clock.earliestMillis();
+        boolean timeReached = deletionTimeIsTrusted && garbage.notBeforeMillis() <= clock.earliestMillis();
         return leasesExpired && (timeReached || age.compareTo(delay) >= 0);
     }
 

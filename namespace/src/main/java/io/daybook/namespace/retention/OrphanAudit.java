@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * <p>Only the owner that created a ledger can add it to the stream, so the ledger is kept while that owner holds the
  * stream. An orphan has never been written to; an unreferenced ledger with entries is reported and kept.
  *
- * <p>Thread safety: belongs to one loop.
+ * <p>Thread safety: confined to one loop.
  */
 final class OrphanAudit {
     private static final Logger LOG = LoggerFactory.getLogger(OrphanAudit.class);
@@ -106,7 +106,7 @@ final class OrphanAudit {
             }
             return loop.adopt(ledgers.delete(ledger, options))
                     .thenRun(() -> Deletions.LOG.info(
-                            "deleted an empty ledger: it is an orphan that no stream references ledger={}", ledger));
+                            "deleted an empty ledger, because no stream references it: ledger={}", ledger));
         });
     }
 }

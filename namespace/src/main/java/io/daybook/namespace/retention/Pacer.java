@@ -5,7 +5,10 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import java.time.Duration;
 
-/** Limits the load of a sequential scan on the metadata store by a delay after each batch. Belongs to one loop. */
+/**
+ * Limits the load that a sequential scan puts on the metadata store, by pausing after each batch of steps. Confined to
+ * one loop.
+ */
 final class Pacer {
     private static final int BATCH_SIZE = 16;
     private static final Duration BATCH_DELAY = Duration.ofMillis(20);

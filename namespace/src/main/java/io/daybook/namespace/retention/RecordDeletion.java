@@ -66,8 +66,8 @@ public final class RecordDeletion {
     }
 
     /**
-     * Truncates a stream to {@code offset}, which must not be beyond the tail, and adds it to the
-     * {@link TruncationQueue} in the same transaction. The clock must be ready.
+     * Truncates a stream to {@code offset}, which must not be beyond the tail, and adds the stream to the
+     * {@link TruncationQueue} in the same transaction. {@link ClusterClock#ready} must have completed.
      */
     public Promise<Void> truncate(StreamId stream, long offset) {
         StreamMetadataHandle handle = new StreamMetadataHandle(
@@ -80,12 +80,13 @@ public final class RecordDeletion {
 
     /**
      * Protects a truncation by time against wrong clocks. Fails with Invalid if the caller's clock is ahead, because
-     * the caller has probably computed {@code beforeMillis} from it. The clock must be ready.
+     * the caller has probably computed {@code beforeMillis} from that clock. {@link ClusterClock#ready} must have
+     * completed.
      *
      * @param offset the first offset whose timestamp is at least {@code beforeMillis}
      * @param callerAheadMillis how far the caller's clock is ahead of the cluster's
-     * @return a promise of {@code offset}, or of a lower offset if some records before it are newer than their
-     *     timestamps
+     * @return a promise of {@code offset}, or of a lower offset if some earlier records were appended later than their
+     *     timestamps say
      */
     public Promise<Long> checkTime(StreamId stream, long beforeMillis, long offset, long callerAheadMillis) {
         return Async.on(loop, () -> new StreamMetadataHandle(streams, stream, loop).read(deadline()))
@@ -94,7 +95,7 @@ public final class RecordDeletion {
 
     /**
      * Marks a segment as lost, as {@link UpkeepMutations#forceClose} describes, and fences its writer if the segment
-     * was open. The clock must be ready.
+     * was open. {@link ClusterClock#ready} must have completed.
      */
     public Promise<Void> forceClose(StreamId stream, long seq) {
         StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);

@@ -18,14 +18,17 @@ import org.jspecify.annotations.Nullable;
  * Estimates when the records of segments were appended, given that their stored times may come from a wrong clock. The
  * reference is the creation time of a segment's ledger on the clock of the metadata store.
  *
- * <p>Thread safety: belongs to one loop.
+ * <p>Thread safety: confined to one loop.
  */
 final class SegmentTimes {
     private static final long TOLERANCE_MILLIS = CheckedClock.TOLERANCE.toMillis();
-    private static final long FUTURE_MILLIS = Duration.ofSeconds(10).toMillis();
+    private static final long FUTURE_TOLERANCE_MILLIS = Duration.ofSeconds(10).toMillis();
     private static final int PARALLELISM = 8;
 
-    /** Bounds the number of pages that one update of the metadata replaces. */
+    /**
+     * The maximum number of segments that are corrected at once. This limits how many metadata pages one update
+     * replaces.
+     */
     private static final int CORRECTIONS_MAX = 512;
 
     private final ClusterClock clock;
@@ -44,7 +47,8 @@ final class SegmentTimes {
         long now = clock.latestMillis();
         List<SegmentInfo> undated = stream.segments().stream()
                 .filter(SegmentInfo::ended)
-                .filter(segment -> segment.appendedByMillis() == 0 || segment.appendedByMillis() > now + FUTURE_MILLIS)
+                .filter(segment ->
+                        segment.appendedByMillis() == 0 || segment.appendedByMillis() > now + FUTURE_TOLERANCE_MILLIS)
                 .limit(CORRECTIONS_MAX)
                 .toList();
         Map<Long, Long> times = new TreeMap<>();
@@ -58,8 +62,9 @@ final class SegmentTimes {
     }
 
     /**
-     * Returns an upper bound of the time of a segment's last append. The segment has ended, so {@code nowMillis} is
-     * always a safe result. The writer's times are corrected by the lag of its clock behind the ledger's creation time.
+     * Returns an upper bound for the time of a segment's last append. The segment has ended, so {@code nowMillis} is
+     * always a safe result. If the writer's creation time of the segment is earlier than the ledger's creation time,
+     * the writer's clock was slow. The difference is then added to the writer's times.
      */
     static long appendedBy(SegmentInfo segment, @Nullable Long ledgerCreatedMillis, long nowMillis) {
         if (segment.appendedByMillis() != 0 || ledgerCreatedMillis == null) {
@@ -103,6 +108,7 @@ final class SegmentTimes {
      * Returns whether a creation time is clearly after {@code millis}. A time in the future is wrong, and is ignored.
      */
     private boolean isAfter(long createdMillis, long millis) {
-        return createdMillis - TOLERANCE_MILLIS > millis && createdMillis <= clock.latestMillis() + FUTURE_MILLIS;
+        return createdMillis - TOLERANCE_MILLIS > millis
+                && createdMillis <= clock.latestMillis() + FUTURE_TOLERANCE_MILLIS;
     }
 }

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  * <p>Older clients truncate without queueing, and older janitors ignore the queue. The rounds free the space in both
  * cases.
  *
- * <p>Thread safety: belongs to one loop.
+ * <p>Thread safety: confined to one loop.
  */
 final class TruncationQueue {
     private static final byte[] EMPTY = {};
@@ -38,12 +38,12 @@ final class TruncationQueue {
 
     /**
      * Writes the metadata of a truncated stream and queues the stream in one transaction, so that a crash cannot
-     * separate the two. The write raises the version of an existing entry, which prevents its removal by a janitor that
-     * has not seen this truncation.
+     * separate the two. The transaction raises the version of the queue entry. A janitor that has not seen this
+     * truncation can then no longer remove the entry.
      *
-     * <p>The entry is created first, together with the queue if the namespace has none yet. An entry without a
-     * truncation is harmless. If the janitor removes the entry in between, the transaction fails with NO_NODE and must
-     * be retried.
+     * <p>The entry is created before the transaction, together with the queue if the namespace has none yet. An entry
+     * without a truncation is harmless. If the janitor removes the entry before the transaction, the transaction fails
+     * with NO_NODE and must be retried.
      */
     Promise<Versioned<StreamMetadata>> writeAndEnqueue(StreamNodes streams, StreamMetadata next, int expectedVersion) {
         List<Op> enqueue = List.of(new Op.Set(path(next.id()), EMPTY, MetaStore.ANY_VERSION));

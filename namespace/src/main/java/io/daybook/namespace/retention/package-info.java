@@ -2,7 +2,7 @@
  * Applies retention, deletes unused ledgers, and purges deleted streams.
  *
  * <p>{@link io.daybook.namespace.retention.Janitor} runs the periodic rounds over a namespace. It calls
- * {@code StreamUpkeep} for each stream, and {@code OrphanAudit} for ledgers that no stream references. All three belong
+ * {@code StreamMaintenance} for each stream, and {@code OrphanAudit} for ledgers that no stream references. All three belong
  * to the same loop.
  *
  * <p>{@code RetentionPlan} decides which records expire, {@code SegmentTimes} corrects times from wrong clocks,

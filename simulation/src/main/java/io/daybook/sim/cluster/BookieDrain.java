@@ -17,7 +17,8 @@ final class BookieDrain {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
     /**
-     * A client that has not yet seen the bookie become read-only can still create a ledger on it. In production,
+     * The number of consecutive polls that must find no ledger on the bookie. One poll is not enough, because a client
+     * that has not yet seen the bookie become read-only can still create a ledger on it. In production,
      * {@code bookie decommission} finds such a ledger.
      */
     private static final int EMPTY_POLLS = 10;

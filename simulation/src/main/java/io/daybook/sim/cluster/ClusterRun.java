@@ -17,13 +17,17 @@ import org.jspecify.annotations.Nullable;
 final class ClusterRun {
     private static final int STEPS = 14;
 
-    /** The auditor checks newly closed ledgers once an hour for copies that no process has reported missing. */
+    /**
+     * How long the cluster may take to recover. This exceeds one hour, because the auditor looks for unreported missing
+     * copies in newly closed ledgers only once an hour.
+     */
     private static final Duration SETTLE_TIMEOUT = Duration.ofMinutes(70);
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * The entry log bytes that may remain on an empty bookie, which does not compact the file that is open for writing.
+     * The entry log bytes that may remain on a bookie without ledgers. A bookie does not compact the file that is open
+     * for writing.
      */
     private static final long EMPTY_BOOKIE_BYTES_MAX = 256 << 10;
 
@@ -106,7 +110,8 @@ final class ClusterRun {
             step(Duration.ofSeconds(5));
         }
         world.runFor(MetadataRestore.BACKUP_AGE_MIN);
-        // The procedure starts new writers after the bookies, so no proxy may be starting during the restore.
+        // The restore procedure starts new writers only after the bookies. Skip the restore if a proxy is starting now,
+        // or if the backup is too old.
         if (!restore.isRecent() || cluster.proxies().stream().anyMatch(proxy -> proxy.streams() == null)) {
             return;
         }

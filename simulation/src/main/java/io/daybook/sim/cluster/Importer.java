@@ -36,8 +36,8 @@ final class Importer {
     private final String producer;
 
     /**
-     * The time of the first attempt for each sequence whose outcome is unknown. Such an attempt may have reached any
-     * stream.
+     * The time of the first attempt, for each sequence number whose outcome is unknown. Such an attempt may have
+     * reached any stream.
      */
     private final SortedMap<Long, Long> undecidedSince = new TreeMap<>();
 

@@ -4,7 +4,7 @@ import io.daybook.sim.SimWorld;
 
 /** The invariants of the {@code cluster} scenario. docs/testing.md lists the same codes. */
 enum Invariant {
-    /** An acknowledged record is stored once, at its offset, in the stream that the request meant. */
+    /** An acknowledged record is stored once, at its offset, in the stream that the request addressed. */
     RECORD_STORED("H1"),
     /** A stream or its oldest records are deleted only when retention or a command permits it. */
     DELETION_PERMITTED("H2"),

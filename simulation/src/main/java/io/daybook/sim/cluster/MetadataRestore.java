@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class MetadataRestore {
     /**
-     * The minimum age of a restored backup. Bookies are only guaranteed to detect a restore that loses one of their
-     * heartbeats.
+     * The minimum age of a restored backup. A bookie is guaranteed to detect a restore only if it has written a
+     * heartbeat since the backup.
      */
     static final Duration BACKUP_AGE_MIN = Duration.ofSeconds(6);
 
@@ -33,7 +33,12 @@ final class MetadataRestore {
     private final Set<Long> openInBackup = new TreeSet<>();
     private final List<Copy> forgottenCopies = new ArrayList<>();
 
-    /** The number of entries that a bookie held of a ledger that is not in the backup. */
+    /**
+     * The entries that a bookie held for a ledger that is missing from the backup.
+     *
+     * @param entries the number of entries
+     * @param mustStay whether the ledger's metadata listed the bookie, which must then keep the entries
+     */
     private record Copy(ClusterBookie bookie, long ledger, int entries, boolean mustStay) {}
 
     /** Takes the backup. */
@@ -60,8 +65,8 @@ final class MetadataRestore {
     }
 
     /**
-     * Returns whether the backup is so recent that bookies cannot yet have deleted the copies that were re-replicated
-     * elsewhere since.
+     * Returns whether the backup is recent enough to restore. After re-replication, a bookie deletes its old copy with
+     * a delay. An older backup could list such a bookie although its copy is gone.
      */
     boolean isRecent() {
         return world.now() + OUTAGE.toNanos() - backupNanos < SimCluster.ABSENCE_CONFIRMATION.toNanos();

@@ -105,7 +105,10 @@ final class TrackedStream {
         return !deletionRequested && truncatedBefore == 0 && !retention.limited();
     }
 
-    /** Returns why the head offset in {@code info} is too high for this time, or null if it is allowed. */
+    /**
+     * Returns why the head offset in {@code info} is higher than truncation and retention permit at {@code nowNanos},
+     * or null if the head is permitted.
+     */
     @Nullable
     String whyHeadIsForbidden(StreamInfo info, long nowNanos) {
         if (info.head() <= truncatedBefore || sizePermits(info) || agePermits(info.head(), nowNanos)) {

@@ -36,9 +36,10 @@ final class BookieChecker {
     }
 
     /**
-     * Records that the bookie lost synced data, which exempts it from holding its copies (I5). The bookie still must
-     * not report an acknowledged entry as absent (I13), but only if the metadata lists the bookie for that entry. It
-     * cannot know about entries from a recovery that has not closed the ledger yet (R80).
+     * Records that the bookie lost synced data. The bookie then no longer has to hold its copies (I5). It still must
+     * not report an acknowledged entry as absent (I13), provided that the metadata lists the bookie for that entry.
+     * Entries that the metadata does not assign to the bookie, such as those from an unfinished recovery, are exempt:
+     * the bookie cannot find out that it had them (R80).
      */
     void onDataLoss() {
         lostData = true;
@@ -103,8 +104,8 @@ final class BookieChecker {
     }
 
     /**
-     * Returns whether a read must belong to a recovery that searches for the last entry. Such a read is required to
-     * fence, whether or not its flag is set (R50).
+     * Returns whether a read can only have come from a recovery that is searching for the last entry. Such a read is
+     * required to fence the ledger, so it is checked as a fencing read even if its fence flag is not set (R50).
      */
     boolean isRecoveryRead(String client, long ledgerId, long entryId) {
         return checker.watches(ledgerId) && checker.isRecoveryRead(client, entryId);
@@ -157,8 +158,8 @@ final class BookieChecker {
         checker.confirmed(lac, id + " has an entry that");
         boolean first = stored.add(entryId);
         if (lostData && !checker.isInOpenEnsemble(id)) {
-            // The bookie lost its fence, and need not treat the ledger as suspect because it is no longer in the
-            // ensemble of an open ledger (R80).
+            // The bookie lost its fence together with its data. It is no longer in the ensemble of an open ledger, so
+            // it may accept the entry (R80).
             return;
         }
         if (reportedAbsent.contains(entryId) && !recovered.contains(entryId)) {

@@ -74,7 +74,7 @@ final class DiskBookie implements SimBookie {
                 node.name(),
                 id,
                 base.frameSizeMax(),
-                plan.firstTouch(),
+                plan.looksUpMetadata(),
                 false,
                 true,
                 plan.bookieLoops(),

@@ -16,8 +16,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes an additional ledger on the same loop as the watched ledger, so that entries of both ledgers share group adds.
- * At the end of the run, it recovers the ledger and checks that all acknowledged entries are present.
+ * Writes an additional ledger on the same loop as the ledger that {@link LedgerChecker} watches, so that entries of
+ * both ledgers share group adds. At the end of the run, this class recovers the additional ledger and checks that all
+ * acknowledged entries are present.
  */
 final class ExtraLedgerWriter {
     private static final long RETRY_BACKOFF_NANOS = 100_000_000L;

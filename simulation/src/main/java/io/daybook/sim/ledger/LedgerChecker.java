@@ -44,7 +44,7 @@ final class LedgerChecker implements SimWorld.Observer {
     private final Map<String, byte[]> proposals = new LinkedHashMap<>();
     private ProtocolStep.Listener stepListener = (step, bookie, client) -> {};
     private long acked = -1;
-    // The writer's LAC. It is only set with deferred sync, where an acknowledgement does not imply confirmation.
+    // The writer's LAC. It is set only with deferred sync, where an acknowledged entry is not necessarily confirmed.
     private LongSupplier confirmedByWriter = () -> -1;
     private long maxLac = -1;
 

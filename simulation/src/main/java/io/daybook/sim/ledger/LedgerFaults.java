@@ -22,7 +22,7 @@ final class LedgerFaults implements ProtocolStep.Listener {
     private final SimRandom random;
     // Draws the parameters of one fault. It is reseeded for each fault, so that suppressing a fault does not shift the
     // draws of others.
-    private SimRandom details = new SimRandom(0);
+    private SimRandom faultRandom = new SimRandom(0);
     private final FaultScheduler scheduler;
     private final List<SimBookie> bookies;
     private final List<SimNode> clients;
@@ -83,8 +83,8 @@ final class LedgerFaults implements ProtocolStep.Listener {
             Kind.SUCCESSION);
 
     /**
-     * A fault that is injected {@code delayNanos} after a protocol step, once that step has been skipped
-     * {@code skipped} times.
+     * A fault that is injected {@code delayNanos} after a protocol step. The first {@code occurrencesToSkip}
+     * occurrences of the step are ignored.
      */
     private static final class TriggeredFault {
         private final ProtocolStep step;
@@ -92,7 +92,7 @@ final class LedgerFaults implements ProtocolStep.Listener {
         private final long delayNanos;
         // True to target a random bookie instead of the one where the step occurred.
         private final boolean anyBookie;
-        private int skipped;
+        private int occurrencesToSkip;
 
         TriggeredFault(SimRandom random, long spanNanos) {
             step = ProtocolStep.values()[random.below(ProtocolStep.values().length)];
@@ -100,7 +100,7 @@ final class LedgerFaults implements ProtocolStep.Listener {
             kind = random.flip() ? drawn : PREFERRED_KINDS.get(random.below(PREFERRED_KINDS.size()));
             delayNanos = random.below(3) == 0 ? 0 : random.magnitude(1_000, Math.max(10_000, spanNanos / 4));
             anyBookie = random.below(4) == 0;
-            skipped = (int) random.magnitude(1, 12) - 1;
+            occurrencesToSkip = (int) random.magnitude(1, 12) - 1;
         }
     }
 
@@ -179,7 +179,7 @@ final class LedgerFaults implements ProtocolStep.Listener {
     public void reached(ProtocolStep step, String bookie, String client) {
         for (int i = 0; i < triggeredFaults.size(); i++) {
             TriggeredFault fault = triggeredFaults.get(i);
-            if (fault.step == step && fault.skipped-- == 0) {
+            if (fault.step == step && fault.occurrencesToSkip-- == 0) {
                 SimBookie targetBookie = fault.anyBookie ? bookies.get(random.below(bookies.size())) : bookie(bookie);
                 SimNode targetClient = client(client);
                 scheduler.schedule(fault.delayNanos, () -> injectFault(fault.kind, targetBookie, targetClient));
@@ -206,9 +206,9 @@ final class LedgerFaults implements ProtocolStep.Listener {
     }
 
     private void injectFault(Kind kind, SimBookie bookie, SimNode client) {
-        details = new SimRandom(random.nextLong());
-        String one = bookie.node().name();
-        String other = details.below(6) == 0 ? SimWorld.METADATA : client.name();
+        faultRandom = new SimRandom(random.nextLong());
+        String bookieName = bookie.node().name();
+        String peerName = faultRandom.below(6) == 0 ? SimWorld.METADATA : client.name();
         if (!world.happens("strike")) {
             return;
         }
@@ -244,36 +244,36 @@ final class LedgerFaults implements ProtocolStep.Listener {
             case PAUSE -> bookie.node().pause(Duration.ofNanos(duration()));
             case CLIENT_PAUSE -> client.pause(Duration.ofNanos(duration()));
             case CUT -> {
-                if (details.flip()) {
-                    cut(one, other);
+                if (faultRandom.flip()) {
+                    cut(bookieName, peerName);
                 } else {
-                    cut(other, one);
+                    cut(peerName, bookieName);
                 }
             }
             // Only the writer's requests are held back; other clients still reach the bookie.
-            case HELD_ADDS -> cut(clients.get(0).name(), one);
+            case HELD_ADDS -> cut(clients.get(0).name(), bookieName);
             case ISOLATION -> {
-                world.network().isolate(one);
-                later(() -> clients.forEach(each -> world.network().healBoth(one, each.name())));
+                world.network().isolate(bookieName);
+                later(() -> clients.forEach(each -> world.network().healBoth(bookieName, each.name())));
             }
-            case RESET -> world.network().reset(one, client.name());
+            case RESET -> world.network().reset(bookieName, client.name());
             case HALF_OPEN -> {
-                if (details.flip()) {
-                    world.network().halfOpen(one, client.name());
+                if (faultRandom.flip()) {
+                    world.network().halfOpen(bookieName, client.name());
                 } else {
-                    world.network().halfOpen(client.name(), one);
+                    world.network().halfOpen(client.name(), bookieName);
                 }
             }
             case SLOW_LINK -> {
-                int times = (int) details.magnitude(5, 200);
-                if (details.flip()) {
-                    world.network().slow(one, client.name(), times);
+                int times = (int) faultRandom.magnitude(5, 200);
+                if (faultRandom.flip()) {
+                    world.network().slow(bookieName, client.name(), times);
                 } else {
-                    world.network().slow(client.name(), one, times);
+                    world.network().slow(client.name(), bookieName, times);
                 }
             }
             case SLOW_METADATA -> {
-                if (details.flip()) {
+                if (faultRandom.flip()) {
                     cut(client.name(), SimWorld.METADATA);
                 } else {
                     cut(SimWorld.METADATA, client.name());
@@ -283,8 +283,8 @@ final class LedgerFaults implements ProtocolStep.Listener {
                 world.metadata().outage(true);
                 later(() -> world.metadata().outage(false));
             }
-            case LOST_REPLY -> world.metadata().loseNextReply(details.flip());
-            case EXPIRY -> world.metadata().expireSession(details.flip() ? one : client.name());
+            case LOST_REPLY -> world.metadata().loseNextReply(faultRandom.flip());
+            case EXPIRY -> world.metadata().expireSession(faultRandom.flip() ? bookieName : client.name());
             case CLIENT_CRASH -> {
                 if (!client.name().equals("reader")) {
                     client.crash();
@@ -303,15 +303,15 @@ final class LedgerFaults implements ProtocolStep.Listener {
     }
 
     /**
-     * Makes a bookie lose synced data. Fewer bookies than the ack quorum do so in one run, because the protocol
-     * tolerates no more.
+     * Makes a bookie lose synced data. The number of affected bookies in one run stays below the ack quorum, because
+     * the protocol tolerates no more.
      */
     private void loseData(SimBookie bookie) {
         if (!mayFail(bookie)) {
             return;
         }
         if (bookie.node().alive()) {
-            bookie.loseData(details.flip() ? 0 : (int) details.between(1, 6));
+            bookie.loseData(faultRandom.flip() ? 0 : (int) faultRandom.between(1, 6));
         }
         restartLater(bookie);
     }
@@ -351,6 +351,6 @@ final class LedgerFaults implements ProtocolStep.Listener {
     }
 
     private long duration() {
-        return details.magnitude(Math.max(1, spanNanos / 200), spanNanos);
+        return faultRandom.magnitude(Math.max(1, spanNanos / 200), spanNanos);
     }
 }

@@ -22,7 +22,7 @@ import java.util.List;
  * @param bookies the number of registered bookies, 1 to 6
  * @param bookieLoops the number of loops that serve ledgers on each bookie
  * @param residentLedgers the number of ledgers that each bookie keeps in memory before it evicts idle ones
- * @param firstTouch whether a bookie looks up a ledger's metadata before it stores anything for the ledger
+ * @param looksUpMetadata whether a bookie looks up a ledger's metadata before it stores anything for the ledger
  * @param durableFences whether bookies advertise that a fence is durable before they respond, which BookKeeper's
  *     bookies do not
  * @param groups which bookies advertise group adds: 0 none, 1 some, 2 all
@@ -48,7 +48,7 @@ record LedgerPlan(
         int bookies,
         int bookieLoops,
         int residentLedgers,
-        boolean firstTouch,
+        boolean looksUpMetadata,
         boolean durableFences,
         int groups,
         boolean stridedReads,
@@ -83,7 +83,7 @@ record LedgerPlan(
         return groups == 2 || groups == 1 && bookie.toString().hashCode() % 2 == 0;
     }
 
-    static LedgerPlan drawn(SimRandom random) {
+    static LedgerPlan draw(SimRandom random) {
         boolean small = random.below(8) != 0;
         Replication replication = replication(random);
         int spare = random.below(8);
@@ -145,12 +145,12 @@ record LedgerPlan(
 
     /** Draws the sync latencies, either one for all bookies or one per bookie. */
     private static List<Long> syncs(SimRandom random, int bookies, long span) {
-        boolean alike = random.below(3) != 0;
+        boolean sameForAll = random.below(3) != 0;
         long longest = Math.max(50_000, span / 4);
         long first = random.flip() ? 100_000 : random.magnitude(20_000, longest);
         List<Long> all = new ArrayList<>();
         for (int i = 0; i < bookies; i++) {
-            all.add(alike ? first : random.magnitude(20_000, longest));
+            all.add(sameForAll ? first : random.magnitude(20_000, longest));
         }
         return all;
     }

@@ -135,7 +135,7 @@ final class MemoryBookie implements SimBookie {
     }
 
     private void serve(Loops loops, Loop control, EntryStore entries, DurableLog journal) {
-        LedgerLookup lookup = plan.firstTouch()
+        LedgerLookup lookup = plan.looksUpMetadata()
                 ? LedgerLookup.in(new LedgerMetadataStore(node.metaStore(), layout, node.entropy()), id)
                 : LedgerLookup.OFF;
         StockDeferredSync deferredSync = plan.deferredSync() ? new StockDeferredSync(journal) : null;

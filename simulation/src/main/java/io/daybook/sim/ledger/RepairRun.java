@@ -135,8 +135,8 @@ final class RepairRun {
     }
 
     /**
-     * Removes a bookie permanently. Fewer bookies than the ack quorum are removed in one run, because the protocol
-     * tolerates no more.
+     * Removes a bookie permanently. The number of removed bookies in one run stays below the ack quorum, because the
+     * protocol tolerates no more.
      */
     private void lose(MemoryBookie bookie) {
         if (lost.size() < plan.replication().ackQuorum() - 1 && lost.add(bookie.id())) {

@@ -25,13 +25,13 @@ public final class RepairScenario implements Scenario {
     public ScenarioResult run(long seed, Options options) {
         SimRandom random = new SimRandom(seed).split("repair plan");
         SimMode mode = SimMode.values()[random.below(SimMode.values().length)];
-        LedgerPlan drawn = LedgerPlan.drawn(random);
+        LedgerPlan drawn = LedgerPlan.draw(random);
         while (drawn.deferredSync()
                 || drawn.explicitIds()
                 || !drawn.durableFences()
                 || drawn.replication().writeQuorum() == 1) {
             // Draw again. For example, a write quorum of 1 leaves no copy to repair from.
-            drawn = LedgerPlan.drawn(random);
+            drawn = LedgerPlan.draw(random);
         }
         LedgerPlan plan = drawn;
         SimWorld world = new SimWorld(seed, mode, SimFaults.none());

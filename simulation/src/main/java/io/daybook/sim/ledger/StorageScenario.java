@@ -26,7 +26,7 @@ public final class StorageScenario implements Scenario {
     public ScenarioResult run(long seed, Options options) {
         SimRandom random = new SimRandom(seed).split("storage plan");
         SimMode mode = SimMode.values()[random.below(SimMode.values().length)];
-        LedgerPlan plan = LedgerPlan.drawn(random);
+        LedgerPlan plan = LedgerPlan.draw(random);
         SimWorld world = new SimWorld(seed, mode, SimFaults.none());
         return ScenarioResult.of(world, options, () -> new LedgerRun(world, plan, true).run());
     }

@@ -214,17 +214,20 @@ final class WritingActor {
 
     /** Checks the results that the writer received against the final metadata (R57, R58). */
     void check(LedgerMetadata end) {
-        LedgerMetadata own = closedMetadata;
-        if (own != null && (own.lastEntry() != end.lastEntry() || own.length() != end.length())) {
+        LedgerMetadata writerView = closedMetadata;
+        if (writerView != null && (writerView.lastEntry() != end.lastEntry() || writerView.length() != end.length())) {
             checker.failInvariant(
                     "I11",
                     "the writer closed the ledger at %d, but the metadata says %d",
-                    own.lastEntry(),
+                    writerView.lastEntry(),
                     end.lastEntry());
         }
-        if (own != null && own.lastEntry() < lastAcknowledged) {
+        if (writerView != null && writerView.lastEntry() < lastAcknowledged) {
             checker.failInvariant(
-                    "R110", "the writer closed the ledger at %d, below entry %d", own.lastEntry(), lastAcknowledged);
+                    "R110",
+                    "the writer closed the ledger at %d, below entry %d",
+                    writerView.lastEntry(),
+                    lastAcknowledged);
         }
         failed.forEach((id, outcome) -> {
             if (outcome == Outcome.NOT_APPLIED && id <= end.lastEntry()) {

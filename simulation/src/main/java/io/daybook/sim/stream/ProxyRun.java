@@ -14,7 +14,7 @@ import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 import io.daybook.sim.stream.StreamHistory.Append;
-import io.daybook.sim.stream.StreamHistory.Reading;
+import io.daybook.sim.stream.StreamHistory.ReaderHistory;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.Codec;
@@ -158,28 +158,28 @@ final class ProxyRun {
             case 3 -> world.ledgers.failCreates(random.below(3));
             case 4 -> world.ledgers.breakHandles(random.flip());
             case 5 -> {
-                OwnedStreams ending = proxies.remove(proxy);
-                if (ending != null) {
-                    ending.close();
+                OwnedStreams service = proxies.remove(proxy);
+                if (service != null) {
+                    service.close();
                     start(proxy);
                 }
             }
             case 6 ->
-                ifRunning(proxy, ending -> {
-                    ending.transfers().drain();
+                ifRunning(proxy, service -> {
+                    service.transfers().drain();
                     sim.later(
                             random.magnitude(1_000_000, 5_000_000_000L),
                             () -> ifRunning(
                                     proxy, drained -> drained.transfers().resume()));
                 });
-            case 7 -> ifRunning(proxy, taking -> taking.transfers().fetch("s"));
+            case 7 -> ifRunning(proxy, service -> service.transfers().fetch("s"));
             case 8 ->
                 ifRunning(
                         proxy,
-                        ending -> ending.transfers().drain().thenRun(() -> {
+                        service -> service.transfers().drain().thenRun(() -> {
                             // Close the proxy after the drain, as a graceful shutdown does.
-                            if (proxies.remove(proxy, ending)) {
-                                ending.close();
+                            if (proxies.remove(proxy, service)) {
+                                service.close();
                                 start(proxy);
                             }
                         }));
@@ -330,7 +330,7 @@ final class ProxyRun {
                 });
     }
 
-    private void follow(StreamReader from, Reading into) {
+    private void follow(StreamReader from, ReaderHistory into) {
         long next = from.offset();
         from.next(1 + random.below(50), 1 << 16, Duration.ofSeconds(5)).whenComplete((records, failure) -> {
             if (failure == null) {
@@ -347,7 +347,7 @@ final class ProxyRun {
     }
 
     /** Decodes batches that were returned in their stored format, as a client does. */
-    private static void decode(List<StoredBatch> batches, long from, Reading into) {
+    private static void decode(List<StoredBatch> batches, long from, ReaderHistory into) {
         long next = from;
         for (StoredBatch stored : batches) {
             try (RecordBatch batch = RecordBatch.parse(Unpooled.wrappedBuffer(stored.bytes()))) {
@@ -359,9 +359,9 @@ final class ProxyRun {
 
     private void finish() {
         finishing = true;
-        SessionClient sending = sessions;
-        if (sending != null) {
-            sending.end();
+        SessionClient sessionClient = sessions;
+        if (sessionClient != null) {
+            sessionClient.end();
         }
         proxies.values().forEach(proxy -> proxy.transfers().resume());
         for (String proxy : PROXIES) {
@@ -373,7 +373,7 @@ final class ProxyRun {
                 sim.runUntil(() -> clients.stream().allMatch(client -> client.current == null), SETTLE_TIMEOUT);
         StreamHistory.require(completed, "SI41", "an append never got a response: %s", clients);
         StreamHistory.require(
-                sending == null || sim.runUntil(sending::isIdle, SETTLE_TIMEOUT),
+                sessionClient == null || sim.runUntil(sessionClient::isIdle, SETTLE_TIMEOUT),
                 "SI41",
                 "a session never got a response");
         Client last = clients.get(0);

@@ -124,8 +124,8 @@ final class SessionClient {
     }
 
     /**
-     * Asks random proxies whether {@code append} was stored, until the request reaches the owner, which alone can
-     * decide that.
+     * Asks random proxies whether {@code append} was stored. Only the stream's owner can answer, so the request is
+     * repeated until it reaches the owner.
      */
     private void resolve(Append append, AppendAttempt attempt, int attemptsLeft) {
         OwnedStreams target = running.apply(proxies.get(random.below(proxies.size())));

@@ -18,31 +18,31 @@ import org.jspecify.annotations.Nullable;
  */
 final class StreamHistory {
     private final List<Append> appends = new ArrayList<>();
-    private final List<Reading> readings = new ArrayList<>();
+    private final List<ReaderHistory> readings = new ArrayList<>();
     private final List<Long> heads = new ArrayList<>();
 
     /** One append request. An append with a producer sequence may be sent several times. */
     static final class Append {
         private final List<String> payloads;
-        private final long invoked;
+        private final long startedAt;
         private final @Nullable String producer;
         private final long sequence;
 
         // The time of the first successful response.
-        private long returned = Long.MAX_VALUE;
+        private long acknowledgedAt = Long.MAX_VALUE;
         private long offset = -1;
         private long epoch;
         // True as long as every failure has reported that the append was not stored.
         private boolean alwaysRejected = true;
         private int inFlight;
         // Whether a later writer reported the append as stored, or null if none was asked.
-        private @Nullable Boolean resolved;
-        // The offset that an append with an unknown outcome has if it was stored.
+        private @Nullable Boolean reportedStored;
+        // For an append with an unknown outcome: its offset, if it was stored.
         private long offsetIfStored;
 
-        private Append(List<String> payloads, long invoked, @Nullable String producer, long sequence) {
+        private Append(List<String> payloads, long startedAt, @Nullable String producer, long sequence) {
             this.payloads = List.copyOf(payloads);
-            this.invoked = invoked;
+            this.startedAt = startedAt;
             this.producer = producer;
             this.sequence = sequence;
         }
@@ -52,7 +52,7 @@ final class StreamHistory {
         }
 
         boolean acknowledged() {
-            return returned != Long.MAX_VALUE;
+            return acknowledgedAt != Long.MAX_VALUE;
         }
 
         /** Records that the append was passed to a writer. */
@@ -64,7 +64,7 @@ final class StreamHistory {
         void acknowledged(long now, long first, long writerEpoch) {
             inFlight--;
             if (!acknowledged()) {
-                returned = now;
+                acknowledgedAt = now;
                 epoch = writerEpoch;
             }
             if (first >= 0) {
@@ -80,7 +80,7 @@ final class StreamHistory {
 
         /** Records a later writer's verdict on whether the append was stored at {@code attemptOffset}. */
         void resolved(boolean stored, long attemptOffset) {
-            resolved = stored;
+            reportedStored = stored;
             offsetIfStored = attemptOffset;
         }
 
@@ -88,7 +88,7 @@ final class StreamHistory {
             return offsetIfStored < head;
         }
 
-        /** Records that the process that had the append died, so the outcome is unknown. */
+        /** Records that the appending process died, so the outcome is unknown. */
         void abandoned() {
             alwaysRejected = false;
         }
@@ -99,11 +99,11 @@ final class StreamHistory {
     }
 
     /** The records that one reader received. */
-    static final class Reading {
+    static final class ReaderHistory {
         private final List<ReadRecord> records = new ArrayList<>();
         private long next;
 
-        private Reading(long from) {
+        private ReaderHistory(long from) {
             this.next = from;
         }
 
@@ -128,8 +128,8 @@ final class StreamHistory {
         return append;
     }
 
-    Reading reading(long from) {
-        Reading reading = new Reading(from);
+    ReaderHistory reading(long from) {
+        ReaderHistory reading = new ReaderHistory(from);
         readings.add(reading);
         return reading;
     }
@@ -161,17 +161,22 @@ final class StreamHistory {
         known.forEach((offset, record) -> {
             require(offset < end, "SI5", "offset %d was read, but the stream ends at %d", offset, end);
             Long other = offsets.put(record.text(), offset);
-            require(other == null, "SI8", "%s is at offset %d and at %s", name(record.text()), offset, other);
+            require(other == null, "SI8", "%s is at offset %d and at %s", abbreviate(record.text()), offset, other);
         });
         checkAscending(finalRecords);
-        Map<String, Append> owners = new TreeMap<>();
-        appends.forEach(append -> append.payloads.forEach(payload -> owners.put(payload, append)));
+        Map<String, Append> appendByPayload = new TreeMap<>();
+        appends.forEach(append -> append.payloads.forEach(payload -> appendByPayload.put(payload, append)));
         offsets.forEach((payload, offset) -> {
-            Append append = owners.get(payload);
+            Append append = appendByPayload.get(payload);
             if (append == null) {
-                throw violation("SI2", "no client appended %s, which is at offset %d", name(payload), offset);
+                throw violation("SI2", "no client appended %s, which is at offset %d", abbreviate(payload), offset);
             }
-            require(!append.certainlyNotStored(), "SI9", "%s was rejected but is at offset %d", name(payload), offset);
+            require(
+                    !append.certainlyNotStored(),
+                    "SI9",
+                    "%s was rejected but is at offset %d",
+                    abbreviate(payload),
+                    offset);
         });
         for (Append append : appends) {
             check(append, offsets, head);
@@ -187,10 +192,10 @@ final class StreamHistory {
             require(
                     other == null || other.equals(record),
                     "SI2",
-                    "offset %d is %s, and was %s",
+                    "offset %d was read as both %s and %s",
                     record.offset(),
-                    name(record.text()),
-                    other == null ? "" : name(other.text()));
+                    abbreviate(record.text()),
+                    other == null ? "" : abbreviate(other.text()));
         }
     }
 
@@ -226,27 +231,27 @@ final class StreamHistory {
                     foundOffset == null ? expectedOffset < head : foundOffset == expectedOffset,
                     append.acknowledged() ? "SI1" : "SI4",
                     "%s is at %s, and should be at %d; the head is %d",
-                    name(append.payloads.get(i)),
+                    abbreviate(append.payloads.get(i)),
                     foundOffset,
                     expectedOffset,
                     head);
         }
-        Boolean reportedStored = append.resolved;
+        Boolean reportedStored = append.reportedStored;
         if (reportedStored != null) {
             require(
                     reportedStored || first == null,
                     "SI9",
                     "%s is stored, but a writer reported that it is not",
-                    name(append.payloads.get(0)));
+                    abbreviate(append.payloads.get(0)));
             require(
                     !reportedStored || first != null || append.truncatedBefore(head),
                     "SI9",
                     "%s is not stored, but a writer reported that it is",
-                    name(append.payloads.get(0)));
+                    abbreviate(append.payloads.get(0)));
         }
     }
 
-    private static String name(String payload) {
+    private static String abbreviate(String payload) {
         return payload.substring(0, Math.min(12, payload.length()));
     }
 
@@ -265,7 +270,7 @@ final class StreamHistory {
                                 && foundOffset > Objects.requireNonNull(offsets.get(before.payloads.get(0))),
                         "SI8",
                         "%s of producer %s is before its predecessor",
-                        name(append.payloads.get(0)),
+                        abbreviate(append.payloads.get(0)),
                         append.producer);
             }
         }
@@ -280,15 +285,15 @@ final class StreamHistory {
                 .filter(append -> append.acknowledged() && append.offset >= 0)
                 .toList());
         sorted.sort((a, b) -> Long.compare(b.offset, a.offset));
-        long returned = Long.MAX_VALUE;
+        long acknowledgedAt = Long.MAX_VALUE;
         long epoch = Long.MAX_VALUE;
         for (Append append : sorted) {
             // The appends are visited in descending offset order.
             require(
-                    append.invoked <= returned,
+                    append.startedAt <= acknowledgedAt,
                     "SI18",
                     "%s was sent after a record with a larger offset was acknowledged",
-                    name(append.payloads.get(0)));
+                    abbreviate(append.payloads.get(0)));
             if (append.producer == null) {
                 // A retry with a producer sequence may be acknowledged by a later owner than the one that stored it.
                 require(
@@ -299,7 +304,7 @@ final class StreamHistory {
                         append.epoch);
                 epoch = append.epoch;
             }
-            returned = Math.min(returned, append.returned);
+            acknowledgedAt = Math.min(acknowledgedAt, append.acknowledgedAt);
         }
     }
 

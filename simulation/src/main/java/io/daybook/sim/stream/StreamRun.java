@@ -9,7 +9,7 @@ import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 import io.daybook.sim.stream.StreamHistory.Append;
-import io.daybook.sim.stream.StreamHistory.Reading;
+import io.daybook.sim.stream.StreamHistory.ReaderHistory;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
@@ -196,7 +196,8 @@ final class StreamRun {
             StreamWriter successor = writers.get(next);
             if (successor != null) {
                 appendSome(successor);
-                // Roll, because truncation keeps the last completed segment, which must not be the paused owner's.
+                // Truncation keeps the last closed segment. Roll, so that the paused owner's segment is not the last
+                // one and can be deleted.
                 successor.roll();
                 appendSome(successor);
                 sim.runFor(Duration.ofSeconds(1));
@@ -371,7 +372,7 @@ final class StreamRun {
 
     /** A reader that tails the stream, in a process that is never killed. */
     private final class Follower {
-        private @Nullable Reading reading;
+        private @Nullable ReaderHistory reading;
         private @Nullable StreamReader reader;
 
         /** Starts reading at the oldest record, or at the tail if {@code from} is -1. */
@@ -383,13 +384,13 @@ final class StreamRun {
                             .openReader("s", from < 0 ? StartPosition.tail() : StartPosition.head(), options)
                             .thenAccept(opened -> {
                                 reader = opened;
-                                Reading begun = history.reading(opened.offset());
-                                reading = begun;
-                                follow(opened, begun);
+                                ReaderHistory newHistory = history.reading(opened.offset());
+                                reading = newHistory;
+                                follow(opened, newHistory);
                             }));
         }
 
-        private void follow(StreamReader from, Reading into) {
+        private void follow(StreamReader from, ReaderHistory into) {
             from.next().whenComplete((records, failure) -> {
                 if (failure == null) {
                     into.gaps(records.gaps());

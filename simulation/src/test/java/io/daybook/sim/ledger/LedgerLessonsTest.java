@@ -147,9 +147,9 @@ final class LedgerLessonsTest {
 
         /** Draws a plan in which the bookies behave like Daybook's. The other parameters do not matter here. */
         private static LedgerPlan plan(SimRandom random) {
-            LedgerPlan plan = LedgerPlan.drawn(random);
+            LedgerPlan plan = LedgerPlan.draw(random);
             while (plan.deferredSync() || !plan.durableFences()) {
-                plan = LedgerPlan.drawn(random);
+                plan = LedgerPlan.draw(random);
             }
             return plan;
         }

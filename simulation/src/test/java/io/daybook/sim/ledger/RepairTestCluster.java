@@ -82,9 +82,9 @@ final class RepairTestCluster {
     RepairTestCluster(int count, IntFunction<String> labels) {
         world = new SimWorld(7);
         SimRandom random = world.random("plan");
-        LedgerPlan drawn = LedgerPlan.drawn(random);
+        LedgerPlan drawn = LedgerPlan.draw(random);
         while (drawn.deferredSync() || !drawn.durableFences()) {
-            drawn = LedgerPlan.drawn(random);
+            drawn = LedgerPlan.draw(random);
         }
         plan = drawn;
         checker = new LedgerChecker(world, ClientNode.CLUSTER.root(), true);

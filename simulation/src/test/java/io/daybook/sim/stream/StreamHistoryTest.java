@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.sim.stream.StreamHistory.Append;
-import io.daybook.sim.stream.StreamHistory.Reading;
+import io.daybook.sim.stream.StreamHistory.ReaderHistory;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
@@ -52,7 +52,7 @@ class StreamHistoryTest {
             next.acknowledged(45, 3, 1);
             doubtful.failed(false);
             refused.failed(true);
-            Reading reading = history.reading(0);
+            ReaderHistory reading = history.reading(0);
             read.forEach(reading::record);
             history.check(truth);
         }

@@ -29,7 +29,7 @@ public interface Mutation {
     /** Returns the changed metadata. */
     StreamMetadata apply(StreamMetadata metadata);
 
-    /** Returns true if {@link #done} may be used only after this process's own write had an unknown outcome. */
+    /** Returns true if {@link #done} may be consulted only after a write of this process had an unknown outcome. */
     default boolean doneOnlyIfAmbiguous() {
         return false;
     }

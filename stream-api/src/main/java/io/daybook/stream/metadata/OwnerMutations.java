@@ -24,7 +24,7 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
 
     /** Makes this process the owner. Succeeds only if the stream's epoch is still the one before {@link #epoch}. */
     public Mutation claim() {
-        return new Change("claim", true, this::isOwner, r -> ownedBy(r, self)) {
+        return new Change("claim", true, this::isOwner, current -> ownedBy(current, self)) {
             @Override
             public @Nullable StreamException refusal(StreamMetadata metadata) {
                 StreamException ended = endedRefusal(metadata);
@@ -40,8 +40,8 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
     public Mutation addNext(long seq, LedgerId ledger, long nowMillis) {
         return requiringOwnership(
                 "add-next",
-                r -> hasSegment(r, seq, ledger),
-                r -> r.with(next -> {
+                current -> hasSegment(current, seq, ledger),
+                current -> current.with(next -> {
                     next.nextSeq = seq + 1;
                     next.segments.add(SegmentInfo.next(seq, ledger, epoch, nowMillis));
                 }));
@@ -50,19 +50,21 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
     /** Adds an open segment to a stream that has none. */
     public Mutation openSegment(long seq, LedgerId ledger, long startOffset, long nowMillis) {
         return requiringOwnership(
-                "open-segment", r -> hasSegment(r, seq, ledger), r -> opened(r, seq, ledger, startOffset, nowMillis));
+                "open-segment",
+                current -> hasSegment(current, seq, ledger),
+                current -> opened(current, seq, ledger, startOffset, nowMillis));
     }
 
     /** Records a roll: closes the old segment, and opens its prepared successor. */
     public Mutation completeRoll(SegmentEnding old, long nextSeq, TailState tail, long nowMillis) {
         return requiringOwnership(
                 "complete-roll",
-                r -> {
-                    @Nullable SegmentInfo next = r.segment(nextSeq);
+                current -> {
+                    @Nullable SegmentInfo next = current.segment(nextSeq);
                     return next != null && next.state() != SegmentInfo.State.NEXT;
                 },
-                r -> {
-                    StreamMetadata ended = r.ended(List.of(old), tail, nowMillis, garbageTime(old, nowMillis));
+                current -> {
+                    StreamMetadata ended = current.ended(List.of(old), tail, nowMillis, garbageTime(old, nowMillis));
                     return ended.with(
                             next -> next.segments.replaceAll(s -> s.seq() == nextSeq ? s.opened(old.endOffset()) : s));
                 });
@@ -70,11 +72,11 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
 
     /** Closes the old segment and adds a new open one, in a single write. */
     public Mutation replaceSegment(SegmentEnding old, long seq, LedgerId ledger, TailState tail, long nowMillis) {
-        return requiringOwnership("replace-segment", r -> hasSegment(r, seq, ledger), r -> {
+        return requiringOwnership("replace-segment", current -> hasSegment(current, seq, ledger), current -> {
             // An empty old segment can be dropped even if it is the only one, because the same write adds its
             // successor.
-            StreamMetadata without = r.with(next -> {
-                SegmentInfo ended = r.segment(old.seq());
+            StreamMetadata updated = current.with(next -> {
+                SegmentInfo ended = current.segment(old.seq());
                 if (ended != null && old.empty()) {
                     next.drop(ended, garbageTime(old, nowMillis), !old.byRecovery());
                 } else {
@@ -82,7 +84,7 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
                 }
                 next.tail = tail;
             });
-            return opened(without, seq, ledger, old.endOffset(), nowMillis);
+            return opened(updated, seq, ledger, old.endOffset(), nowMillis);
         });
     }
 
@@ -90,9 +92,9 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
     public Mutation finishRecovery(List<SegmentEnding> endings, TailState tail, long sealedOffset, long nowMillis) {
         return requiringOwnership(
                 "finish-recovery",
-                r -> r.unended().isEmpty() && (sealedOffset < 0 || r.state() == LifeState.SEALED),
-                r -> {
-                    StreamMetadata ended = r.ended(endings, tail, nowMillis, nowMillis + fencedDeleteDelayMillis);
+                current -> current.unended().isEmpty() && (sealedOffset < 0 || current.state() == LifeState.SEALED),
+                current -> {
+                    StreamMetadata ended = current.ended(endings, tail, nowMillis, nowMillis + fencedDeleteDelayMillis);
                     return sealedOffset < 0 ? ended : sealed(ended, sealedOffset);
                 });
     }
@@ -106,8 +108,8 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
     public Mutation release(@Nullable SegmentEnding last, TailState tail, boolean keepUnended, long nowMillis) {
         return endingOwnership(
                 "release",
-                r -> r.epoch() >= epoch && !isOwner(r),
-                r -> ownedBy(keepUnended ? r : withSegmentsClosed(r, last, tail, nowMillis), null));
+                current -> current.epoch() >= epoch && !isOwner(current),
+                current -> ownedBy(keepUnended ? current : withSegmentsClosed(current, last, tail, nowMillis), null));
     }
 
     /**
@@ -118,35 +120,35 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
     public Mutation seal(@Nullable SegmentEnding last, TailState tail, long nowMillis) {
         return endingOwnership(
                 "seal",
-                r -> r.state() == LifeState.SEALED,
-                r -> sealed(withSegmentsClosed(r, last, tail, nowMillis), tail.nextOffset()));
+                current -> current.state() == LifeState.SEALED,
+                current -> sealed(withSegmentsClosed(current, last, tail, nowMillis), tail.nextOffset()));
     }
 
     /**
      * Returns the metadata with the prepared segment dropped and, if {@code last} is given, the open segment closed.
      */
     private StreamMetadata withSegmentsClosed(
-            StreamMetadata r, @Nullable SegmentEnding last, TailState tail, long nowMillis) {
-        StreamMetadata without = r.with(next -> {
-            for (SegmentInfo segment : r.segments()) {
+            StreamMetadata current, @Nullable SegmentEnding last, TailState tail, long nowMillis) {
+        StreamMetadata updated = current.with(next -> {
+            for (SegmentInfo segment : current.segments()) {
                 if (segment.state() == SegmentInfo.State.NEXT) {
                     next.drop(segment, nowMillis + readGraceMillis, true);
                 }
             }
             next.tail = tail;
         });
-        return last == null ? without : without.ended(List.of(last), tail, nowMillis, garbageTime(last, nowMillis));
+        return last == null ? updated : updated.ended(List.of(last), tail, nowMillis, garbageTime(last, nowMillis));
     }
 
-    private StreamMetadata ownedBy(StreamMetadata r, @Nullable StreamOwner owner) {
-        return r.with(next -> {
+    private StreamMetadata ownedBy(StreamMetadata current, @Nullable StreamOwner owner) {
+        return current.with(next -> {
             next.epoch = epoch;
             next.owner = owner;
         });
     }
 
-    private StreamMetadata sealed(StreamMetadata r, long offset) {
-        return ownedBy(r, null).with(next -> {
+    private StreamMetadata sealed(StreamMetadata current, long offset) {
+        return ownedBy(current, null).with(next -> {
             next.state = LifeState.SEALED;
             next.sealedOffset = offset;
         });
@@ -164,8 +166,8 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
     }
 
     /**
-     * Compares the owner too, not just the epoch. If this claim has failed, another claim may have won the same epoch,
-     * even one from this process.
+     * Returns whether {@code metadata} names this owner and epoch. The epoch alone is not enough: if this owner's claim
+     * failed, another claim may have won the same epoch, even a claim of this process.
      */
     private boolean isOwner(StreamMetadata metadata) {
         return metadata.epoch() == epoch && self.equals(metadata.owner());
@@ -214,7 +216,10 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
         };
     }
 
-    /** Creates a change that ends the ownership. It is not rejected if it finds its own effect already applied. */
+    /**
+     * Creates a change that ends the ownership. If the metadata already shows its effect, the change succeeds although
+     * this process is no longer the owner.
+     */
     private Mutation endingOwnership(String name, Predicate<StreamMetadata> done, UnaryOperator<StreamMetadata> apply) {
         return new Change(name, false, done, apply) {
             @Override
@@ -224,8 +229,8 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
         };
     }
 
-    private StreamMetadata opened(StreamMetadata r, long seq, LedgerId ledger, long startOffset, long nowMillis) {
-        return r.with(next -> {
+    private StreamMetadata opened(StreamMetadata current, long seq, LedgerId ledger, long startOffset, long nowMillis) {
+        return current.with(next -> {
             next.nextSeq = seq + 1;
             next.segments.add(SegmentInfo.next(seq, ledger, epoch, nowMillis).opened(startOffset));
         });
@@ -235,8 +240,8 @@ public record OwnerMutations(StreamOwner self, long epoch, long fencedDeleteDela
         return nowMillis + (ending.byRecovery() ? fencedDeleteDelayMillis : readGraceMillis);
     }
 
-    private static boolean hasSegment(StreamMetadata r, long seq, LedgerId ledger) {
-        @Nullable SegmentInfo segment = r.segment(seq);
+    private static boolean hasSegment(StreamMetadata current, long seq, LedgerId ledger) {
+        @Nullable SegmentInfo segment = current.segment(seq);
         return segment != null && segment.ledger().equals(ledger);
     }
 

@@ -20,18 +20,18 @@ final class SegmentPages {
      * The result of a split: the content of the stream's node, the new pages by number, and the numbers of the pages to
      * delete.
      */
-    record Split(StreamRecord record, Map<Integer, SegmentPage> created, List<Integer> removed) {}
+    record Split(StreamRecord streamRecord, Map<Integer, SegmentPage> created, List<Integer> removed) {}
 
     private SegmentPages() {}
 
-    /** Returns {@code record} with the segments of its {@code pages} inserted before its own. */
-    static StreamRecord join(StreamRecord record, List<SegmentPage> pages) {
+    /** Returns {@code streamRecord} with the segments of its {@code pages} inserted before its own. */
+    static StreamRecord join(StreamRecord streamRecord, List<SegmentPage> pages) {
         if (pages.isEmpty()) {
-            return record;
+            return streamRecord;
         }
-        StreamRecord.Builder joined = record.toBuilder().clearSegments();
+        StreamRecord.Builder joined = streamRecord.toBuilder().clearSegments();
         for (int i = 0; i < pages.size(); i++) {
-            PageReference page = record.getPages(i);
+            PageReference page = streamRecord.getPages(i);
             List<SegmentDescriptor> pageSegments = pages.get(i).getSegmentsList();
             Check.argument(
                     page.getCount() == pageSegments.size()
@@ -44,7 +44,7 @@ final class SegmentPages {
                     page.getCount());
             joined.addAllSegments(pageSegments.subList(page.getSkip(), pageSegments.size()));
         }
-        return joined.addAllSegments(record.getSegmentsList()).build();
+        return joined.addAllSegments(streamRecord.getSegmentsList()).build();
     }
 
     /**
@@ -57,7 +57,7 @@ final class SegmentPages {
      */
     static Split split(StreamRecord before, StreamRecord next, int segmentsMax) {
         List<SegmentDescriptor> all = next.getSegmentsList();
-        StreamRecord.Builder record = next.toBuilder().clearSegments().clearPages();
+        StreamRecord.Builder streamRecord = next.toBuilder().clearSegments().clearPages();
         Map<Integer, SegmentPage> created = new TreeMap<>();
         List<Integer> removed = new ArrayList<>();
         int pageEnd = 0;
@@ -77,28 +77,30 @@ final class SegmentPages {
             if (!remaining.isEmpty()
                     && remaining.equals(
                             pageSegments.subList(pageSegments.size() - remaining.size(), pageSegments.size()))) {
-                record.addPages(page.toBuilder().setSkip(page.getCount() - remaining.size()));
+                streamRecord.addPages(page.toBuilder().setSkip(page.getCount() - remaining.size()));
                 continue;
             }
             removed.add(page.getN());
             if (!remaining.isEmpty()) {
-                addPage(remaining, record, created);
+                addPage(remaining, streamRecord, created);
             }
         }
         while (all.size() - from > segmentsMax) {
-            addPage(all.subList(from, from + segmentsMax / 2), record, created);
+            addPage(all.subList(from, from + segmentsMax / 2), streamRecord, created);
             from += segmentsMax / 2;
         }
         // Format 2 makes older releases reject the metadata, instead of silently missing the pages.
-        record.setFormat(record.getPagesCount() == 0 ? 1 : 2);
-        return new Split(record.addAllSegments(all.subList(from, all.size())).build(), created, removed);
+        streamRecord.setFormat(streamRecord.getPagesCount() == 0 ? 1 : 2);
+        return new Split(
+                streamRecord.addAllSegments(all.subList(from, all.size())).build(), created, removed);
     }
 
     private static void addPage(
-            List<SegmentDescriptor> segments, StreamRecord.Builder record, Map<Integer, SegmentPage> created) {
-        int n = record.getLastPage() + 1;
+            List<SegmentDescriptor> segments, StreamRecord.Builder streamRecord, Map<Integer, SegmentPage> created) {
+        int n = streamRecord.getLastPage() + 1;
         SegmentDescriptor last = segments.get(segments.size() - 1);
-        record.setLastPage(n)
+        streamRecord
+                .setLastPage(n)
                 .addPages(PageReference.newBuilder()
                         .setN(n)
                         .setFirstOffset(segments.get(0).getStartOffset())

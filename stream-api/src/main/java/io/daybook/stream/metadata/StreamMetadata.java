@@ -91,13 +91,16 @@ public record StreamMetadata(
         return null;
     }
 
-    /** Returns the segments whose end is not known yet: those in state OPEN or NEXT. */
+    /**
+     * Returns the <em>unended</em> segments, which are those in state OPEN or NEXT. Their end offset is not known yet.
+     */
     public List<SegmentInfo> unended() {
         return segments.stream().filter(segment -> !segment.ended()).toList();
     }
 
     /**
-     * Returns the offset after the last segment that has ended, even if that segment has been removed from the list.
+     * Returns the offset at which the CLOSED and LOST segments end, and at which an open segment starts. The result is
+     * correct even if those segments have been removed from the list.
      */
     public long endOfEnded() {
         long end = config.initialOffset();
@@ -109,7 +112,7 @@ public record StreamMetadata(
         return end;
     }
 
-    /** Returns the newest segment that has ended, or null. */
+    /** Returns the newest segment in state CLOSED or LOST, or null. */
     public @Nullable SegmentInfo lastEnded() {
         SegmentInfo last = null;
         for (SegmentInfo segment : segments) {
@@ -123,7 +126,10 @@ public record StreamMetadata(
         return stored.hasRewriteLedgerId() ? new LedgerId(stored.getRewriteLedgerId()) : null;
     }
 
-    /** Returns whether the deletion time of a garbage ledger is from a checked clock. */
+    /**
+     * Returns whether the deletion time of a garbage ledger came from a {@code CheckedClock}, and can therefore be
+     * trusted.
+     */
     public boolean hasCheckedTime(GarbageLedger entry) {
         return stored.getGarbageList().stream()
                 .anyMatch(each -> each.getLedgerId() == entry.ledger().value() && each.getChecked());
@@ -206,7 +212,8 @@ public record StreamMetadata(
     }
 
     /**
-     * Returns this metadata marked as deleted. The owner is removed, and the higher epoch prevents its further changes.
+     * Returns this metadata marked as deleted. The owner is removed and the epoch is raised, so the former owner can
+     * make no further changes.
      */
     public StreamMetadata deleting() {
         return with(next -> {

@@ -47,8 +47,8 @@ public final class StreamMetadataFormat {
     private static final int FORMAT_MAX = 2;
 
     /**
-     * The template for new garbage entries. This release takes deletion times from a checked clock, and marks them so.
-     * Entries from earlier releases stay unmarked.
+     * The template for new garbage entries. This release takes deletion times from a {@code CheckedClock}, and records
+     * that in the {@code checked} flag. Entries from earlier releases lack the flag.
      */
     private static final io.daybook.stream.metadata.proto.GarbageLedger NEW_GARBAGE =
             io.daybook.stream.metadata.proto.GarbageLedger.newBuilder()
@@ -149,17 +149,17 @@ public final class StreamMetadataFormat {
      * @param segmentsMax how many segments the stream's node lists before the older half moves to a page
      */
     public static Written write(StreamMetadata metadata, int segmentsMax) {
-        StreamRecord whole = message(metadata);
-        SegmentPages.Split split = SegmentPages.split(metadata.stored(), whole, segmentsMax);
-        byte[] record = split.record().toByteArray();
+        StreamRecord unpaged = message(metadata);
+        SegmentPages.Split split = SegmentPages.split(metadata.stored(), unpaged, segmentsMax);
+        byte[] record = split.streamRecord().toByteArray();
         if (record.length > RECORD_BYTES_MAX) {
             throw new StreamException.LimitExceeded(
                     "the metadata of stream %s would take %d bytes, over the limit of %d"
                             .formatted(metadata.id(), record.length, RECORD_BYTES_MAX));
         }
-        StreamRecord stored = split.record().toBuilder()
+        StreamRecord stored = split.streamRecord().toBuilder()
                 .clearSegments()
-                .addAllSegments(whole.getSegmentsList())
+                .addAllSegments(unpaged.getSegmentsList())
                 .build();
         Map<Integer, byte[]> createdPages = new TreeMap<>();
         split.created().forEach((n, page) -> createdPages.put(n, page.toByteArray()));
@@ -229,9 +229,10 @@ public final class StreamMetadataFormat {
         } else {
             // Unknown fields are preserved only while the owner stays the same.
             OwnerRecord before = stored.getOwner();
-            OwnerRecord.Builder same =
+            OwnerRecord.Builder ownerBuilder =
                     before.getInstanceId().equals(owner.instanceId()) ? before.toBuilder() : OwnerRecord.newBuilder();
-            builder.setOwner(same.setInstanceId(owner.instanceId())
+            builder.setOwner(ownerBuilder
+                    .setInstanceId(owner.instanceId())
                     .setAddress(owner.address())
                     .setSinceMs(owner.sinceMillis()));
         }
@@ -255,31 +256,32 @@ public final class StreamMetadataFormat {
         return builder.build();
     }
 
-    private static SegmentInfo segment(SegmentDescriptor d) {
+    private static SegmentInfo segment(SegmentDescriptor descriptor) {
         return new SegmentInfo(
-                d.getSeq(),
-                new LedgerId(d.getLedgerId()),
-                d.getEpoch(),
-                switch (d.getState()) {
+                descriptor.getSeq(),
+                new LedgerId(descriptor.getLedgerId()),
+                descriptor.getEpoch(),
+                switch (descriptor.getState()) {
                     case SEGMENT_NEXT -> SegmentInfo.State.NEXT;
                     case SEGMENT_OPEN -> SegmentInfo.State.OPEN;
                     case SEGMENT_CLOSED -> SegmentInfo.State.CLOSED;
                     case SEGMENT_LOST -> SegmentInfo.State.LOST;
                     default ->
-                        throw new IllegalArgumentException("segment %d has no known state".formatted(d.getSeq()));
+                        throw new IllegalArgumentException(
+                                "segment %d has no known state".formatted(descriptor.getSeq()));
                 },
-                d.hasStartOffset() ? d.getStartOffset() : SegmentInfo.UNKNOWN,
-                d.hasEndOffset() ? d.getEndOffset() : SegmentInfo.UNKNOWN,
-                d.hasLastEntry() ? d.getLastEntry() : SegmentInfo.UNKNOWN,
-                d.getBytes(),
-                d.getStartTimestamp(),
-                d.getMaxTimestamp(),
-                d.getMaxTxid(),
-                d.getCreatedMs(),
-                d.getClosedMs(),
-                d.getClosedBy() == ClosedBy.BY_RECOVERY,
-                d.getAppendedByMs(),
-                d.getControlBytes());
+                descriptor.hasStartOffset() ? descriptor.getStartOffset() : SegmentInfo.UNKNOWN,
+                descriptor.hasEndOffset() ? descriptor.getEndOffset() : SegmentInfo.UNKNOWN,
+                descriptor.hasLastEntry() ? descriptor.getLastEntry() : SegmentInfo.UNKNOWN,
+                descriptor.getBytes(),
+                descriptor.getStartTimestamp(),
+                descriptor.getMaxTimestamp(),
+                descriptor.getMaxTxid(),
+                descriptor.getCreatedMs(),
+                descriptor.getClosedMs(),
+                descriptor.getClosedBy() == ClosedBy.BY_RECOVERY,
+                descriptor.getAppendedByMs(),
+                descriptor.getControlBytes());
     }
 
     private static SegmentDescriptor.Builder descriptor(SegmentInfo segment, SegmentDescriptor stored) {

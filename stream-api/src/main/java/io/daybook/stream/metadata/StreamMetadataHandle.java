@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * stream. Compare-and-set makes a stale cache harmless. A change is rejected, or found to be already applied, only on
  * the basis of a fresh read.
  *
- * <p>Thread safety: belongs to one loop.
+ * <p>Thread safety: confined to one loop.
  */
 public final class StreamMetadataHandle {
     private static final Backoff BACKOFF = Backoff.exponential(Duration.ofMillis(20), Duration.ofSeconds(1));
@@ -91,7 +91,10 @@ public final class StreamMetadataHandle {
         return store.watch(stream, changed, loop);
     }
 
-    /** Returns the cached metadata, unless it is from an earlier session: after a restore, its version can repeat. */
+    /**
+     * Returns the cached metadata, or null if it is from an earlier session. The store may have been restored from a
+     * backup since, and the same version could then refer to different metadata.
+     */
     private @Nullable Versioned<StreamMetadata> cached() {
         return cachedSession == store.sessionId() ? cachedMetadata : null;
     }
@@ -160,8 +163,9 @@ public final class StreamMetadataHandle {
         private Promise<StreamMetadata> writeIfNeeded(Versioned<StreamMetadata> found) {
             StreamMetadata current = found.value();
             boolean done = (ambiguous || !mutation.doneOnlyIfAmbiguous()) && mutation.done(current);
-            // An applied change is rejected too if this process has lost the ownership since. A claim is the exception,
-            // because its own effect violates its precondition.
+            // Check the precondition even if the change is already applied, because this process may have lost the
+            // ownership since. Skip the check for an applied claim: the claim has raised the epoch, so its own
+            // precondition no longer holds.
             StreamException refusal = done && mutation.doneOnlyIfAmbiguous() ? null : mutation.refusal(current);
             if (refusal != null) {
                 return loop.failed(refusal);

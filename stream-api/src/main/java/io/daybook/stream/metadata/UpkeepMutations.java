@@ -16,8 +16,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes of a stream's metadata that any process may make without owning the stream. All times must come from
- * {@code CheckedClock.latestMillis}.
+ * The maintenance changes of a stream's metadata, such as truncation. Any process may make them without owning the
+ * stream. All times must come from {@code CheckedClock.latestMillis}.
  *
  * @param fencedDeleteDelayMillis the deletion delay of ledgers whose writer was fenced
  * @param readGraceMillis the deletion delay of other ledgers
@@ -33,39 +33,44 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
 
     /** Moves the head to {@code offset}, which must not be beyond the tail, and turns earlier segments into garbage. */
     public Mutation truncate(long offset, long nowMillis) {
-        return new Upkeep(
+        return new MaintenanceMutation(
                 "truncate",
-                r -> r.head() >= offset && removable(r, offset) == 0,
-                r -> r.with(next -> {
-                    next.head = Math.max(r.head(), offset);
-                    int count = removable(r, next.head);
-                    for (SegmentInfo segment : r.segments().subList(0, count)) {
+                current -> current.head() >= offset && removable(current, offset) == 0,
+                current -> current.with(next -> {
+                    next.head = Math.max(current.head(), offset);
+                    int count = removable(current, next.head);
+                    for (SegmentInfo segment : current.segments().subList(0, count)) {
                         next.drop(segment, notBefore(segment, nowMillis), !segment.closedByRecovery());
                     }
                 }));
     }
 
-    /** Truncates as {@link #truncate} does, unless the stream no longer has the {@code retention} that allowed it. */
+    /**
+     * Truncates as {@link #truncate} does. Does nothing if the stream's retention has changed from {@code retention},
+     * from which the offset was computed.
+     */
     public Mutation expire(Retention retention, long offset, long nowMillis) {
         Mutation truncation = truncate(offset, nowMillis);
-        return new Upkeep(
-                "expire", r -> !r.config().retention().equals(retention) || truncation.done(r), truncation::apply);
+        return new MaintenanceMutation(
+                "expire",
+                current -> !current.config().retention().equals(retention) || truncation.done(current),
+                truncation::apply);
     }
 
     /**
      * Counts the oldest segments that end at or before {@code offset} and can be removed now. The newest closed segment
-     * stays, with any lost ones after it, because the next owner restores the state of the producers from it. A rewrite
-     * frees the records of that segment.
+     * is never removed, because the next owner restores the state of the producers from it; a rewrite frees its records
+     * instead. Any lost segments after that segment stay too.
      */
-    private static int removable(StreamMetadata r, long offset) {
-        int ended = (int) r.segments().stream().filter(SegmentInfo::ended).count();
-        int kept = ended - 1;
-        while (kept > 0 && r.segments().get(kept).state() == SegmentInfo.State.LOST) {
-            kept--;
+    private static int removable(StreamMetadata current, long offset) {
+        int ended = (int) current.segments().stream().filter(SegmentInfo::ended).count();
+        int firstKeptIndex = ended - 1;
+        while (firstKeptIndex > 0 && current.segments().get(firstKeptIndex).state() == SegmentInfo.State.LOST) {
+            firstKeptIndex--;
         }
-        int most = Math.min(kept, GARBAGE_MAX - r.garbage().size());
+        int countMax = Math.min(firstKeptIndex, GARBAGE_MAX - current.garbage().size());
         int count = 0;
-        while (count < most && r.segments().get(count).endOffset() <= offset) {
+        while (count < countMax && current.segments().get(count).endOffset() <= offset) {
             count++;
         }
         return count;
@@ -73,10 +78,10 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
 
     /** Registers the ledger of a rewrite. This cancels any earlier rewrite, whose ledger becomes garbage. */
     public Mutation beginRewrite(LedgerId copy, long nowMillis) {
-        return new Upkeep(
+        return new MaintenanceMutation(
                 "begin-rewrite",
-                r -> r.references(copy),
-                r -> withoutRewrite(r, nowMillis)
+                current -> current.references(copy),
+                current -> withoutRewrite(current, nowMillis)
                         .with(next -> next.stored = next.stored.toBuilder()
                                 .setRewriteLedgerId(copy.value())
                                 .build()));
@@ -84,14 +89,17 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
 
     /** Turns the ledger of an unfinished rewrite into garbage. */
     public Mutation cancelRewrite(LedgerId copy, long nowMillis) {
-        return new Upkeep("cancel-rewrite", r -> !copy.equals(r.rewriteLedger()), r -> withoutRewrite(r, nowMillis));
+        return new MaintenanceMutation(
+                "cancel-rewrite",
+                current -> !copy.equals(current.rewriteLedger()),
+                current -> withoutRewrite(current, nowMillis));
     }
 
-    private StreamMetadata withoutRewrite(StreamMetadata r, long nowMillis) {
-        LedgerId copy = r.rewriteLedger();
+    private StreamMetadata withoutRewrite(StreamMetadata current, long nowMillis) {
+        LedgerId copy = current.rewriteLedger();
         return copy == null
-                ? r
-                : r.with(next -> {
+                ? current
+                : current.with(next -> {
                     next.stored = next.stored.toBuilder().clearRewriteLedgerId().build();
                     next.garbage.add(new GarbageLedger(copy, nowMillis + readGraceMillis, true));
                 });
@@ -103,17 +111,18 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
      */
     public Mutation finishRewrite(
             StreamMetadata before, SegmentInfo segment, LedgerId copy, SegmentEnding content, long nowMillis) {
-        return new Upkeep("finish-rewrite", r -> !copy.equals(r.rewriteLedger()), r -> {
-            int index = r.segments().indexOf(segment);
-            if (index < 0 || !r.config().retention().equals(before.config().retention())) {
-                return withoutRewrite(r, nowMillis);
+        return new MaintenanceMutation("finish-rewrite", current -> !copy.equals(current.rewriteLedger()), current -> {
+            int index = current.segments().indexOf(segment);
+            if (index < 0
+                    || !current.config().retention().equals(before.config().retention())) {
+                return withoutRewrite(current, nowMillis);
             }
-            return r.with(next -> {
-                for (SegmentInfo old : r.segments().subList(0, index + 1)) {
+            return current.with(next -> {
+                for (SegmentInfo old : current.segments().subList(0, index + 1)) {
                     next.drop(old, notBefore(old, nowMillis), !old.closedByRecovery());
                 }
                 next.segments.add(0, segment.rewritten(copy, content));
-                next.head = Math.max(r.head(), content.startOffset());
+                next.head = Math.max(current.head(), content.startOffset());
                 next.stored = next.stored.toBuilder().clearRewriteLedgerId().build();
             });
         });
@@ -121,11 +130,12 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
 
     /** Sets {@link SegmentInfo#appendedByMillis} of the ended segments whose numbers are the keys of {@code times}. */
     public static Mutation setAppendTimes(Map<Long, Long> times) {
-        UnaryOperator<StreamMetadata> change = r -> r.with(next -> next.segments.replaceAll(segment -> {
+        UnaryOperator<StreamMetadata> change = current -> current.with(next -> next.segments.replaceAll(segment -> {
             Long millis = times.get(segment.seq());
             return millis == null ? segment : segment.appendedBy(millis);
         }));
-        return new Upkeep("date-segments", r -> change.apply(r).segments().equals(r.segments()), change);
+        return new MaintenanceMutation(
+                "date-segments", current -> change.apply(current).segments().equals(current.segments()), change);
     }
 
     /**
@@ -133,10 +143,10 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
      * recovered.
      */
     public static Mutation evictOwner(StreamMetadata seen) {
-        return new Upkeep(
+        return new MaintenanceMutation(
                 "evict-owner",
-                r -> r.owner() == null || r.epoch() != seen.epoch(),
-                r -> r.with(next -> next.owner = null));
+                current -> current.owner() == null || current.epoch() != seen.epoch(),
+                current -> current.with(next -> next.owner = null));
     }
 
     /**
@@ -147,10 +157,12 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
      */
     public Mutation endAbandoned(
             long epoch, List<SegmentEnding> endings, TailState tail, long sealedOffset, long nowMillis) {
-        return new Upkeep(
+        return new MaintenanceMutation(
                 "end-abandoned",
-                r -> r.epoch() != epoch || r.owner() != null || r.unended().isEmpty(),
-                r -> r.ended(endings, tail, nowMillis, nowMillis + fencedDeleteDelayMillis)
+                current -> current.epoch() != epoch
+                        || current.owner() != null
+                        || current.unended().isEmpty(),
+                current -> current.ended(endings, tail, nowMillis, nowMillis + fencedDeleteDelayMillis)
                         .with(next -> {
                             if (sealedOffset >= 0) {
                                 next.state = LifeState.SEALED;
@@ -171,10 +183,11 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
      * its prepared segment is dropped, and its owner loses the ownership.
      */
     public static Mutation forceClose(long seq, long nowMillis) {
-        return new Upkeep(
+        return new MaintenanceMutation(
                 "force-close",
-                r -> r.segments().stream().anyMatch(s -> s.seq() == seq && s.state() == SegmentInfo.State.LOST),
-                r -> r.with(next -> markLost(seq, r, next, nowMillis))) {
+                current -> current.segments().stream()
+                        .anyMatch(s -> s.seq() == seq && s.state() == SegmentInfo.State.LOST),
+                current -> current.with(next -> markLost(seq, current, next, nowMillis))) {
             @Override
             public @Nullable StreamException refusal(StreamMetadata metadata) {
                 SegmentInfo segment = metadata.segment(seq);
@@ -192,17 +205,17 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
         };
     }
 
-    private static void markLost(long seq, StreamMetadata r, StreamMetadata.Draft next, long nowMillis) {
-        for (SegmentInfo segment : r.segments()) {
+    private static void markLost(long seq, StreamMetadata current, StreamMetadata.Draft next, long nowMillis) {
+        for (SegmentInfo segment : current.segments()) {
             if (segment.seq() != seq) {
                 continue;
             }
             long end = segment.endOffset();
             if (!segment.ended()) {
-                end = Math.max(segment.startOffset(), r.tail().nextOffset()) + LOST_OFFSETS;
-                next.epoch = r.epoch() + 1;
+                end = Math.max(segment.startOffset(), current.tail().nextOffset()) + LOST_OFFSETS;
+                next.epoch = current.epoch() + 1;
                 next.owner = null;
-                r.unended().stream().filter(s -> s.seq() > seq).forEach(s -> next.drop(s, nowMillis, false));
+                current.unended().stream().filter(s -> s.seq() > seq).forEach(s -> next.drop(s, nowMillis, false));
             }
             SegmentInfo lost = segment.lost(end, nowMillis);
             next.segments.replaceAll(s -> s.seq() == seq ? lost : s);
@@ -211,10 +224,10 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
 
     /** Removes the {@code deleted} ledgers from the garbage list. */
     public static Mutation collected(Set<LedgerId> deleted) {
-        return new Upkeep(
+        return new MaintenanceMutation(
                 "collect",
-                r -> r.garbage().stream().noneMatch(entry -> deleted.contains(entry.ledger())),
-                r -> r.with(next -> next.garbage.removeIf(entry -> deleted.contains(entry.ledger()))));
+                current -> current.garbage().stream().noneMatch(entry -> deleted.contains(entry.ledger())),
+                current -> current.with(next -> next.garbage.removeIf(entry -> deleted.contains(entry.ledger()))));
     }
 
     /**
@@ -222,7 +235,10 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
      * changed the configuration meanwhile.
      */
     public static Mutation configure(StreamConfig before, StreamConfig after) {
-        return new Upkeep("configure", r -> r.config().equals(after), r -> r.with(next -> next.config = after)) {
+        return new MaintenanceMutation(
+                "configure",
+                current -> current.config().equals(after),
+                current -> current.with(next -> next.config = after)) {
             @Override
             public @Nullable StreamException refusal(StreamMetadata metadata) {
                 if (metadata.config().equals(before) || metadata.config().equals(after)) {
@@ -235,12 +251,12 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
         };
     }
 
-    private static class Upkeep implements Mutation {
+    private static class MaintenanceMutation implements Mutation {
         private final String name;
         private final Predicate<StreamMetadata> effect;
         private final UnaryOperator<StreamMetadata> change;
 
-        Upkeep(String name, Predicate<StreamMetadata> effect, UnaryOperator<StreamMetadata> change) {
+        MaintenanceMutation(String name, Predicate<StreamMetadata> effect, UnaryOperator<StreamMetadata> change) {
             this.name = name;
             this.effect = effect;
             this.change = change;

@@ -11,22 +11,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether the missing ledger of a closed segment means that records are lost. Truncation and rewrites remove a
- * ledger from the stream's metadata before they delete it. The ledger is therefore lost only if the metadata still
- * lists it in a read that started after the ledger was found missing.
+ * Decides whether the missing ledger of a closed segment means that records are lost. Truncation and rewrites also
+ * delete ledgers, but they remove a ledger from the stream's metadata first. So when a ledger is missing, this class
+ * reads the metadata again. The records are lost only if the metadata still lists the ledger.
  *
  * <p>Thread safety: confined to the reader's loop.
  */
 final class DeletedLedgers {
     private static final Logger LOG = LoggerFactory.getLogger(DeletedLedgers.class);
 
-    private final StreamMetadataHandle records;
+    private final StreamMetadataHandle metadataHandle;
     private final Loop loop;
     private final Duration timeout;
     private @Nullable LedgerId stillListed;
 
-    DeletedLedgers(StreamMetadataHandle records, Loop loop, Duration timeout) {
-        this.records = records;
+    DeletedLedgers(StreamMetadataHandle metadataHandle, Loop loop, Duration timeout) {
+        this.metadataHandle = metadataHandle;
         this.loop = loop;
         this.timeout = timeout;
     }
@@ -40,7 +40,8 @@ final class DeletedLedgers {
         if (segment.ledger().equals(stillListed)) {
             return true;
         }
-        records.read(Deadline.after(loop.clock(), timeout))
+        metadataHandle
+                .read(Deadline.after(loop.clock(), timeout))
                 .onComplete(
                         metadata -> {
                             SegmentInfo listed = metadata.segment(segment.seq());

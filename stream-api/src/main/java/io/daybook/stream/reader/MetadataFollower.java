@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the reader's loop.
  */
 final class MetadataFollower {
-    private final StreamMetadataHandle records;
+    private final StreamMetadataHandle metadataHandle;
     private final Loop loop;
     private final Duration timeout;
     private final Listener listener;
@@ -32,8 +32,12 @@ final class MetadataFollower {
     private boolean closed;
 
     MetadataFollower(
-            StreamMetadataHandle records, Loop loop, Duration timeout, StreamMetadata metadata, Listener listener) {
-        this.records = records;
+            StreamMetadataHandle metadataHandle,
+            Loop loop,
+            Duration timeout,
+            StreamMetadata metadata,
+            Listener listener) {
+        this.metadataHandle = metadataHandle;
         this.loop = loop;
         this.timeout = timeout;
         this.metadata = metadata;
@@ -49,7 +53,7 @@ final class MetadataFollower {
     }
 
     void start() {
-        watch = records.watch(this::reload);
+        watch = metadataHandle.watch(this::reload);
         // The metadata may have changed before the watch was registered.
         reload();
     }
@@ -69,7 +73,7 @@ final class MetadataFollower {
             return;
         }
         reading = true;
-        Futures.whenDone(records.read(Deadline.after(loop.clock(), timeout)), loop, (newer, failure) -> {
+        Futures.whenDone(metadataHandle.read(Deadline.after(loop.clock(), timeout)), loop, (newer, failure) -> {
             reading = false;
             if (closed) {
                 return;
@@ -87,15 +91,15 @@ final class MetadataFollower {
         });
     }
 
-    /** Rereads the metadata after {@code delay}, if {@code wanted} is still true then. */
-    void reloadLater(Duration delay, BooleanSupplier wanted) {
+    /** Rereads the metadata after {@code delay}, if {@code stillNeeded} is still true then. */
+    void reloadLater(Duration delay, BooleanSupplier stillNeeded) {
         if (reloadScheduled) {
             return;
         }
         reloadScheduled = true;
         loop.schedule(delay.toNanos(), () -> {
             reloadScheduled = false;
-            if (wanted.getAsBoolean()) {
+            if (stillNeeded.getAsBoolean()) {
                 reload();
             }
         });

@@ -43,7 +43,7 @@ final class ReadAhead {
     private final ArrayDeque<StoredBatch> putBack = new ArrayDeque<>(0);
     // The decoded records of the current batch.
     private List<ReadRecord> records = List.of();
-    // The number of those records that have been taken.
+    // The number of decoded records that have been taken.
     private int taken;
     // The offset of the next record to take.
     private long offset;

@@ -54,7 +54,11 @@ final class ReadHistory {
         return newer.nextSeq() < before.nextSeq() ? Change.LOST_AHEAD : Change.CONTINUED;
     }
 
-    /** A segment with records leaves the metadata only by truncation, and never ends before a committed record. */
+    /**
+     * Returns whether {@code newer} lacks records that the reader has already fetched. Without a restore this cannot
+     * happen: only truncation removes a segment that has records, and a segment always ends after its committed
+     * records.
+     */
     private boolean lacksFetchedRecords(StreamMetadata newer) {
         SegmentInfo segment = lastFetched;
         if (segment == null) {
@@ -65,7 +69,10 @@ final class ReadHistory {
                 || (now == null ? newer.head() < fetchedEnd : now.ended() && now.endOffset() < fetchedEnd);
     }
 
-    /** Returns whether the segment's number is unused or belongs to another segment. A rewrite changes only its ledger. */
+    /**
+     * Returns whether {@code newer} has not assigned the segment's number yet, or has assigned it to another segment.
+     * Ledger ids are not compared, because a rewrite changes the ledger of a segment.
+     */
     private static boolean isLost(SegmentInfo segment, StreamMetadata newer) {
         SegmentInfo now = newer.segment(segment.seq());
         return now == null

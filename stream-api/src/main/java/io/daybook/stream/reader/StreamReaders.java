@@ -45,8 +45,8 @@ public final class StreamReaders {
     /**
      * Creates a factory for a process that also writes.
      *
-     * @param knownTail returns the committed tail according to this process's writer. A reported tail is never lower,
-     *     although the bookies may learn of it slightly later.
+     * @param knownTail returns the committed tail according to this process's writer. The bookies learn of that tail
+     *     slightly later than the writer, so it serves as a lower bound for the tails that this class reports.
      */
     public StreamReaders(
             StreamMetadataStore store,
@@ -83,13 +83,13 @@ public final class StreamReaders {
         return found;
     }
 
-    private CompletableFuture<Tail> queryTail(StreamId stream, StreamMetadataHandle records, Loop loop) {
-        return queryTail(stream, records, loop, false);
+    private CompletableFuture<Tail> queryTail(StreamId stream, StreamMetadataHandle metadataHandle, Loop loop) {
+        return queryTail(stream, metadataHandle, loop, false);
     }
 
     private CompletableFuture<Tail> queryTail(
-            StreamId stream, StreamMetadataHandle records, Loop loop, boolean skipsDeleted) {
-        return TailQuery.run(records, ledgers, loop, TIMEOUT, skipsDeleted)
+            StreamId stream, StreamMetadataHandle metadataHandle, Loop loop, boolean skipsDeleted) {
+        return TailQuery.run(metadataHandle, ledgers, loop, TIMEOUT, skipsDeleted)
                 .thenApply(tail -> tail.atLeast(knownTail.applyAsLong(stream)));
     }
 
@@ -108,9 +108,9 @@ public final class StreamReaders {
         Promise<StreamReader> opened = loop.promise();
         loop.onFailure(bug -> opened.completeExceptionally(internalError(stream, bug)));
         boolean skipsTruncated = options.skipped().contains(Gap.Reason.TRUNCATED);
-        StreamMetadataHandle records = new StreamMetadataHandle(store, stream, loop);
+        StreamMetadataHandle metadataHandle = new StreamMetadataHandle(store, stream, loop);
         loop.execute(() -> Futures.whenDone(
-                resolveOffset(stream, start, skipsTruncated, records, loop), loop, (position, failure) -> {
+                resolveOffset(stream, start, skipsTruncated, metadataHandle, loop), loop, (position, failure) -> {
                     if (position == null) {
                         complete(opened, null, failure);
                         return;
@@ -121,7 +121,7 @@ public final class StreamReaders {
                             start.token(),
                             config,
                             options,
-                            records,
+                            metadataHandle,
                             position.metadata(),
                             ledgers,
                             loop,
@@ -148,15 +148,15 @@ public final class StreamReaders {
         IsolatedLoop loop = new IsolatedLoop(loops.of(stream.value()));
         Promise<Long> resolved = loop.promise();
         loop.onFailure(bug -> resolved.completeExceptionally(internalError(stream, bug)));
-        StreamMetadataHandle records = new StreamMetadataHandle(store, stream, loop);
+        StreamMetadataHandle metadataHandle = new StreamMetadataHandle(store, stream, loop);
         loop.execute(() -> Futures.whenDone(
-                resolveOffset(stream, start, true, records, loop),
+                resolveOffset(stream, start, true, metadataHandle, loop),
                 loop,
                 (position, failure) -> complete(resolved, position == null ? null : position.offset(), failure)));
         return resolved;
     }
 
-    /** Translates an unexpected exception. It is permanent, because the same data would cause it again. */
+    /** Translates an unexpected exception into a permanent failure. A retry would read the same data and fail again. */
     private static StreamException internalError(StreamId stream, RuntimeException bug) {
         return new StreamException.Corrupt(
                 "stream %s cannot be read because of an internal error: %s".formatted(stream, bug), bug);
@@ -166,7 +166,11 @@ public final class StreamReaders {
     private record ResolvedOffset(StreamMetadata metadata, long offset) {}
 
     private Promise<ResolvedOffset> resolveOffset(
-            StreamId stream, StartPosition start, boolean skipsTruncated, StreamMetadataHandle records, Loop loop) {
+            StreamId stream,
+            StartPosition start,
+            boolean skipsTruncated,
+            StreamMetadataHandle metadataHandle,
+            Loop loop) {
         Promise<ResolvedOffset> found = loop.promise();
         PositionToken token = start.token();
         if (token != null && !token.stream().equals(stream)) {
@@ -174,14 +178,14 @@ public final class StreamReaders {
                     "the position token belongs to stream %s, not to %s".formatted(token.stream(), stream)));
             return found;
         }
-        Futures.whenDone(records.read(Deadline.after(loop.clock(), TIMEOUT)), loop, (metadata, failure) -> {
+        Futures.whenDone(metadataHandle.read(Deadline.after(loop.clock(), TIMEOUT)), loop, (metadata, failure) -> {
             if (metadata == null) {
                 complete(found, null, failure);
             } else if (metadata.state() == StreamMetadata.LifeState.DELETING) {
                 found.completeExceptionally(new StreamException.Deleted(
                         Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(metadata.name())));
             } else {
-                resolveOffset(start, skipsTruncated, metadata, records, loop, found);
+                resolveOffset(start, skipsTruncated, metadata, metadataHandle, loop, found);
             }
         });
         return found;
@@ -191,7 +195,7 @@ public final class StreamReaders {
             StartPosition start,
             boolean skipsTruncated,
             StreamMetadata metadata,
-            StreamMetadataHandle records,
+            StreamMetadataHandle metadataHandle,
             Loop loop,
             Promise<ResolvedOffset> found) {
         long value = start.value();
@@ -214,14 +218,14 @@ public final class StreamReaders {
                 } else if (value <= metadata.endOfEnded()) {
                     found.complete(new ResolvedOffset(metadata, value));
                 } else {
-                    resolveAgainstTail(metadata, records, loop, found, tail -> value);
+                    resolveAgainstTail(metadata, metadataHandle, loop, found, tail -> value);
                 }
             }
-            case TAIL -> resolveAgainstTail(metadata, records, loop, found, Tail::offset);
+            case TAIL -> resolveAgainstTail(metadata, metadataHandle, loop, found, Tail::offset);
             case LAST ->
                 resolveAgainstTail(
                         metadata,
-                        records,
+                        metadataHandle,
                         loop,
                         found,
                         tail -> Math.max(tail.metadata().head(), tail.offset() - value));
@@ -235,11 +239,11 @@ public final class StreamReaders {
     /** Queries the tail, and completes {@code found} with the offset that {@code choice} computes from it. */
     private void resolveAgainstTail(
             StreamMetadata metadata,
-            StreamMetadataHandle records,
+            StreamMetadataHandle metadataHandle,
             Loop loop,
             Promise<ResolvedOffset> found,
             ToLongFunction<Tail> choice) {
-        Futures.whenDone(queryTail(metadata.id(), records, loop), loop, (tail, failure) -> {
+        Futures.whenDone(queryTail(metadata.id(), metadataHandle, loop), loop, (tail, failure) -> {
             if (tail == null) {
                 complete(found, null, failure);
                 return;

@@ -33,7 +33,7 @@ public final class TailQuery {
     private static final Logger LOG = LoggerFactory.getLogger(TailQuery.class);
     private static final long RETRY_BACKOFF_NANOS = 100_000_000;
 
-    private final StreamMetadataHandle records;
+    private final StreamMetadataHandle metadataHandle;
     private final LedgerClient ledgers;
     private final Loop loop;
     private final Deadline deadline;
@@ -42,9 +42,13 @@ public final class TailQuery {
     private final List<LedgerId> notFound = new ArrayList<>(0);
 
     private TailQuery(
-            StreamMetadataHandle records, LedgerClient ledgers, Loop loop, Duration timeout, boolean skipsDeleted) {
+            StreamMetadataHandle metadataHandle,
+            LedgerClient ledgers,
+            Loop loop,
+            Duration timeout,
+            boolean skipsDeleted) {
         this.skipsDeleted = skipsDeleted;
-        this.records = records;
+        this.metadataHandle = metadataHandle;
         this.ledgers = ledgers;
         this.loop = loop;
         this.deadline = Deadline.after(loop.clock(), timeout);
@@ -66,8 +70,9 @@ public final class TailQuery {
     }
 
     /** Starts a query. Must be called on {@code loop}. Fails with {@code Deleted} or {@code Unavailable}. */
-    public static Promise<Tail> run(StreamMetadataHandle records, LedgerClient ledgers, Loop loop, Duration timeout) {
-        return run(records, ledgers, loop, timeout, false);
+    public static Promise<Tail> run(
+            StreamMetadataHandle metadataHandle, LedgerClient ledgers, Loop loop, Duration timeout) {
+        return run(metadataHandle, ledgers, loop, timeout, false);
     }
 
     /**
@@ -76,14 +81,18 @@ public final class TailQuery {
      * @param skipsDeleted whether to treat an open segment whose ledger is missing as empty
      */
     static Promise<Tail> run(
-            StreamMetadataHandle records, LedgerClient ledgers, Loop loop, Duration timeout, boolean skipsDeleted) {
-        TailQuery query = new TailQuery(records, ledgers, loop, timeout, skipsDeleted);
+            StreamMetadataHandle metadataHandle,
+            LedgerClient ledgers,
+            Loop loop,
+            Duration timeout,
+            boolean skipsDeleted) {
+        TailQuery query = new TailQuery(metadataHandle, ledgers, loop, timeout, skipsDeleted);
         query.start();
         return query.result;
     }
 
     private void start() {
-        Futures.whenDone(records.read(deadline), loop, (metadata, failure) -> {
+        Futures.whenDone(metadataHandle.read(deadline), loop, (metadata, failure) -> {
             if (metadata == null) {
                 result.completeExceptionally(failure == null ? new IllegalStateException() : failure);
             } else if (metadata.state() == StreamMetadata.LifeState.DELETING) {
@@ -95,16 +104,16 @@ public final class TailQuery {
         });
     }
 
-    private void querySegments(StreamMetadata metadata, List<SegmentInfo> unended, long end) {
-        if (unended.isEmpty()) {
+    private void querySegments(StreamMetadata metadata, List<SegmentInfo> openSegments, long end) {
+        if (openSegments.isEmpty()) {
             result.complete(new Tail(metadata, end));
             return;
         }
-        SegmentInfo segment = unended.get(0);
+        SegmentInfo segment = openSegments.get(0);
         Futures.whenDone(
                 ledgers.open(segment.ledger(), OpenOptions.DEFAULT.withLoop(loop)), loop, (reader, failure) -> {
                     if (skipsDeleted && failure instanceof LedgerException.NoSuchLedger) {
-                        onNotFound(metadata, unended, end, failure);
+                        onNotFound(metadata, openSegments, end, failure);
                         return;
                     }
                     if (reader == null) {
@@ -114,7 +123,7 @@ public final class TailQuery {
                     Futures.whenDone(reader.readLastAddConfirmed(), loop, (confirmed, lacFailure) -> {
                         // A recovered ledger is closed without an end marker, and may be empty. The stream continues in
                         // the next segment.
-                        List<SegmentInfo> remaining = reader.closed() ? following(unended) : List.of();
+                        List<SegmentInfo> remaining = reader.closed() ? following(openSegments) : List.of();
                         if (confirmed == null) {
                             reader.close();
                             retry(lacFailure);
@@ -122,7 +131,7 @@ public final class TailQuery {
                             reader.close();
                             querySegments(metadata, remaining, end);
                         } else {
-                            readLast(metadata, unended, remaining, reader, confirmed);
+                            readLast(metadata, openSegments, remaining, reader, confirmed);
                         }
                     });
                 });
@@ -131,8 +140,8 @@ public final class TailQuery {
     /**
      * Handles a missing ledger. The first time, rereads the metadata, because the segment may just have been removed.
      */
-    private void onNotFound(StreamMetadata metadata, List<SegmentInfo> unended, long end, Throwable failure) {
-        SegmentInfo segment = unended.get(0);
+    private void onNotFound(StreamMetadata metadata, List<SegmentInfo> openSegments, long end, Throwable failure) {
+        SegmentInfo segment = openSegments.get(0);
         if (!notFound.contains(segment.ledger())) {
             notFound.add(segment.ledger());
             retry(failure);
@@ -143,12 +152,12 @@ public final class TailQuery {
                 metadata.name(),
                 segment.ledger(),
                 segment.seq());
-        querySegments(metadata, following(unended), Math.max(end, metadata.head()));
+        querySegments(metadata, following(openSegments), Math.max(end, metadata.head()));
     }
 
     private void readLast(
             StreamMetadata metadata,
-            List<SegmentInfo> unended,
+            List<SegmentInfo> openSegments,
             List<SegmentInfo> remaining,
             LedgerReader reader,
             long entry) {
@@ -162,15 +171,15 @@ public final class TailQuery {
                     RecordBatch last =
                             RecordBatch.parse(entries.entries().get(0).payload().retainedSlice())) {
                 BatchHeader header = last.header();
-                querySegments(metadata, header.control() ? following(unended) : remaining, header.endOffset());
+                querySegments(metadata, header.control() ? following(openSegments) : remaining, header.endOffset());
             } catch (StreamException invalid) {
                 result.completeExceptionally(invalid);
             }
         });
     }
 
-    private static List<SegmentInfo> following(List<SegmentInfo> unended) {
-        return unended.subList(1, unended.size());
+    private static List<SegmentInfo> following(List<SegmentInfo> openSegments) {
+        return openSegments.subList(1, openSegments.size());
     }
 
     private void retry(@Nullable Throwable failure) {

@@ -84,7 +84,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             @Nullable PositionToken hint,
             ReaderConfig config,
             ReaderOptions options,
-            StreamMetadataHandle records,
+            StreamMetadataHandle metadataHandle,
             StreamMetadata metadata,
             LedgerClient ledgers,
             Loop loop,
@@ -97,17 +97,17 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         this.loop = loop;
         this.metrics = metrics;
         this.history = new ReadHistory(metadata);
-        this.deletedLedgers = new DeletedLedgers(records, loop, config.stallCheck());
+        this.deletedLedgers = new DeletedLedgers(metadataHandle, loop, config.stallCheck());
         this.readAhead = new ReadAhead(config, loop, this, offset, options.skipped(), metrics);
-        this.follower = new MetadataFollower(records, loop, config.stallCheck(), metadata, this);
+        this.follower = new MetadataFollower(metadataHandle, loop, config.stallCheck(), metadata, this);
         this.progressNanos = loop.clock().nanos();
         this.delivery = Delivery.none(new PositionToken(stream, offset, 0, 0));
     }
 
     /**
-     * The reader's position as seen from other threads. It is {@code after} once {@code read} has completed normally,
-     * and {@code before} until then or if the read is cancelled. The position thus always matches the delivered records
-     * exactly.
+     * The reader's position as seen from other threads. The position is {@code after} once {@code read} has completed
+     * normally. While the read is pending, or if it is cancelled, the position is {@code before}. The position
+     * therefore always matches the delivered records exactly.
      *
      * @param read the read being completed, or null if there is none
      */

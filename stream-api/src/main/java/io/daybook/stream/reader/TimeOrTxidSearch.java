@@ -119,12 +119,12 @@ final class TimeOrTxidSearch {
 
     /**
      * Finds the first matching entry in {@code [low, high]}. The entry {@code high} is known to match, unless it equals
-     * {@code missing}, which is one past the last entry.
+     * {@code entryCount}, which is one past the last entry.
      */
     private void binarySearch(
-            LedgerReader reader, long low, long high, long missing, long end, SearchCallback callback) {
+            LedgerReader reader, long low, long high, long entryCount, long end, SearchCallback callback) {
         if (low >= high) {
-            callback.done(high == missing ? null : high, end);
+            callback.done(high == entryCount ? null : high, end);
             return;
         }
         long middle = low + (high - low) / 2;
@@ -143,9 +143,9 @@ final class TimeOrTxidSearch {
                 return;
             }
             if (last(header) < value) {
-                binarySearch(reader, middle + 1, high, missing, Math.max(end, header.endOffset()), callback);
+                binarySearch(reader, middle + 1, high, entryCount, Math.max(end, header.endOffset()), callback);
             } else {
-                binarySearch(reader, low, middle, missing, end, callback);
+                binarySearch(reader, low, middle, entryCount, end, callback);
             }
         });
     }

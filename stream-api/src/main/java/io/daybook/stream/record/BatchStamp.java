@@ -8,23 +8,23 @@ package io.daybook.stream.record;
  * @param epoch the epoch of the owner
  * @param snapshotEntry the entry id of the latest producer snapshot in the segment; the segment start counts as a
  *     snapshot
- * @param producersSince whether any batch after that snapshot has producer frames
- * @param timestamp milliseconds since the epoch; never lower than the previous batch's timestamp
+ * @param producersSinceSnapshot whether any batch after that snapshot has producer frames
+ * @param timestamp the Unix time in milliseconds; never lower than the previous batch's timestamp
  * @param txid the last transaction id before this batch; a data batch without application txids uses the timestamp
  *     instead
- * @param fence the application's fence value after this batch
+ * @param fence the application's fencing token after this batch
  */
 public record BatchStamp(
         long streamId,
         long seq,
         long epoch,
         int snapshotEntry,
-        boolean producersSince,
+        boolean producersSinceSnapshot,
         long timestamp,
         long txid,
         long fence) {
 
     int flags() {
-        return producersSince ? RecordFormat.FLAG_PRODUCERS_SINCE_SNAPSHOT : 0;
+        return producersSinceSnapshot ? RecordFormat.FLAG_PRODUCERS_SINCE_SNAPSHOT : 0;
     }
 }

@@ -80,7 +80,7 @@ public sealed interface ControlRecord {
         }
     }
 
-    /** Raises the application's fence value. */
+    /** Raises the application's fencing token. */
     record Fence(long value) implements ControlRecord {
         @Override
         public int type() {

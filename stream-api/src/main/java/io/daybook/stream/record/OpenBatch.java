@@ -207,7 +207,8 @@ public final class OpenBatch {
     private int flags(BatchStamp stamp) {
         int flags = stamp.flags() | (applicationTxids ? RecordFormat.FLAG_TXIDS : 0);
         if (producers != null) {
-            flags |= RecordFormat.FLAG_PRODUCERS_SINCE_SNAPSHOT | (producers.singles() ? RecordFormat.FLAG_SINGLES : 0);
+            flags |= RecordFormat.FLAG_PRODUCERS_SINCE_SNAPSHOT
+                    | (producers.allSingleRecord() ? RecordFormat.FLAG_SINGLES : 0);
         }
         return flags;
     }

@@ -14,7 +14,7 @@ final class ProducerFrames {
     private final List<Run> runs = new ArrayList<>(1);
     private int requests;
     // Whether every request so far has exactly one record.
-    private boolean singles = true;
+    private boolean allSingleRecord = true;
 
     /** Consecutive requests that can share one frame. */
     private static final class Run {
@@ -47,15 +47,15 @@ final class ProducerFrames {
      */
     int countWith(@Nullable ProducerSequence producer, int records) {
         if (producer == null) {
-            return singles ? runs.size() : requests;
+            return allSingleRecord ? runs.size() : requests;
         }
-        return 1 + (singles && records == 1 ? runs.size() : requests);
+        return 1 + (allSingleRecord && records == 1 ? runs.size() : requests);
     }
 
     /** Adds a request whose first record has the index {@code firstRecord} in the batch. */
     void add(ProducerSequence request, int firstRecord, int records) {
         requests++;
-        singles &= records == 1;
+        allSingleRecord &= records == 1;
         Run last = runs.isEmpty() ? null : runs.get(runs.size() - 1);
         if (last != null && records == 1 && last.isContinuedBy(request, firstRecord)) {
             last.records++;
@@ -65,18 +65,22 @@ final class ProducerFrames {
     }
 
     /** Returns whether every request has exactly one record. */
-    boolean singles() {
-        return singles;
+    boolean allSingleRecord() {
+        return allSingleRecord;
     }
 
     List<ProducerFrame> frames() {
-        List<ProducerFrame> frames = new ArrayList<>(singles ? runs.size() : requests);
+        List<ProducerFrame> frames = new ArrayList<>(allSingleRecord ? runs.size() : requests);
         for (Run run : runs) {
-            int parts = singles || !run.single ? 1 : run.records;
-            int each = run.records / parts;
+            int parts = allSingleRecord || !run.single ? 1 : run.records;
+            int recordsPerFrame = run.records / parts;
             for (int i = 0; i < parts; i++) {
                 frames.add(new ProducerFrame(
-                        run.first.producer(), run.first.epoch(), run.first.sequence() + i, run.firstRecord + i, each));
+                        run.first.producer(),
+                        run.first.epoch(),
+                        run.first.sequence() + i,
+                        run.firstRecord + i,
+                        recordsPerFrame));
             }
         }
         return frames;

@@ -72,12 +72,13 @@ public final class RecordBatch implements AutoCloseable {
      * producers-since-snapshot flag and the header checksum change. The copy has its own buffer, because the old one
      * may still be in flight to a slow bookie.
      */
-    public RecordBatch movedTo(long seq, int snapshotEntry, boolean producersSince, ByteBufAllocator allocator) {
+    public RecordBatch movedTo(
+            long seq, int snapshotEntry, boolean producersSinceSnapshot, ByteBufAllocator allocator) {
         BatchHeader h = header;
         BatchHeader moved = new BatchHeader(
                 h.control(),
                 h.codec(),
-                producersSince || !h.frames().isEmpty()
+                producersSinceSnapshot || !h.frames().isEmpty()
                         ? h.flags() | RecordFormat.FLAG_PRODUCERS_SINCE_SNAPSHOT
                         : h.flags() & ~RecordFormat.FLAG_PRODUCERS_SINCE_SNAPSHOT,
                 h.headerLength(),

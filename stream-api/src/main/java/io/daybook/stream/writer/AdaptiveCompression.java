@@ -15,7 +15,7 @@ final class AdaptiveCompression {
     private final Codec codec;
     // The number of batches to skip after the last failed attempt.
     private int backoffBatches;
-    // How many of those batches are still to be skipped.
+    // The number of batches that remain to be skipped before the next attempt.
     private int remainingSkips;
 
     AdaptiveCompression(Codec codec) {

@@ -29,7 +29,10 @@ final class BatchQueue {
     private final boolean applicationTxids;
     private final int targetBytes;
 
-    /** Retention cannot split a batch, so appends are not merged beyond what a size limit allows for a segment. */
+    /**
+     * The size up to which appends are merged into one batch. Retention cannot split a batch, so a batch must not
+     * outgrow the segment size that the retention's size limit allows.
+     */
     private final long mergedBytesMax;
 
     // The batch that is being filled.
@@ -104,8 +107,9 @@ final class BatchQueue {
     }
 
     /**
-     * Returns whether pre-encoded records can be stored as a batch of their own, without re-encoding. Small ones would
-     * create many small entries, and a client must not override the stream's codec.
+     * Returns whether pre-encoded records can be stored as a batch of their own, without re-encoding. Small bodies are
+     * merged with other appends instead, to avoid many small entries. A body with another codec is re-encoded, because
+     * a client must not override the stream's codec.
      */
     private boolean canStoreUnchanged(EncodedBody body) {
         return body.plainLength() >= PREENCODED_BYTES_MIN

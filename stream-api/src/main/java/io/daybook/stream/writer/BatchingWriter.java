@@ -87,14 +87,14 @@ final class BatchingWriter implements StreamWriter {
     // The future that closed() returned last.
     private volatile @Nullable CompletableFuture<Void> lastClosedFuture;
 
-    BatchingWriter(WriterEnvironment env, StreamMetadata record, TailState tail, WriterOptions options) {
+    BatchingWriter(WriterEnvironment env, StreamMetadata metadata, TailState tail, WriterOptions options) {
         this.env = env;
         this.ordered = options.ordered();
         this.stopOnRefusal = options.stopOnRefusal() || ordered;
         this.loop = env.loop();
         this.queue = new RequestQueue(loop, env.settings().queueSizeMax().bytes(), env.queueBudget(), this::drain);
         this.batches = new BatchQueue(env, tail.fence());
-        this.chain = new SegmentChain(env, record, tail, this::sendWaiting, this::onEnd);
+        this.chain = new SegmentChain(env, metadata, tail, this::sendWaiting, this::onEnd);
         this.limits = new RecordLimits(env);
         this.applicationTxids = env.config().txidMode() == TxidMode.APPLICATION;
         this.inflightMin = env.settings().inflightBatchesMin();
@@ -193,11 +193,11 @@ final class BatchingWriter implements StreamWriter {
         afterBarrier(
                 resolved,
                 () -> Futures.whenDone(
-                        env.metadataStore().read(env.deadline(METADATA_READ_TIMEOUT)), loop, (record, failure) -> {
+                        env.metadataStore().read(env.deadline(METADATA_READ_TIMEOUT)), loop, (metadata, failure) -> {
                             try {
                                 complete(
                                         resolved,
-                                        record,
+                                        metadata,
                                         now -> AttemptLookup.find(attempt, now, env, firstOffset),
                                         failure);
                             } catch (StreamException undecidable) {
@@ -323,8 +323,8 @@ final class BatchingWriter implements StreamWriter {
     @Override
     public CompletableFuture<Void> closed() {
         CompletableFuture<Void> last = lastClosedFuture;
-        // A caller that waits needs its own future, which it may cancel. Callers that only poll share one, so that they
-        // do not accumulate.
+        // A caller that waits needs its own future, which it may cancel. Callers that only poll share one future, so
+        // that unused futures do not accumulate.
         if (last == null || last.isDone() || last.getNumberOfDependents() > 0) {
             last = outcomeOf(ended);
             lastClosedFuture = last;
@@ -426,7 +426,8 @@ final class BatchingWriter implements StreamWriter {
         try {
             process(request, failureFactory);
         } catch (RuntimeException bug) {
-            // The request may be in neither the queue nor a batch, so stopping the writer would not fail it.
+            // The request may already have left the queue without having reached a batch. Stopping the writer does not
+            // fail such a request, so fail it here.
             onBroken(bug);
             request.completeExceptionally(endFailure(Outcome.NOT_APPLIED));
         }
@@ -615,7 +616,7 @@ final class BatchingWriter implements StreamWriter {
             } catch (RuntimeException bug) {
                 onBroken(bug);
                 if (!batch.completed()) {
-                    // The batch had not reached the segment, so stopping the writer did not fail it.
+                    // The batch had not reached the segment, so stopping the writer did not fail it. Fail it here.
                     batch.fail(this::endFailure, Outcome.NOT_APPLIED);
                 }
             }

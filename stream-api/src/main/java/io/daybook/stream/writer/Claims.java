@@ -20,8 +20,8 @@ final class Claims {
     }
 
     /**
-     * Registers a claim, and returns the owner to store in the stream's metadata. Each claim gets a unique timestamp,
-     * because that is the only way to tell two claims of this process apart after a lost response.
+     * Registers a claim, and returns the owner to store in the stream's metadata. Each claim gets a unique timestamp.
+     * After a lost response, only this timestamp distinguishes two claims of the same process.
      *
      * @param caller the future of the {@code openWriter} call, which fails if the caller cancels it
      */

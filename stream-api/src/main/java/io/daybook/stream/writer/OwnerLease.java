@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether the owner of a stream may still acknowledge appends.
  *
- * <p>A ledger is deleted at least two lease periods after its owner was replaced, and bookies then forget that it was
- * fenced. An owner that was paused for that long cannot trust the responses of bookies. It therefore acknowledges
- * appends only within one lease period of the start of a metadata read that confirmed its ownership.
+ * <p>After an owner has been replaced, its ledger is kept for at least two lease periods. Once the ledger is deleted,
+ * bookies forget that it was fenced, and may accept appends again. An owner that was paused for that long therefore
+ * cannot trust the responses of bookies. To be safe, the owner confirms its ownership by reading the metadata, and
+ * acknowledges appends only for one lease period from the start of that read.
  *
  * <p>While the metadata store is unavailable, an expired lease delays acknowledgements. If the store is available but
  * the metadata cannot be read, waiting does not help, and the lease ends permanently.
@@ -25,8 +26,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the stream's loop.
  */
 final class OwnerLease {
-    /** Renewals per lease, so that the metadata store may be unavailable for most of a lease. */
-    private static final int RENEWALS = 4;
+    /**
+     * The number of renewals per lease period. Renewing early lets the lease survive a metadata outage that lasts for
+     * most of a period.
+     */
+    private static final int RENEWALS_PER_LEASE = 4;
 
     private static final long RETRY_BACKOFF_NANOS = 1_000_000_000;
 
@@ -70,7 +74,7 @@ final class OwnerLease {
 
     /** Renews the lease periodically until it ends. */
     void start(Listener listener) {
-        renewIn(confirmedNanos + leaseNanos / RENEWALS - loop.clock().nanos(), listener);
+        renewIn(confirmedNanos + leaseNanos / RENEWALS_PER_LEASE - loop.clock().nanos(), listener);
     }
 
     private void renewIn(long nanos, Listener listener) {
@@ -88,7 +92,7 @@ final class OwnerLease {
 
     private void renew(Listener listener) {
         long readStartNanos = loop.clock().nanos();
-        Deadline deadline = Deadline.after(loop.clock(), Duration.ofNanos(leaseNanos / RENEWALS));
+        Deadline deadline = Deadline.after(loop.clock(), Duration.ofNanos(leaseNanos / RENEWALS_PER_LEASE));
         StreamMetadata known = listener.knownMetadata();
         Futures.whenDone(store.read(deadline), loop, (metadata, failure) -> {
             if (ended) {
@@ -110,7 +114,7 @@ final class OwnerLease {
                 }
                 listener.onRenewed();
             } else if (isValid() || isOutage(failure)) {
-                renewIn(Math.min(RETRY_BACKOFF_NANOS, leaseNanos / RENEWALS), listener);
+                renewIn(Math.min(RETRY_BACKOFF_NANOS, leaseNanos / RENEWALS_PER_LEASE), listener);
             } else {
                 listener.onUnreadable(failure);
             }

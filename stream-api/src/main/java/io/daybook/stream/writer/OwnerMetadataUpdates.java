@@ -99,8 +99,9 @@ final class OwnerMetadataUpdates {
     }
 
     /**
-     * Removes the owner from the stream's metadata and changes nothing else. This is retried for as long as the process
-     * lives, also while the metadata is unreadable, because until then other writers need force to take the stream.
+     * Removes the owner from the stream's metadata and changes nothing else. The update is retried for as long as the
+     * process lives, even while the metadata is unreadable. As long as the metadata names this live process as the
+     * owner, other writers can open the stream only with a takeover.
      */
     static void releaseStream(StreamMetadataHandle store, OwnerMutations owner, Loop loop) {
         Deadline never = Deadline.after(loop.clock(), NO_TIMEOUT);

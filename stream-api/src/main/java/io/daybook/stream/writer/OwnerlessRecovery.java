@@ -29,9 +29,11 @@ public final class OwnerlessRecovery {
     private long sealedOffset = -1;
 
     private OwnerlessRecovery(SegmentRecovery recovery, StreamMetadata stream) {
-        TailState known = stream.tail();
+        TailState recordedTail = stream.tail();
         this.recovery = recovery;
-        this.tail = new TailState(stream.endOfEnded(), known.timestamp(), known.txid(), known.fence());
+        long endOfClosedSegments = stream.endOfEnded();
+        this.tail =
+                new TailState(endOfClosedSegments, recordedTail.timestamp(), recordedTail.txid(), recordedTail.fence());
     }
 
     /** Fences and closes the ledgers, and completes with the mutation that records how the segments ended. */
@@ -40,18 +42,19 @@ public final class OwnerlessRecovery {
         Check.state(stream.owner() == null, "stream %s has an owner", stream.name());
         OwnerlessRecovery run = new OwnerlessRecovery(
                 new SegmentRecovery(ledgers, OpenOptions.DEFAULT.withLoop(loop), loop, clock, stream), stream);
-        return Async.forEach(loop, stream.unended(), 1, run::recover)
+        List<SegmentInfo> openSegments = stream.unended();
+        return Async.forEach(loop, openSegments, 1, run::recover)
                 .thenApply(done -> mutations.endAbandoned(
                         stream.epoch(), run.endings, run.tail, run.sealedOffset, clock.latestMillis()));
     }
 
     private Promise<Void> recover(SegmentInfo segment) {
-        return recovery.recover(segment, tail.nextOffset()).thenAccept(found -> {
-            endings.add(found.ending());
-            SegmentRecovery.Tail last = found.last();
+        return recovery.recover(segment, tail.nextOffset()).thenAccept(recovered -> {
+            endings.add(recovered.ending());
+            SegmentRecovery.Tail last = recovered.last();
             if (last != null) {
                 tail = last.state();
-                sealedOffset = found.sealedOffset();
+                sealedOffset = recovered.sealedOffset();
             }
         });
     }

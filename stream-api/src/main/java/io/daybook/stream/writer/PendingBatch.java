@@ -40,7 +40,7 @@ final class PendingBatch {
     // The records that have been added; null once the batch is sealed.
     private @Nullable OpenBatch filling;
     // Creates the batch when it is sealed, if its content is fixed; otherwise null.
-    private @Nullable Function<BatchStamp, RecordBatch> whole;
+    private @Nullable Function<BatchStamp, RecordBatch> fixedContent;
     // Whether this is a start marker, end marker or producer snapshot, which is valid only in its own segment.
     private final boolean segmentSpecific;
     // The stream's fencing token after this batch.
@@ -63,8 +63,8 @@ final class PendingBatch {
     }
 
     /** Creates a batch with fixed content: a barrier, a fence, or pre-encoded records. */
-    PendingBatch(Function<BatchStamp, RecordBatch> whole, long fence) {
-        this.whole = whole;
+    PendingBatch(Function<BatchStamp, RecordBatch> fixedContent, long fence) {
+        this.fixedContent = fixedContent;
         this.segmentSpecific = false;
         this.fence = fence;
     }
@@ -131,7 +131,7 @@ final class PendingBatch {
         return fence;
     }
 
-    /** Returns whether this batch has been passed to a segment. A barrier can share only a batch that has not. */
+    /** Returns whether this batch has been passed to a segment. A barrier can share only an unsent batch. */
     boolean sent() {
         return sealed != null || completed;
     }
@@ -143,9 +143,9 @@ final class PendingBatch {
 
     /** Seals the batch. {@code compression} decides whether to try to compress it. */
     void seal(BatchStamp stamp, AdaptiveCompression compression) {
-        Function<BatchStamp, RecordBatch> factory = whole;
+        Function<BatchStamp, RecordBatch> factory = fixedContent;
         if (factory != null) {
-            whole = null;
+            fixedContent = null;
             sealed = factory.apply(stamp);
             after = TailState.after(sealed.header());
             return;
@@ -198,11 +198,11 @@ final class PendingBatch {
     /**
      * Rewrites the header for segment {@code seq}, because the ledger of the original segment has failed.
      *
-     * @param producersSince see {@link BatchStamp}
+     * @param producersSinceSnapshot see {@link BatchStamp}
      */
-    void moveTo(long seq, boolean producersSince, ByteBufAllocator allocator) {
+    void moveTo(long seq, boolean producersSinceSnapshot, ByteBufAllocator allocator) {
         RecordBatch old = sealed();
-        sealed = old.movedTo(seq, 0, producersSince, allocator);
+        sealed = old.movedTo(seq, 0, producersSinceSnapshot, allocator);
         old.close();
     }
 
@@ -216,8 +216,8 @@ final class PendingBatch {
             return List.of(this);
         }
         List<PendingBatch> parts = new ArrayList<>();
-        BatchHeader whole = header();
-        List<ReadRecord> records = sealed().records(whole.baseOffset());
+        BatchHeader original = header();
+        List<ReadRecord> records = sealed().records(original.baseOffset());
         sealed().close();
         PendingBatch part = null;
         AppendRequest request = first;
@@ -230,7 +230,7 @@ final class PendingBatch {
                         new OpenBatch(
                                 allocator,
                                 request.firstOffset,
-                                whole.hasTxids(),
+                                original.hasTxids(),
                                 request.options.producer() != null,
                                 request.size + 128),
                         fence);
@@ -241,7 +241,7 @@ final class PendingBatch {
                 if (producer != null) {
                     part.filling().beginAppend(producer, request.count);
                 }
-                int from = (int) (request.firstOffset - whole.baseOffset());
+                int from = (int) (request.firstOffset - original.baseOffset());
                 for (ReadRecord record : records.subList(from, from + request.count)) {
                     part.filling().add(record.content());
                 }
@@ -250,15 +250,15 @@ final class PendingBatch {
             request = following;
         }
         BatchStamp stamp = new BatchStamp(
-                whole.streamId(),
-                whole.seq(),
-                whole.epoch(),
-                whole.snapshotEntry(),
-                whole.producersSinceSnapshot(),
-                whole.timestamp(),
-                whole.firstTxid(),
-                whole.fence());
-        parts.forEach(each -> each.seal(stamp, whole.codec()));
+                original.streamId(),
+                original.seq(),
+                original.epoch(),
+                original.snapshotEntry(),
+                original.producersSinceSnapshot(),
+                original.timestamp(),
+                original.firstTxid(),
+                original.fence());
+        parts.forEach(each -> each.seal(stamp, original.codec()));
         PendingBatch end = parts.set(parts.size() - 1, this);
         sealed = end.sealed;
         first = end.first;
@@ -305,7 +305,7 @@ final class PendingBatch {
             if (request.refusal != null) {
                 request.completeExceptionally(failureFactory.apply(Outcome.NOT_APPLIED));
             } else if (request.duplicateResult != null) {
-                // A duplicate, whose original may well have been stored.
+                // The request is a duplicate, and the original append may have been stored.
                 request.completeExceptionally(failureFactory.apply(Outcome.UNKNOWN));
             } else if (request.count > 0 && outcome == Outcome.UNKNOWN) {
                 BatchHeader sent = header();

@@ -29,7 +29,10 @@ final class ProducerReplay {
     private final ProducerTable table;
     private final Promise<ProducerTable> done;
 
-    /** The table already covers the records before this offset. The start of a rewritten segment covers all of them. */
+    /**
+     * The table already includes the appends before this offset, so they are not replayed. In a rewritten segment, the
+     * start marker already includes all appends of the segment.
+     */
     private long coveredOffset;
 
     private ProducerReplay(LedgerReader reader, Loop loop, CheckedClock clock, long last) {

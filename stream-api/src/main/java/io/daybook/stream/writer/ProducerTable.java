@@ -37,7 +37,7 @@ final class ProducerTable {
 
     static final int PRODUCERS_MAX = 50_000;
 
-    /** This many of the most recent producers, and as many of the most active ones, are never evicted. */
+    /** Eviction spares this many of the most recently used producers, and the same number of the most active ones. */
     static final int PROTECTED_PRODUCERS = 10_000;
 
     /** Eviction sorts the whole table, so each eviction frees space for this many new producers. */
@@ -250,7 +250,8 @@ final class ProducerTable {
     }
 
     /**
-     * Clamps a timestamp from an unchecked clock to the last five minutes, because that clock may have been far behind.
+     * Clamps a timestamp to the last five minutes. The timestamp comes from a clock that was not checked, and that may
+     * have been far behind.
      */
     private long clampToRecent(long uncheckedMillis) {
         long now = clock.latestMillis();
@@ -286,8 +287,8 @@ final class ProducerTable {
     }
 
     /**
-     * Returns the table as it will be when {@code sent} has been stored, and removes expired producers. To fit into one
-     * entry, the snapshot has the offsets of only the most recent producers' appends.
+     * Returns the table as it will be when {@code sent} has been stored, and removes expired producers. The snapshot
+     * must fit into one entry, so it includes append offsets only for the most recently used producers.
      */
     List<ProducerEntry> snapshot(Iterable<BatchHeader> sent) {
         if (producers.isEmpty()) {
@@ -352,7 +353,7 @@ final class ProducerTable {
         return entry.build();
     }
 
-    /** Returns the time since which the {@link #PROTECTED_PRODUCERS} most recent producers have all been used. */
+    /** Returns the oldest last-use time among the {@link #PROTECTED_PRODUCERS} most recently used producers. */
     private long recentSinceMillis() {
         if (producers.size() <= PROTECTED_PRODUCERS) {
             return Long.MIN_VALUE;

@@ -153,7 +153,7 @@ final class RequestQueue {
     private boolean reserve(AppendRequest request, boolean force) {
         int size = request.size;
         if (waitingBytes.get() == 0 && tryAdd(bytes, size)) {
-            // A request must not overtake requests that are waiting.
+            // The queue has space, and no waiting request would be overtaken.
             return true;
         }
         if (force && waitingBytes.get() == 0) {

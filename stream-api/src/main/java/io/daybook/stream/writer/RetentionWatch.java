@@ -37,8 +37,8 @@ final class RetentionWatch {
     /**
      * Starts watching the stream.
      *
-     * @param onTruncated receives the new head after it has not moved for the read grace period. Without that delay, a
-     *     stream that is constantly truncated to its tail would roll constantly.
+     * @param onTruncated receives the new head once the head has been unchanged for the read grace period. Without this
+     *     delay, a stream that is constantly truncated to its tail would roll constantly.
      */
     RetentionWatch(WriterEnvironment env, StreamMetadata stream, Runnable onNewLimits, LongConsumer onTruncated) {
         this.env = env;

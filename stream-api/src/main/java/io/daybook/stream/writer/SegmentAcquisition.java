@@ -163,9 +163,9 @@ final class SegmentAcquisition {
                 metadata.unended().isEmpty() ? recovery(metadata).tailOfEnded() : null;
         Futures.whenDone(store.change(mutations.claim(), deadline, () -> true), loop, (claimed, failure) -> {
             if (claimed != null) {
-                boolean same = claimed.segments().equals(metadata.segments())
+                boolean unchanged = claimed.segments().equals(metadata.segments())
                         && claimed.tail().equals(metadata.tail());
-                new Recovery(claimed, mutations, same ? prefetchedTail : null).next();
+                new Recovery(claimed, mutations, unchanged ? prefetchedTail : null).next();
             } else if (failure instanceof StreamException.OwnershipLost) {
                 claims.end(next);
                 // Another process claimed the stream first, so start again.
@@ -257,7 +257,7 @@ final class SegmentAcquisition {
 
         private final StreamMetadata metadata;
         private final OwnerMutations mutations;
-        private final List<SegmentInfo> unended;
+        private final List<SegmentInfo> openSegments;
         private final List<SegmentEnding> endings = new ArrayList<>();
         private final SegmentRecovery recovery;
         // The read of the tail state that was started during the claim, if it is still valid.
@@ -274,18 +274,18 @@ final class SegmentAcquisition {
                 @Nullable Promise<SegmentRecovery.Tail> prefetchedTail) {
             this.metadata = metadata;
             this.mutations = mutations;
-            this.unended = metadata.unended();
+            this.openSegments = metadata.unended();
             this.end = metadata.endOfEnded();
             this.recovery = recovery(metadata);
             this.prefetchedTail = prefetchedTail;
         }
 
         void next() {
-            if (endings.size() == unended.size()) {
+            if (endings.size() == openSegments.size()) {
                 findTail();
                 return;
             }
-            SegmentInfo segment = unended.get(endings.size());
+            SegmentInfo segment = openSegments.get(endings.size());
             Futures.whenDone(recovery.recover(segment, end), loop, (found, failure) -> {
                 if (found == null) {
                     retry(segment, failure, this::next);
@@ -319,7 +319,10 @@ final class SegmentAcquisition {
             });
         }
 
-        /** The janitor may have replaced and deleted the ledger of the last segment since the claim. */
+        /**
+         * Starts the recovery again if the segments have changed, and otherwise fails with {@code lost}. The janitor
+         * may have replaced and deleted the ledger of the last segment since the claim.
+         */
         private void restartIfRewritten(StreamException lost) {
             store.read(deadline)
                     .onComplete(
@@ -337,7 +340,7 @@ final class SegmentAcquisition {
         }
 
         private void finish(SegmentRecovery.Tail finalTail) {
-            if (unended.isEmpty()) {
+            if (openSegments.isEmpty()) {
                 acquired.complete(new Acquired(metadata, finalTail, mutations));
                 return;
             }

@@ -194,7 +194,7 @@ final class SegmentChain implements OwnerLease.Listener {
      */
     void roll(Promise<Void> rolled) {
         if (current == null || !current.hasData()) {
-            // The next record will be the first of a segment anyway.
+            // No roll is needed, because the next record will be the first of its segment.
             rolled.complete(null);
         } else {
             rolls.add(rolled);
@@ -241,7 +241,7 @@ final class SegmentChain implements OwnerLease.Listener {
         resend.forEach(segment::resend);
         considerRollIn(segment.nanosToNextAge(loop.clock().nanos()));
         for (Promise<Void> rolled = rolls.poll(); rolled != null; rolled = rolls.poll()) {
-            // A new segment satisfies these calls, even if a repair created it.
+            // The new segment satisfies all pending roll() calls, even if a repair created it.
             rolled.complete(null);
         }
         onCapacity.run();
@@ -451,7 +451,7 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     private void switchThenUpdateMetadata(Successor listed, SegmentWriter old) {
-        // Set first, because the batches that switchTo sends may make another roll due.
+        // Set this flag before switchTo, because the batches that switchTo sends may trigger another roll.
         metadataBusy = true;
         switchTo(listed);
         if (!old.recovered()) {
@@ -629,7 +629,7 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     /**
-     * Starts to release the stream. The lease ends now, so that it does not mistake the release for a loss of
+     * Starts to release the stream. Lease renewals stop now, because a renewal would mistake the release for a loss of
      * ownership.
      */
     private void release() {
@@ -689,7 +689,8 @@ final class SegmentChain implements OwnerLease.Listener {
                     null);
             return;
         }
-        // Appends continue in a prepared segment before the metadata has that segment's first offset.
+        // Appends can continue in a prepared segment before the metadata records its first offset. So prefer the offset
+        // that the segment's writer knows.
         long from = current != null && current.ending().seq() == rollback.segment()
                 ? current.ending().startOffset()
                 : rollback.startOffset();
@@ -700,8 +701,8 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     /**
-     * Stops the writer if the metadata cannot be read after its ledger was fenced. A fence usually means a new owner,
-     * so callers are not kept waiting.
+     * Stops the writer if its ledger was fenced and the stream's metadata cannot be read. A fence usually means that
+     * the stream has a new owner, so the appends fail now instead of waiting for the metadata.
      */
     private void onOwnerUnknown(Throwable failure) {
         if (failure instanceof StreamException.Deleted deleted) {

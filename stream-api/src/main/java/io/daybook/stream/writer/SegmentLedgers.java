@@ -135,8 +135,8 @@ public final class SegmentLedgers {
                 return;
             }
             LedgerWriter ledger = created.ledger();
-            // Makes the bookies load the ledger's metadata now. Otherwise the first records would wait for that,
-            // possibly during a ZooKeeper outage.
+            // Make the bookies load the ledger's metadata now. Otherwise the first records would have to wait for that
+            // lookup, possibly during a ZooKeeper outage.
             ledger.advanceLastAddConfirmed();
             Promise<StreamMetadata> listed =
                     updates.submit(() -> env.mutations().addNext(created.seq(), ledger.ledger(), env.nowMillis()));

@@ -71,32 +71,32 @@ final class SegmentRecovery {
 
     /** Fences and closes the ledger of {@code segment}, which must start at offset {@code start}. */
     Promise<RecoveredSegment> recover(SegmentInfo segment, long start) {
-        Promise<RecoveredSegment> found = loop.promise();
+        Promise<RecoveredSegment> result = loop.promise();
         Futures.whenDone(SegmentLedgers.takeOver(ledgers, metadata.id(), segment, options), loop, (reader, failure) -> {
             if (reader == null) {
-                found.completeExceptionally(translateFailure(segment, failure));
+                result.completeExceptionally(translateFailure(segment, failure));
                 return;
             }
             long last = reader.lastAddConfirmed();
             if (last < 0) {
                 reader.close();
-                found.complete(new RecoveredSegment(
+                result.complete(new RecoveredSegment(
                         new SegmentEnding(segment.seq(), start, start, -1, 0, 0, 0, 0, true), null, -1));
                 return;
             }
             long length = reader.metadata().length();
             CompletableFuture<RecoveredSegment> examined = readFirstAndLast(reader, last)
-                    .thenCompose(ends -> {
-                        try (ends) {
-                            return examine(segment, start, last, length, ends, reader);
+                    .thenCompose(firstAndLast -> {
+                        try (firstAndLast) {
+                            return examine(segment, start, last, length, firstAndLast, reader);
                         }
                     });
-            Futures.whenDone(examined, loop, (result, readFailure) -> {
+            Futures.whenDone(examined, loop, (recovered, readFailure) -> {
                 reader.close();
-                complete(found, result, segment, readFailure);
+                complete(result, recovered, segment, readFailure);
             });
         });
-        return found;
+        return result;
     }
 
     private <T> void complete(Promise<T> promise, @Nullable T value, SegmentInfo segment, @Nullable Throwable failure) {
@@ -111,7 +111,8 @@ final class SegmentRecovery {
     Promise<Tail> tailOfEnded() {
         SegmentInfo last = metadata.lastEnded();
         if (last != null && last.state() == SegmentInfo.State.LOST) {
-            // The segment with the producer snapshot may be on the same lost bookies, and must not block the stream.
+            // The segment with the producer snapshot may have been on the lost bookies too. Retry only for a limited
+            // time, so that an unreadable snapshot does not block the stream.
             return Retry.until(
                             loop,
                             lostProducersDeadline,
@@ -146,7 +147,7 @@ final class SegmentRecovery {
         }
         SegmentInfo source = metadata.segments().get(index);
         return (source.state() == SegmentInfo.State.LOST ? tailAt(source, 0) : tailAfter(source))
-                .thenApply(found -> recordedTail(found.producers()));
+                .thenApply(result -> recordedTail(result.producers()));
     }
 
     private Tail recordedTail(ProducerTable producers) {
@@ -204,7 +205,8 @@ final class SegmentRecovery {
                     header.streamId() == metadata.id().value() && header.endOffset() == expected,
                     "its entry %d ends at %d".formatted(entry, header.endOffset()));
             TailState state = TailState.after(header);
-            // A later segment without records may have raised the fencing token, and is no longer listed.
+            // A later segment without records may have raised the fencing token. Such a segment is no longer listed, so
+            // also take the token from the metadata.
             TailState fenced = new TailState(
                     state.nextOffset(),
                     Math.max(state.timestamp(), segment.maxTimestamp()),
@@ -230,10 +232,15 @@ final class SegmentRecovery {
     }
 
     private CompletableFuture<RecoveredSegment> examine(
-            SegmentInfo segment, long start, long lastEntry, long length, LedgerEntries ends, LedgerReader reader) {
+            SegmentInfo segment,
+            long start,
+            long lastEntry,
+            long length,
+            LedgerEntries firstAndLast,
+            LedgerReader reader) {
         long startTimestamp;
-        long startBytes = ends.entries().get(0).length();
-        try (RecordBatch first = batch(ends, 0)) {
+        long startBytes = firstAndLast.entries().get(0).length();
+        try (RecordBatch first = batch(firstAndLast, 0)) {
             ControlRecord opening = first.control();
             require(
                     segment,
@@ -244,7 +251,7 @@ final class SegmentRecovery {
                     "its first entry is not the start of this segment at offset " + start);
             startTimestamp = first.header().timestamp();
         }
-        try (RecordBatch last = batch(ends, ends.size() - 1)) {
+        try (RecordBatch last = batch(firstAndLast, firstAndLast.size() - 1)) {
             BatchHeader header = last.header();
             require(
                     segment,
@@ -302,8 +309,8 @@ final class SegmentRecovery {
     }
 
     /**
-     * Returns the advice to force-close a segment. For a prepared segment it names the open segment before it, because
-     * force-closing that one removes both.
+     * Returns the advice to force-close a segment. For a prepared segment, the advice names the open segment before it,
+     * because force-closing the open segment removes both.
      */
     private String advice(SegmentInfo segment) {
         SegmentInfo culprit =

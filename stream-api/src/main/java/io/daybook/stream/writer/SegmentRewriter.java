@@ -52,15 +52,17 @@ public final class SegmentRewriter {
     private static final ByteBufAllocator ALLOCATOR = ByteBufAllocator.DEFAULT;
 
     /**
-     * A possible cut point, directly after {@code entry}. Up to there the ledger has {@code length} bytes, and the
-     * stream has {@code state}.
+     * A possible cut point, directly after {@code entry}.
+     *
+     * @param length the length of the ledger up to the cut point, in bytes
+     * @param state the state of the stream at the cut point
      */
     private record Cut(long entry, long length, TailState state) {}
 
     private final String namespace;
     private final StreamMetadata stream;
     private final SegmentInfo segment;
-    private final StreamMetadataHandle records;
+    private final StreamMetadataHandle metadataHandle;
     private final LedgerClient ledgers;
     private final UpkeepMutations mutations;
     private final CheckedClock clock;
@@ -72,7 +74,7 @@ public final class SegmentRewriter {
             String namespace,
             StreamMetadata stream,
             SegmentInfo segment,
-            StreamMetadataHandle records,
+            StreamMetadataHandle metadataHandle,
             LedgerClient ledgers,
             UpkeepMutations mutations,
             CheckedClock clock,
@@ -80,7 +82,7 @@ public final class SegmentRewriter {
         this.namespace = namespace;
         this.stream = stream;
         this.segment = segment;
-        this.records = records;
+        this.metadataHandle = metadataHandle;
         this.ledgers = ledgers;
         this.mutations = mutations;
         this.clock = clock;
@@ -166,7 +168,7 @@ public final class SegmentRewriter {
     }
 
     private Promise<StreamMetadata> change(Mutation mutation) {
-        return records.change(mutation, Deadline.after(clock, TIMEOUT), () -> true);
+        return metadataHandle.change(mutation, Deadline.after(clock, TIMEOUT), () -> true);
     }
 
     /** Writes the replacement ledger. */
@@ -186,8 +188,8 @@ public final class SegmentRewriter {
         }
 
         /**
-         * Appends the start marker. It includes the final producer state, so that this state survives the loss of the
-         * last entry.
+         * Appends the start marker. The marker includes the final producer state, so that this state survives if the
+         * last entry is lost.
          */
         Promise<Void> appendStart(Tail tail) {
             return appendControl(

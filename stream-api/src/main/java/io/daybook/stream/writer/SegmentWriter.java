@@ -64,7 +64,7 @@ final class SegmentWriter {
     private long entriesAccepted;
     // The size of all batches that were passed to this writer.
     private long bytes;
-    // The size of those batches that have records.
+    // The size of the batches with records that were passed to this writer.
     private long recordBytes;
     // Whether a batch with records was passed to this writer.
     private boolean hasData;
@@ -72,9 +72,9 @@ final class SegmentWriter {
     private long appendedByMillis;
     // The entry with the latest producer snapshot. The start marker, entry 0, contains one.
     private int snapshotEntry;
-    // The value of bytes when that snapshot was sent.
+    // The value of the field bytes when the latest snapshot was sent.
     private long snapshotBytes;
-    // Whether a batch after that snapshot has producer sequence numbers.
+    // Whether a batch after the latest snapshot has producer sequence numbers.
     private boolean producersSinceSnapshot;
 
     private TailState committed;
@@ -270,8 +270,8 @@ final class SegmentWriter {
                 unsent = batch;
                 entriesAccepted = entry;
                 if (entry == lastEntry + 1 + awaitingLease) {
-                    // No pending acknowledgement will trigger the retry, because the last one arrived in the current
-                    // task.
+                    // Normally the next acknowledgement triggers the retry. None is pending, because the last one
+                    // arrived in the current task, so schedule the retry here.
                     loop.execute(this::sendUnsent);
                 }
             } else if (failure != null) {
@@ -336,7 +336,7 @@ final class SegmentWriter {
 
     /**
      * Forces a roll, even if the segment is empty. This is needed, for example, when a new ledger would have more
-     * copies.
+     * copies than the current one.
      */
     void requireRoll() {
         rollDue = true;
@@ -484,7 +484,8 @@ final class SegmentWriter {
         try {
             env.producers().stored(batch.header());
         } finally {
-            // The batch is no longer in flight, so stopping the writer would not complete its requests.
+            // The batch is no longer in flight, so complete its requests even after an exception. Stopping the writer
+            // would not complete them.
             batch.complete();
         }
         onStored.accept(this, batch);

@@ -84,7 +84,7 @@ public final class StreamWriters {
         long ahead = acquired.tail().state().timestamp() - clock.millis();
         if (ahead > CLOCK_AHEAD_MAX.toMillis()) {
             LOG.warn(
-                    "the last record of stream {} is from {} in the future; until then new records get the same time",
+                    "the last record of stream {} has a timestamp {} ahead of the clock; new records reuse that timestamp until the clock catches up",
                     acquired.metadata().name(),
                     Durations.format(Duration.ofSeconds(ahead / 1_000)));
         }
@@ -105,10 +105,10 @@ public final class StreamWriters {
             return opened;
         }
         loop.execute(() -> {
-            StreamMetadataHandle records = new StreamMetadataHandle(store, stream, loop);
+            StreamMetadataHandle metadataHandle = new StreamMetadataHandle(store, stream, loop);
             long startNanos = loop.clock().nanos();
-            SegmentAcquisition acquisition =
-                    new SegmentAcquisition(records, ledgers, ownership, settings, options, claims, opened, clock, loop);
+            SegmentAcquisition acquisition = new SegmentAcquisition(
+                    metadataHandle, ledgers, ownership, settings, options, claims, opened, clock, loop);
             loop.onFailure(bug -> {
                 LOG.error("stream={} cannot be acquired because of an internal error", stream, bug);
                 opened.completeExceptionally(acquisition.abort(bug));
@@ -127,10 +127,10 @@ public final class StreamWriters {
                         acquired.metadata().config(),
                         settings,
                         ledgers,
-                        records,
+                        metadataHandle,
                         acquired.mutations(),
                         acquired.tail().producers(),
-                        new OwnerLease(acquired.mutations(), records, loop, settings.ownerLease(), startNanos),
+                        new OwnerLease(acquired.mutations(), metadataHandle, loop, settings.ownerLease(), startNanos),
                         loop,
                         clock,
                         entropy,
@@ -143,7 +143,7 @@ public final class StreamWriters {
                         env, acquired.metadata(), acquired.tail().state(), options);
                 loop.onFailure(writer::onBroken);
                 writers.put(stream, writer);
-                writer.closed().whenComplete((done, lost) -> {
+                writer.closed().whenComplete((ignored, closeFailure) -> {
                     writers.remove(stream, writer);
                     claims.end(acquired.mutations().self());
                 });

@@ -41,10 +41,11 @@ public record WriterConfig(
         Duration ownerLease) {
 
     private static final Duration DURATION_MAX = Duration.ofDays(36_500);
-    private static final Duration UPKEEP_MIN = Duration.ofSeconds(1);
-    private static final Duration UPKEEP_MAX = Duration.ofMinutes(1);
+    private static final Duration JANITOR_INTERVAL_MIN = Duration.ofSeconds(1);
+    private static final Duration JANITOR_INTERVAL_MAX = Duration.ofMinutes(1);
     private static final Duration LEASE_MIN = Duration.ofSeconds(1);
-    // The fenced delete delay spans this many leases. Two are required; the others are a margin for clock skew.
+    // The number of owner leases that fit into the fenced delete delay. Safety requires two; the other four are a
+    // margin for clock skew.
     private static final int LEASES_PER_DELETE_DELAY = 6;
 
     /** The default settings. */
@@ -158,8 +159,8 @@ public record WriterConfig(
      * minute.
      */
     public Duration upkeepInterval() {
-        Duration interval = readGrace.compareTo(UPKEEP_MIN) < 0 ? UPKEEP_MIN : readGrace;
-        return interval.compareTo(UPKEEP_MAX) > 0 ? UPKEEP_MAX : interval;
+        Duration interval = readGrace.compareTo(JANITOR_INTERVAL_MIN) < 0 ? JANITOR_INTERVAL_MIN : readGrace;
+        return interval.compareTo(JANITOR_INTERVAL_MAX) > 0 ? JANITOR_INTERVAL_MAX : interval;
     }
 
     /**

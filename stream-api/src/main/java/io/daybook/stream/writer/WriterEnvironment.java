@@ -44,8 +44,8 @@ record WriterEnvironment(
     }
 
     /**
-     * Returns the current time for use in metadata, where deletion delays are measured from it. Record timestamps use a
-     * different clock reading.
+     * Returns an upper bound for the current time, for use in metadata. Deletion delays start at this time, so it must
+     * not be too early. Record timestamps use {@code clock.millis()} instead.
      */
     long nowMillis() {
         return clock.latestMillis();

@@ -38,10 +38,10 @@ import org.slf4j.LoggerFactory;
  * retention no longer keeps, rewrites a segment that cannot be removed as a whole, and deletes garbage ledgers. A step
  * that fails is logged and does not prevent the later ones.
  *
- * <p>Thread safety: belongs to one loop. All methods must be called on it, and their promises complete on it.
+ * <p>Thread safety: confined to one loop. All methods must be called on it, and their promises complete on it.
  */
-final class StreamUpkeep {
-    private static final Logger LOG = LoggerFactory.getLogger(StreamUpkeep.class);
+final class StreamMaintenance {
+    private static final Logger LOG = LoggerFactory.getLogger(StreamMaintenance.class);
     private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
     private static final int INDIVISIBLE_SEGMENTS_MAX = 10_000;
 
@@ -59,7 +59,10 @@ final class StreamUpkeep {
     private final AbandonedSegments abandoned;
     private final LedgerCollector collector;
 
-    /** The streams that are being maintained. A second run would cancel the rewrite of the first. */
+    /**
+     * The streams that are being maintained. A stream must not be maintained twice at the same time, because the second
+     * run would cancel the segment rewrite of the first.
+     */
     private final Set<StreamId> running = new LinkedHashSet<>();
 
     /**
@@ -68,8 +71,8 @@ final class StreamUpkeep {
     private final Cache<Oversized, Boolean> indivisible =
             Caches.builder().maximumSize(INDIVISIBLE_SEGMENTS_MAX).build();
 
-    /** Creates the upkeep of one namespace. The local clock is that of {@code loop}. */
-    StreamUpkeep(
+    /** Creates the maintenance of one namespace. The clock of {@code loop} serves as the local clock. */
+    StreamMaintenance(
             MetaStore metaStore,
             NamespaceLayout layout,
             StreamMetadataStore store,
@@ -176,7 +179,8 @@ final class StreamUpkeep {
 
     /**
      * Applies the retention policy. The truncation runs even if the head does not move, because segments before the
-     * head may have ended since the last truncation, or may have been too many for one update.
+     * head may still be listed. Such segments were still open at the last truncation, or were too many to remove in one
+     * update.
      */
     private Promise<StreamMetadata> applyRetention(StreamMetadataHandle handle, StreamMetadata stream) {
         Retention retention = stream.config().retention();
