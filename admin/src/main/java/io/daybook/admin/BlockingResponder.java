@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Builds HTTP responses that would block an event loop, one at a time on a dedicated thread that ends when it is idle.
- * Armeria's blocking executor is not used, because it starts a thread for each task until it has 200, and its queue is
- * unbounded.
+ * Builds HTTP responses whose computation would block an event loop. They are built one at a time on a dedicated
+ * thread, which ends when it is idle. Armeria's blocking executor is not used, because it starts a new thread for each
+ * task, up to 200 threads, and its queue is unbounded.
  *
  * <p>Thread safety: may be called from any thread.
  */

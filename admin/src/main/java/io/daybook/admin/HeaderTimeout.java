@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
  * Closes connections whose request headers arrive too slowly (a Slowloris attack). An idle timeout does not catch a
  * client that sends one byte at a time, and such clients could occupy all connections of a server.
  *
- * <p>The first deadline covers the time from the connection, including the TLS handshake, to the first request or the
- * HTTP/2 preface. With HTTP/1, each later request also has a deadline from its first byte to the end of its headers.
+ * <p>The first deadline starts when the connection is accepted, so it includes the TLS handshake. It ends with the
+ * first request or the HTTP/2 preface. With HTTP/1, each later request also has a deadline from its first byte to the
+ * end of its headers.
  */
 public final class HeaderTimeout {
     private static final AttributeKey<HeaderTimer> TIMER = AttributeKey.valueOf(HeaderTimeout.class, "line");

@@ -52,7 +52,7 @@ public final class Problem {
 
     private Problem() {}
 
-    /** Returns an error response with {@code sentence} as its detail. */
+    /** Returns an error response with the given detail message. */
     public static HttpResponse of(HttpStatus status, String sentence) {
         return HttpResponse.of(status, TYPE, HttpData.wrap(bytes(status, sentence)));
     }

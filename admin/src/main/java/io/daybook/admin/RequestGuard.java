@@ -18,10 +18,10 @@ import org.jspecify.annotations.Nullable;
  * Authorizes every request to the admin server. Reading needs no credentials. Changing state, or reading user data,
  * requires the admin token.
  *
- * <p>The guard also protects against malicious web pages, which a browser lets send requests to any address, including
- * loopback. With DNS rebinding, such a page could even read the responses. Therefore the {@code Host} header must be
- * one of this server's names or the address at which the request arrived, and an {@code Origin} header must refer to
- * this server.
+ * <p>The guard also protects against malicious web pages. A browser lets any page send requests to any address,
+ * including loopback. With DNS rebinding, the page could even read the responses. Therefore the {@code Host} header
+ * must be one of this server's names or the address at which the request arrived, and an {@code Origin} header must
+ * refer to this server.
  */
 final class RequestGuard implements DecoratingHttpServiceFunction {
     private static final Set<HttpMethod> READ_METHODS = Set.of(HttpMethod.GET, HttpMethod.HEAD);

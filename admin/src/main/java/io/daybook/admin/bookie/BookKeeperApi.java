@@ -48,8 +48,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements BookKeeper's admin API {@code /api/v1}, so that its tools and dashboards work. It has the endpoints that
- * read state, and those changes that {@code daybook bookie} also offers.
+ * Implements BookKeeper's admin API {@code /api/v1}, so that BookKeeper's tools and dashboards work. It has the
+ * endpoints that read state. Endpoints that change state exist only if {@code daybook bookie} offers the same change.
  *
  * <p>Responses copy BookKeeper's format exactly, including its oddities. Fields without a counterpart in Daybook have a
  * constant value, such as false or 0.
@@ -90,14 +90,14 @@ final class BookKeeperApi implements HttpService, AutoCloseable {
         getHandlers.put("ledger/read", ledgers::read);
         getHandlers.put("config/server_config", immediate(this::settings));
         getHandlers.put("bookie/list_bookies", this::bookies);
-        getHandlers.put("bookie/list_bookie_info", query -> spaces());
+        getHandlers.put("bookie/list_bookie_info", query -> diskSpaces());
         getHandlers.put("bookie/last_log_mark", query -> blocking(files::lastLogMark));
         getHandlers.put("bookie/list_disk_file", query -> blocking(() -> files.list(query.get("file_type", ""))));
         getHandlers.put("bookie/info", query -> blocking(files::space));
         getHandlers.put("bookie/gc", immediate(() -> Map.of("is_in_force_gc", "false")));
         getHandlers.put(
                 "bookie/gc_details", immediate(() -> List.of(GcDetails.ofRounds(metrics.sum("daybook.gc.seconds")))));
-        getHandlers.put("bookie/gc/suspend_compaction", query -> suspended());
+        getHandlers.put("bookie/gc/suspend_compaction", query -> gcSuspension());
         getHandlers.put("bookie/state", immediate(this::state));
         getHandlers.put("bookie/state/readonly", immediate(() -> Map.of("readOnly", readOnly())));
         getHandlers.put("bookie/is_ready", query -> CompletableFuture.completedFuture(text("OK")));
@@ -234,7 +234,7 @@ final class BookKeeperApi implements HttpService, AutoCloseable {
         return new OperatorCommandStore(store, store.cluster());
     }
 
-    private CompletionStage<HttpResponse> suspended() {
+    private CompletionStage<HttpResponse> gcSuspension() {
         return json(cluster.call(connected -> commandStore(connected).read(bookie.id(), connected.loop()))
                 .thenApply(commands -> {
                     String off = Boolean.toString(!commands.collectsGarbage());
@@ -280,18 +280,18 @@ final class BookKeeperApi implements HttpService, AutoCloseable {
     }
 
     /** Reports the disk space of all registered bookies, omitting those that do not respond. */
-    private CompletionStage<HttpResponse> spaces() {
+    private CompletionStage<HttpResponse> diskSpaces() {
         return json(members().thenCompose(members -> {
             List<BookieId> ids = new ArrayList<>(members.writable().keySet());
             ids.addAll(members.readOnly().keySet());
             List<CompletableFuture<Response.@Nullable BookieInfo>> pending = new ArrayList<>();
             ids.forEach(id -> pending.add(space(id).exceptionally(failure -> null)));
             return CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
-                    .thenApply(all -> spaces(ids, pending));
+                    .thenApply(all -> diskSpaces(ids, pending));
         }));
     }
 
-    private static Map<String, Object> spaces(
+    private static Map<String, Object> diskSpaces(
             List<BookieId> ids, List<CompletableFuture<Response.@Nullable BookieInfo>> responses) {
         Map<String, Object> all = new LinkedHashMap<>();
         long free = 0;

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Exports the metrics that BookKeeper also has under BookKeeper's names, so that its dashboards and alerts work.
- * Durations are in milliseconds, and quantiles cover the last minute. Thread-safe.
+ * Exports a bookie's metrics under their BookKeeper names, where BookKeeper has an equivalent metric, so that existing
+ * dashboards and alerts work. Durations are in milliseconds, and quantiles cover the last minute. Thread-safe.
  */
 final class BookKeeperMetrics {
     private static final double[] QUANTILES = {0.5, 0.75, 0.95, 0.99, 0.999, 0.9999, 1.0};

@@ -83,8 +83,8 @@ public final class BookieAdmin implements AutoCloseable {
     /**
      * Starts the admin server at the configured address. The configuration must have the admin server enabled.
      *
-     * <p>The server has no TLS, so an address other than loopback requires {@code bookie.unsafe-plaintext}. For a
-     * bookie whose directories predate that check, a violation is only logged.
+     * <p>The server has no TLS, so an address other than loopback requires {@code bookie.unsafe-plaintext}. If the
+     * bookie's directories were formatted by a version without this check, a violation only logs a warning.
      *
      * @throws io.daybook.base.seam.TransportException if the port is in use
      * @throws BookieException.Refused if the address requires {@code bookie.unsafe-plaintext}, and that is not set

@@ -36,7 +36,7 @@ record BookieStatus(
         RepairCounts repair,
         List<String> slow) {
 
-    /** A directory has either its sizes, or the {@code problem} that prevented reading them. */
+    /** The status of one directory. It has either the sizes, or the {@code problem} that prevented reading them. */
     record DirectoryStatus(
             String path,
             boolean journal,

@@ -77,7 +77,8 @@ public record BookieOperation(BookieId bookie, Kind kind, long untilMillis) {
             return loop.completed(operations);
         }
         return store.getLinearizable(BookieIdentity.path(cluster, bookie), loop).thenApply(node -> {
-            // A start changes the revision of the identity, so the same revision means that the rejoin is pending.
+            // The revision of the bookie's identity changes when the bookie starts. If it is unchanged, the rejoin is
+            // still pending.
             if (node != null && BookieIdentity.decode(node.data()).revision().equals(commands.rejoinRevision())) {
                 operations.add(new BookieOperation(bookie, Kind.REJOIN, 0));
             }

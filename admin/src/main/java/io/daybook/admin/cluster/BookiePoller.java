@@ -96,7 +96,7 @@ final class BookiePoller {
             if (!report.id().isEmpty() && !report.id().equals(expected.value())) {
                 return failed("bookie %s responded at that address".formatted(report.id()), previous);
             }
-            // The history is long, and clients get the conclusions from it as findings.
+            // Omit the sync history, because it is long. API clients get the findings that are derived from it instead.
             return new Result(report, AdminJson.parse(json, ObjectNode.class).without("syncHistory"), null, 0);
         } catch (IOException malformed) {
             return failed("the response is not a bookie status: " + malformed.getMessage(), previous);

@@ -29,7 +29,10 @@ record BookieSummary(
         DOWN
     }
 
-    /** Returns whether the bookie serves other machines but its admin port is on loopback, which is the default. */
+    /**
+     * Returns whether the bookie serves other machines while its admin port listens only on loopback, as it does by
+     * default.
+     */
     boolean adminPortIsLocalOnly() {
         return adminPort != null && adminPort.isLoopback() && address != null && !address.isLoopback();
     }

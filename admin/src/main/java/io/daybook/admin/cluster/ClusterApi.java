@@ -63,7 +63,10 @@ public final class ClusterApi implements HttpService, AutoCloseable {
     /** The request handlers, by path relative to {@code /api/v2/}. */
     private final Map<String, Function<ServiceRequestContext, HttpResponse>> routes = new TreeMap<>();
 
-    /** The JSON that was rendered from {@link #renderedState}, by the name of its path and event. */
+    /**
+     * The JSON responses that were rendered from {@link #renderedState}. The key, such as "overview", is both the path
+     * of the response and the name of its server-sent event.
+     */
     private final SortedMap<String, byte[]> parts = new TreeMap<>();
 
     private @Nullable ClusterState renderedState;

@@ -164,7 +164,7 @@ final class ClusterHealth {
                         .forEach(each -> journals.add(new SlowDisks.Journal(bookie.id(), report.syncTimes(each))));
             }
         }
-        for (SlowDisks.Slow slow : SlowDisks.among(journals)) {
+        for (SlowDisks.SlowJournal slow : SlowDisks.findSlow(journals)) {
             String directory = slow.journal().times().directory();
             BookieId id = slow.journal().bookie();
             String sentence =
@@ -187,7 +187,10 @@ final class ClusterHealth {
         }
     }
 
-    /** Notes the bookies that cannot be polled because their admin port is on loopback, which is the default. */
+    /**
+     * Adds a note about the bookies that cannot be polled because their admin port listens only on loopback, as it does
+     * by default.
+     */
     private void checkLocalAdminPorts() {
         List<BookieId> ids = state.bookies().stream()
                 .filter(bookie -> bookie.poll().error() != null && bookie.adminPortIsLocalOnly())
@@ -243,7 +246,10 @@ final class ClusterHealth {
         }
     }
 
-    /** Returns false if the mark only asks to move existing copies, for better placement or for a drain. */
+    /**
+     * Returns whether the marked ledger is missing copies. Returns false if the mark only asks to move existing copies,
+     * for better placement or for a drain.
+     */
     private static boolean lacksCopies(RepairMark mark) {
         return mark.missing().values().stream()
                 .anyMatch(reasons -> reasons.isEmpty()

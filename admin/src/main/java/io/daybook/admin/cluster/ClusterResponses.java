@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
 final class ClusterResponses {
     private ClusterResponses() {}
 
-    /** The last three components are null if the metadata has never been read. */
+    /**
+     * The response of {@code /api/v2/overview}. The last three components are null if the metadata has never been read.
+     */
     record Overview(
             long time,
             @Nullable String cluster,
@@ -39,7 +41,10 @@ final class ClusterResponses {
 
     record BookieList(boolean current, List<BookieRow> bookies) {}
 
-    /** {@code silence} is the error of the last status request, and {@code report} is the status if it succeeded. */
+    /**
+     * One bookie in the response of {@code /api/v2/bookies}. If the last status request failed, {@code silence} is its
+     * error message. If it succeeded, {@code report} is the status.
+     */
     record BookieRow(
             String id,
             State state,
@@ -150,7 +155,10 @@ final class ClusterResponses {
                 .toList();
     }
 
-    /** The metadata can be seconds older than the registrations, so a bookie is down if either source says so. */
+    /**
+     * Returns the bookies whose copies are at risk. The metadata can be seconds older than the registrations, so a
+     * bookie counts as down if either source says so.
+     */
     private static List<BookieRisk> risks(ClusterState state, ClusterMetadata metadata) {
         Stream<CopyRisks.Risk> down = state.bookies().stream()
                 .filter(bookie -> bookie.state() == State.DOWN)

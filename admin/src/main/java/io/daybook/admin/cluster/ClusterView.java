@@ -28,10 +28,13 @@ import org.jspecify.annotations.Nullable;
 final class ClusterView implements AutoCloseable {
     private static final Duration SNAPSHOT_TTL = Duration.ofMillis(500);
 
-    /** Longer than the TTL of a snapshot, because this metadata mostly changes through operator commands. */
+    /**
+     * How long the metadata is cached. This is longer than the TTL of a snapshot, because the metadata mostly changes
+     * through operator commands.
+     */
     private static final Duration METADATA_TTL = Duration.ofSeconds(2);
 
-    /** After this time, a snapshot falls back to the metadata that was read last. */
+    /** The timeout for reading the metadata. If it expires, the snapshot uses the previously read metadata. */
     private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(1);
 
     private final Loop loop;
@@ -74,7 +77,8 @@ final class ClusterView implements AutoCloseable {
         if (firstMembership == null) {
             firstMembership = registry.follow(loop);
         }
-        // If the first read fails, the registry retries by itself, but its promise stays failed.
+        // Ignore a failure of the first read: the registry retries by itself, but the promise of that read stays
+        // failed.
         Promise<ClusterMetadata> read =
                 firstMembership.handle((members, failure) -> true).thenCompose(done -> metadata.get());
         return Async.withTimeout(loop, METADATA_TIMEOUT, "reading the cluster's metadata", read)
@@ -95,7 +99,10 @@ final class ClusterView implements AutoCloseable {
         return ports;
     }
 
-    /** Returns null for a BookKeeper bookie, whose admin server does not have Daybook's status API. */
+    /**
+     * Returns the bookie's admin port, or null for a BookKeeper bookie, whose admin server does not have Daybook's
+     * status API.
+     */
     private static @Nullable HostPort adminPort(RegisteredBookie bookie) {
         return bookie.takesOrders() ? bookie.admin() : null;
     }

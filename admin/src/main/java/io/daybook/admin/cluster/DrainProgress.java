@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the ledgers that remain on bookies that an operator has made read-only, as a drain does. Counts run in the
- * background, and only while the API is in use. Confined to its loop.
+ * Tracks the progress of drains. A drain makes a bookie read-only, so this class counts the ledgers that remain on each
+ * bookie that an operator has made read-only. Counts run in the background, and only while the API is in use. Confined
+ * to its loop.
  */
 final class DrainProgress {
     private static final Logger LOG = LoggerFactory.getLogger(DrainProgress.class);

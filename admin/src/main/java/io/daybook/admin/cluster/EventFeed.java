@@ -44,7 +44,12 @@ final class EventFeed {
 
     private long updateStartNanos;
 
-    /** @param parts returns the latest state as JSON by event name; an unchanged part must be the same array again */
+    /**
+     * Creates a feed.
+     *
+     * @param parts returns the latest state as JSON, by event name. If a part has not changed, it must return the same
+     *     array instance as before.
+     */
     EventFeed(Supplier<Promise<SortedMap<String, byte[]>>> parts, Loop loop) {
         this.parts = parts;
         this.loop = loop;

@@ -6,8 +6,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives each finding a start time. A finding that does not know when its problem began gets the time at which this
- * server first saw it. Confined to one loop.
+ * Gives each finding a start time. If the start of a problem is unknown, the time at which this server first saw the
+ * problem is used. Confined to one loop.
  */
 final class FirstSeenTimes {
     /** The result of the previous update by {@link Finding#key}; null before the first update. */
@@ -15,15 +15,16 @@ final class FirstSeenTimes {
 
     /** Returns the current findings with their start times, and forgets the findings that have disappeared. */
     List<Finding> update(List<Finding> findings, long nowMillis) {
-        List<Finding> dated =
-                findings.stream().map(finding -> date(finding, nowMillis)).toList();
+        List<Finding> withStartTimes = findings.stream()
+                .map(finding -> withStartTime(finding, nowMillis))
+                .toList();
         Map<String, Finding> byKey = new LinkedHashMap<>();
-        dated.forEach(finding -> byKey.put(finding.key(), finding));
+        withStartTimes.forEach(finding -> byKey.put(finding.key(), finding));
         previous = byKey;
-        return dated;
+        return withStartTimes;
     }
 
-    private Finding date(Finding finding, long nowMillis) {
+    private Finding withStartTime(Finding finding, long nowMillis) {
         Finding earlier = previous == null ? null : previous.get(finding.key());
         long firstSeen = earlier == null ? nowMillis : earlier.sinceMillis();
         return finding.sinceMillis() > 0

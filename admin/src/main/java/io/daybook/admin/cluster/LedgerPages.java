@@ -48,12 +48,15 @@ final class LedgerPages {
         this.ids = new CachedValue<>(IDS_TTL, loop, () -> ledgers.list(loop));
     }
 
-    /** {@code next} is the value of the parameter {@code before} for the next page, or null on the last page. */
+    /**
+     * One page of the list of ledgers. {@code next} is the value of the parameter {@code before} for the next page, or
+     * null on the last page.
+     */
     record Page(List<Row> ledgers, int total, @Nullable Long next) {}
 
     sealed interface Row {}
 
-    /** {@code bookies} is the ensemble of the last fragment. */
+    /** A ledger in the list. {@code bookies} is the ensemble of its last fragment. */
     record ReadableRow(@JsonUnwrapped Summary summary, List<String> bookies) implements Row {}
 
     /** A ledger whose metadata cannot be parsed. */

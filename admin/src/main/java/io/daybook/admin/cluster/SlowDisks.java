@@ -53,7 +53,7 @@ final class SlowDisks {
      * @param peersMillis the median of the same percentile over the journals of the other bookies
      * @param minutesSlow for how many whole minutes the journal has been slow; 0 if unknown
      */
-    record Slow(Journal journal, Measure measure, double millis, double peersMillis, int minutesSlow) {
+    record SlowJournal(Journal journal, Measure measure, double millis, double peersMillis, int minutesSlow) {
 
         /** Returns the latency as a multiple of the other bookies' latency. */
         long times() {
@@ -62,21 +62,22 @@ final class SlowDisks {
     }
 
     /** Returns the slow journals, in their order in {@code all}. */
-    static List<Slow> among(List<Journal> all) {
+    static List<SlowJournal> findSlow(List<Journal> all) {
         List<Journal> busy = all.stream()
                 .filter(each -> each.times().perSecond() >= SYNCS_PER_SECOND_MIN)
                 .toList();
-        List<Slow> slow = new ArrayList<>();
+        List<SlowJournal> slow = new ArrayList<>();
         for (Journal journal : busy) {
             List<SyncTimes> peers = busy.stream()
                     .filter(other -> !other.bookie().equals(journal.bookie()))
                     .map(Journal::times)
                     .toList();
             for (Measure measure : Measure.values()) {
-                Latency own = measure.times.apply(journal.times());
+                Latency latency = measure.times.apply(journal.times());
                 double others = median(peers, each -> measure.times.apply(each).now());
-                if (!peers.isEmpty() && measure.slow(own.now(), others)) {
-                    slow.add(new Slow(journal, measure, own.now(), others, minutesSlow(measure, own, peers)));
+                if (!peers.isEmpty() && measure.slow(latency.now(), others)) {
+                    slow.add(new SlowJournal(
+                            journal, measure, latency.now(), others, minutesSlow(measure, latency, peers)));
                     break;
                 }
             }
@@ -84,11 +85,12 @@ final class SlowDisks {
         return slow;
     }
 
-    private static int minutesSlow(Measure measure, Latency own, List<SyncTimes> peers) {
+    private static int minutesSlow(Measure measure, Latency latency, List<SyncTimes> peers) {
         int minutesSlow = 0;
-        while (minutesSlow < own.history().size()) {
+        while (minutesSlow < latency.history().size()) {
             int ago = minutesSlow + 1;
-            if (!measure.slow(latencyAt(own, ago), median(peers, each -> latencyAt(measure.times.apply(each), ago)))) {
+            if (!measure.slow(
+                    latencyAt(latency, ago), median(peers, each -> latencyAt(measure.times.apply(each), ago)))) {
                 break;
             }
             minutesSlow++;
@@ -97,11 +99,14 @@ final class SlowDisks {
     }
 
     private static double latencyAt(Latency times, int minutesAgo) {
-        int latencyAt = times.history().size() - minutesAgo;
-        return latencyAt < 0 ? 0 : times.history().get(latencyAt);
+        int index = times.history().size() - minutesAgo;
+        return index < 0 ? 0 : times.history().get(index);
     }
 
-    /** For an even number of peers, returns the lower middle value, because one of two peers may be slow as well. */
+    /**
+     * Returns the median over the peers. For an even number of peers, returns the lower middle value: with only two
+     * peers, the higher value may come from another slow disk.
+     */
     private static double median(List<SyncTimes> peers, ToDoubleFunction<SyncTimes> time) {
         double[] sorted = peers.stream().mapToDouble(time).sorted().toArray();
         return sorted.length == 0 ? 0 : sorted[(sorted.length - 1) / 2];

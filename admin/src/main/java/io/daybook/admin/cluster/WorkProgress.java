@@ -1,11 +1,12 @@
 package io.daybook.admin.cluster;
 
 /**
- * The progress of work of which only the remaining amount is known. The highest amount observed serves as the total.
+ * The progress of a task for which only the remaining amount of work is known. The highest remaining amount that was
+ * observed serves as the total.
  *
  * @param left the remaining amount
- * @param most the highest remaining amount since the work was first observed
- * @param mostAt when that amount was observed, in epoch milliseconds
+ * @param most the highest remaining amount since the task was first observed
+ * @param mostAt when {@code most} was observed, in epoch milliseconds
  */
 record WorkProgress(long left, long most, long mostAt) {
     static final WorkProgress NONE = new WorkProgress(0, 0, 0);

@@ -13,8 +13,8 @@ final class SlowDisksTest {
 
     @Test
     void findsTheDiskThatIsSlowerThanItsPeers() {
-        List<SlowDisks.Slow> slow =
-                SlowDisks.among(List.of(journal("b1", 0.2, 1.5), journal("b2", 7.0, 45.0), journal("b3", 0.25, 1.9)));
+        List<SlowDisks.SlowJournal> slow = SlowDisks.findSlow(
+                List.of(journal("b1", 0.2, 1.5), journal("b2", 7.0, 45.0), journal("b3", 0.25, 1.9)));
 
         assertThat(slow).hasSize(1);
         assertThat(slow.get(0).journal().bookie()).isEqualTo(new BookieId("b2"));
@@ -24,8 +24,8 @@ final class SlowDisksTest {
 
     @Test
     void findsADiskWithOnlyAHighTailLatency() {
-        List<SlowDisks.Slow> slow =
-                SlowDisks.among(List.of(journal("b1", 0.2, 1.5), journal("b2", 0.2, 1.4), journal("b3", 0.21, 80.0)));
+        List<SlowDisks.SlowJournal> slow = SlowDisks.findSlow(
+                List.of(journal("b1", 0.2, 1.5), journal("b2", 0.2, 1.4), journal("b3", 0.21, 80.0)));
 
         assertThat(slow).extracting(each -> each.journal().bookie().value()).containsExactly("b3");
         assertThat(slow.get(0).measure()).isEqualTo(SlowDisks.Measure.P99);
@@ -34,7 +34,7 @@ final class SlowDisksTest {
 
     @Test
     void reportsNothingIfAllDisksAreEquallySlow() {
-        assertThat(SlowDisks.among(
+        assertThat(SlowDisks.findSlow(
                         List.of(journal("b1", 9.0, 40.0), journal("b2", 8.0, 60.0), journal("b3", 9.5, 50.0))))
                 .isEmpty();
     }
@@ -43,8 +43,8 @@ final class SlowDisksTest {
     void ignoresIdleJournalsAndBookiesWithoutPeers() {
         Journal idle = new Journal(new BookieId("b2"), new SyncTimes("/j", 0.05, times(50), times(50)));
 
-        assertThat(SlowDisks.among(List.of(journal("b1", 0.2, 1.5), idle))).isEmpty();
-        assertThat(SlowDisks.among(List.of(journal("b1", 0.2, 1.5), journal("b1", 50.0, 90.0))))
+        assertThat(SlowDisks.findSlow(List.of(journal("b1", 0.2, 1.5), idle))).isEmpty();
+        assertThat(SlowDisks.findSlow(List.of(journal("b1", 0.2, 1.5), journal("b1", 50.0, 90.0))))
                 .isEmpty();
     }
 
@@ -54,8 +54,8 @@ final class SlowDisksTest {
                 new BookieId("b2"), new SyncTimes("/j", 100, times(9, 0.2, 9.0, 0.2, 9.0, 8.0, 9.0), times(50)));
         Journal well = new Journal(new BookieId("b1"), new SyncTimes("/j", 100, times(0.2, 0.2, 0.2, 0.3), times(1)));
 
-        assertThat(SlowDisks.among(List.of(slow, well)))
-                .extracting(SlowDisks.Slow::minutesSlow)
+        assertThat(SlowDisks.findSlow(List.of(slow, well)))
+                .extracting(SlowDisks.SlowJournal::minutesSlow)
                 .containsExactly(3);
     }
 

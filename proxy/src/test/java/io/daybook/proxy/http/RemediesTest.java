@@ -16,7 +16,7 @@ class RemediesTest {
         CompletableFuture<Void> commit = CompletableFuture.failedFuture(
                 new StreamException.CursorFenced("cursor 'c' is held by a consumer; take the cursor over"));
 
-        assertThatThrownBy(Remedies.forCommit(commit)::join)
+        assertThatThrownBy(ErrorAdvice.forCommit(commit)::join)
                 .cause()
                 .isInstanceOf(StreamException.CursorFenced.class)
                 .hasMessage(

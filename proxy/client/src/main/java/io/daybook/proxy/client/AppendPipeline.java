@@ -33,16 +33,24 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the client's loop.
  */
 final class AppendPipeline {
-    /** A stream remembers the offsets of only this many recent requests of a producer, so more could not be resent. */
+    /**
+     * The maximum number of requests in flight. A stream remembers the offsets of only this many recent requests per
+     * producer, so it could not report the offsets of an older request that is resent.
+     */
     private static final int IN_FLIGHT_MAX = 8;
 
     /** With this many requests in flight, small appends wait to be batched. */
     private static final int IN_FLIGHT_MIN = 2;
 
-    /** A stream may forget a producer after five minutes, and would then store a resent request again. */
+    /**
+     * How long a request in doubt may be resent. A stream may forget a producer after five minutes, and would then
+     * store a resent request a second time.
+     */
     private static final long RESEND_WINDOW_NANOS = TimeUnit.MINUTES.toNanos(4);
 
-    /** Receives the results. Only {@link #onProgress} and {@link #onBroken} may call the pipeline. */
+    /**
+     * Receives the results of appends. Only {@link #onProgress} and {@link #onBroken} may call back into the pipeline.
+     */
     interface Listener {
         void onStored(Append append, AppendResult result);
 
@@ -51,7 +59,7 @@ final class AppendPipeline {
         /** Called after a group of results. */
         void onProgress();
 
-        /** Called when no further append can succeed, after the requests in flight have failed. */
+        /** Called when no further append can succeed. The requests in flight have already been failed. */
         void onBroken(StreamException failure);
     }
 
@@ -136,7 +144,10 @@ final class AppendPipeline {
         }
     }
 
-    /** Cancels the session, and fails the appends that were sent and those that were not. */
+    /**
+     * Cancels the session. Appends that were sent fail with {@code sentFailure}, and the others with
+     * {@code unsentFailure}.
+     */
     void abort(StreamException sentFailure, StreamException unsentFailure) {
         Session last = detach();
         if (last != null) {
@@ -161,12 +172,13 @@ final class AppendPipeline {
         Session current = session;
         if (current == null) {
             if (reconnect == null && !waiting.isEmpty()) {
-                connect(pool.any());
+                connect(pool.preferredProxy());
             }
             return;
         }
         while (inFlight.size() < IN_FLIGHT_MAX && !waiting.isEmpty()) {
-            // The stream stores a request after a rejected one, unless their sequence numbers are consecutive.
+            // If the stream rejects a request, it still stores the next one, unless the two have consecutive sequence
+            // numbers of one producer. In ordered mode, any other request must therefore wait for the responses.
             if (ordered && !inFlight.isEmpty() && !waiting.nextIsNumberedAfter(inFlight.getLast())) {
                 return;
             }
@@ -261,7 +273,10 @@ final class AppendPipeline {
         }
     }
 
-    /** An expired token counts as retriable, because its file may be renewed in a moment. */
+    /**
+     * Returns whether to retry after {@code failure}. An expired token is retried, because the token file may be
+     * renewed in a moment.
+     */
     private static boolean isRetriable(StreamException failure) {
         return switch (failure.code()) {
             case OWNED, OWNERSHIP_LOST, UNAVAILABLE, THROTTLED, READ_STALLED, UNAUTHENTICATED -> true;
@@ -282,7 +297,7 @@ final class AppendPipeline {
             pool.avoid(proxy);
             avoidedUrl = proxy.url();
         }
-        reconnect = retries.retryLater(failure, () -> connect(pool.ownerOrAny(failure, avoidedUrl)));
+        reconnect = retries.retryLater(failure, () -> connect(pool.ownerOrPreferred(failure, avoidedUrl)));
     }
 
     private boolean isTooOldToResend() {
@@ -291,11 +306,13 @@ final class AppendPipeline {
 
     /**
      * Handles the rejection of the oldest request in flight. If that request used the anonymous producer, the stream
-     * has also rejected the requests behind it, because their sequence numbers follow a gap. They are queued again and
-     * get new numbers. If several appends shared the rejected request, each is retried in a request of its own.
+     * has also rejected the later requests, because there is now a gap before their sequence numbers. The later
+     * requests are queued again and get new numbers. If several appends shared the rejected request, each is retried in
+     * a separate request.
      *
-     * <p>A rejection proves that a request in doubt was not stored only if the stream has checked its sequence number.
-     * After any other rejection the outcome stays unknown, and the sequence number is not used again.
+     * <p>The rejected request may be in doubt. If the stream checked the sequence number before rejecting it, the
+     * request was certainly not stored earlier. Otherwise its outcome stays unknown, and its sequence number is not
+     * used again.
      */
     private void onRejected(StreamException failure) {
         Batch first = inFlight.remove();
@@ -304,7 +321,8 @@ final class AppendPipeline {
             return;
         }
         boolean unknown = inDoubt > 0 && !Redirects.isRaisedAfterDeduplication(failure);
-        // A stream forgets idle producers, and a metadata restore can remove the appends of the previous writer.
+        // The stream can lack this producer's earlier requests for two reasons: it forgets idle producers, and a
+        // metadata restore can remove the appends of the previous writer.
         boolean producerLost = first.sequence() > 0
                 && (failure instanceof StreamException.UnknownProducer
                         || (producerInherited && failure instanceof StreamException.SequenceGap));
@@ -334,7 +352,10 @@ final class AppendPipeline {
         waiting.putBack(requeued);
     }
 
-    /** Fails all appends. Later ones use a new producer, because the requests in doubt may still be stored. */
+    /**
+     * Fails all pending appends. Later appends use a new producer id, because the requests in doubt may still be
+     * stored.
+     */
     private void giveUp(StreamException failure) {
         resetRetries();
         failInFlight(failure);

@@ -17,7 +17,7 @@ final class BearerToken {
     private final @Nullable Path path;
     private final @Nullable TokenFile file;
 
-    /** Reads the token from {@code path}; with null, calls carry none. */
+    /** Reads the token from {@code path}. If {@code path} is null, calls carry no token. */
     BearerToken(@Nullable Path path, Clock clock) {
         this.path = path;
         this.file = path == null ? null : new TokenFile(path, clock);
@@ -27,7 +27,10 @@ final class BearerToken {
         return file != null;
     }
 
-    /** Returns the current token, or the empty string. An unreadable file is reported by the next call. */
+    /**
+     * Returns the current token, or the empty string if there is none. If the file is unreadable, the next gRPC call
+     * reports the failure.
+     */
     String currentOrEmpty() {
         try {
             return current();
@@ -44,7 +47,7 @@ final class BearerToken {
     /** Adds the current token to {@code headers}. Throws Unauthenticated if the file holds no usable token. */
     void addTo(Metadata headers) {
         String token = current();
-        // gRPC would drop such a header and log its value.
+        // Reject other characters here, because gRPC would drop the header and log its value, which is a secret.
         if (!token.chars().allMatch(c -> c >= ' ' && c <= '~')) {
             throw new StreamException.Unauthenticated(
                     Outcome.NOT_APPLIED, "%s must hold one token on one line, in ASCII".formatted(path));

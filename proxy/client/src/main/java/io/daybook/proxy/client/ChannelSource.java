@@ -64,7 +64,8 @@ final class ChannelSource {
         return tls == null ? "http://" : "https://";
     }
 
-    // A resolver per channel needs no global registration, which a shaded library could not rely on.
+    // The deprecated method sets a name resolver for this channel only. The alternative is to register the resolver
+    // globally, which is not reliable in a shaded library.
     @SuppressWarnings("deprecation")
     ManagedChannel open(HostPort address) {
         if (closed) {
@@ -81,7 +82,8 @@ final class ChannelSource {
                 .offloadExecutor(blockingWork)
                 .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
-                // Also times out the handshake with a frozen process, whose kernel still accepts connections.
+                // This also makes the handshake time out if the proxy is frozen but its kernel still accepts
+                // connections.
                 .keepAliveWithoutCalls(true)
                 .idleTimeout(IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .flowControlWindow(WINDOW_BYTES)
@@ -96,18 +98,20 @@ final class ChannelSource {
         if (tls == null) {
             return InsecureChannelCredentials.create();
         }
-        TlsCredentials own = tls.credentials();
+        TlsCredentials tlsCredentials = tls.credentials();
         SslContextBuilder context = GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
                 .trustManager(tls.trust())
                 .protocols(tlsVersions);
-        if (own.key() != null) {
-            context.keyManager(own.key(), own.chain());
+        if (tlsCredentials.key() != null) {
+            context.keyManager(tlsCredentials.key(), tlsCredentials.chain());
         }
         try {
             return NettySslContextChannelCredentials.create(context.build());
         } catch (SSLException unusable) {
             throw new StreamException.Unavailable(
-                    Outcome.NOT_APPLIED, "the %s cannot be used: %s".formatted(own, unusable.getMessage()), unusable);
+                    Outcome.NOT_APPLIED,
+                    "the %s cannot be used: %s".formatted(tlsCredentials, unusable.getMessage()),
+                    unusable);
         }
     }
 

@@ -20,7 +20,7 @@ import java.util.concurrent.Executor;
 final class HostResolver extends NameResolver {
     private static final String SCHEME = "daybook";
 
-    /** The target of every channel. The address is in the channel's factory. */
+    /** The gRPC target of every channel. It is a placeholder: the real address is passed to {@link #factory}. */
     static final String TARGET = SCHEME + ":///proxy";
 
     private final HostPort address;

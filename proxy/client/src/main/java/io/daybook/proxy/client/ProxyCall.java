@@ -35,7 +35,7 @@ final class ProxyCall<Q, R> extends ClientCall<Q, R> {
     private final Function<CallOptions, ClientCall<Q, R>> factory;
     private final Executor loop;
 
-    /** Null unless the call has started. */
+    /** The underlying call, or null until it has started. */
     private @Nullable ClientCall<Q, R> call;
 
     private volatile boolean sent;

@@ -82,7 +82,10 @@ final class ProxyClientLoop extends TaskLoop {
         return promise;
     }
 
-    /** Queues {@code task}, unless the loop has ended. In that case all its promises have failed or are about to. */
+    /**
+     * Queues {@code task}. If the loop has ended, the task is dropped; all promises of the loop have then failed or are
+     * about to fail.
+     */
     void post(Runnable task) {
         try {
             execute(task);
@@ -91,7 +94,10 @@ final class ProxyClientLoop extends TaskLoop {
         }
     }
 
-    /** Queues {@code task}, which completes the returned promise. An exception that it throws fails the promise. */
+    /**
+     * Queues {@code task}, which must complete the returned promise. If the task throws an exception, the promise
+     * fails.
+     */
     <T> Promise<T> submit(Consumer<Promise<T>> task) {
         Promise<T> result = promise();
         post(() -> result.begin(() -> task.accept(result)));
@@ -113,7 +119,10 @@ final class ProxyClientLoop extends TaskLoop {
         }));
     }
 
-    /** Returns a future with the outcome of {@code shared} that its receiver may cancel without affecting others. */
+    /**
+     * Returns a new future with the outcome of {@code shared}. Cancelling the new future does not affect
+     * {@code shared}.
+     */
     <T> CompletableFuture<T> copyOf(Promise<T> shared) {
         if (shared.isDone()) {
             return Futures.own(shared);
@@ -160,7 +169,7 @@ final class ProxyClientLoop extends TaskLoop {
         try {
             task.run();
         } catch (RuntimeException | Error bug) {
-            // Unrelated streams share this loop, so it keeps running.
+            // Keep the loop running, because unrelated streams share it.
             LOG.error("a task of the proxy client failed", bug);
         }
     }

@@ -87,7 +87,7 @@ final class ProxyConnection extends Channel {
     /** Returns a channel that is connected or about to connect. Throws StreamException if none can be created. */
     private ManagedChannel channel() {
         if (channel != null) {
-            // A failed call can be reported before the change of state.
+            // Check the state now, because a call can fail before the state listener has been notified.
             onState(channel, channel.getState(false));
         }
         ManagedChannel current = channel;

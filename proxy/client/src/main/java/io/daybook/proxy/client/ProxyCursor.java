@@ -20,17 +20,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor that a proxy holds on behalf of this client, for as long as a session lasts.
+ * A cursor that a proxy holds on behalf of this client, for as long as a session (a streaming gRPC call) lasts.
  *
- * <p>One commit is in flight at a time, and those that arrive meanwhile are combined into the next. When the session
- * fails, the cursor is resumed in a new one under its lease epoch. The proxy refuses that if another consumer has taken
- * the cursor since, even if that consumer has released it again.
+ * <p>Only one commit is in flight at a time. Commits that arrive meanwhile are combined into the next request. When the
+ * session fails, the client opens a new session and presents its lease epoch to resume the cursor. The proxy refuses to
+ * resume if another consumer has acquired the cursor in between, even if that consumer has already released it.
  *
- * <p>A session ends when its token expires, and a waiting consumer could then take the cursor. A renewed token
- * therefore starts a new session before the old one ends.
+ * <p>A session ends when its token expires, and a waiting consumer could then acquire the cursor. To prevent this, the
+ * client starts a new session as soon as the token is renewed, before the old session ends.
  *
- * <p>Thread safety: the methods of {@link StreamCursor} may be called from any thread. All other state belongs to the
- * loop.
+ * <p>Thread safety: the methods of {@link StreamCursor} may be called from any thread. All other state is confined to
+ * the loop.
  */
 final class ProxyCursor implements StreamCursor {
     private static final long TOKEN_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -49,7 +49,7 @@ final class ProxyCursor implements StreamCursor {
 
     private @Nullable Session session;
 
-    /** The session with the previous token, until its successor has resumed the cursor. */
+    /** The session that uses the previous token. It stays open until the new session has resumed the cursor. */
     private @Nullable Session superseded;
 
     private Loop.@Nullable Timer reconnect;
@@ -173,11 +173,11 @@ final class ProxyCursor implements StreamCursor {
         } else {
             request.setTakeOver(options.takeOver()).setStart(Messages.of(options.start()));
         }
-        session = new Session(pool.any());
+        session = new Session(pool.preferredProxy());
         session.requests.onNext(request.build());
     }
 
-    private void onHeld(CursorResponse response) {
+    private void onAcquired(CursorResponse response) {
         cancelSuperseded();
         long epoch = response.getLeaseEpoch();
         if (epoch == NO_EPOCH && !opened.isDone() && !options.start().equals(StartPosition.head())) {
@@ -283,8 +283,8 @@ final class ProxyCursor implements StreamCursor {
     }
 
     private void onOpenFailed(Session failed, StreamException reason, boolean renamed) {
-        // The wait for the current holder has no time limit, so sessions that lasted long do not count as failed
-        // retries.
+        // Waiting for the current holder has no time limit. A session that failed after a long wait therefore does not
+        // count as a failed retry.
         if (loop.clock().nanos() - failed.startedNanos
                         >= pool.config().retryTimeout().toNanos()
                 && reason.outcome() == Outcome.UNKNOWN) {
@@ -378,7 +378,7 @@ final class ProxyCursor implements StreamCursor {
                 onMoved(response);
             } else {
                 holds = true;
-                onHeld(response);
+                onAcquired(response);
             }
         }
 

@@ -340,7 +340,7 @@ public final class ProxyNamespace implements Namespace {
                     return cursor.open();
                 }),
                 StreamCursor::close);
-        // If the caller has cancelled, stop waiting for the holder, so that the cursor is not acquired later.
+        // If the caller has cancelled, stop waiting for the current holder, so that the cursor is not acquired later.
         opened.whenComplete((cursor, failure) -> {
             if (failure != null) {
                 created.thenAccept(ProxyCursor::close);

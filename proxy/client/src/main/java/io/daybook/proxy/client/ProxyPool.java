@@ -11,8 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections of one client: to the proxies in its URI, and to those that it is redirected to. Also holds the loop,
- * configuration and token that all calls share.
+ * The connections of one client to proxies: to the proxies in its URI, and to any proxy that a redirect names. The pool
+ * also holds the loop, configuration and token that all calls share.
  *
  * <p>Thread safety: the methods that choose a proxy must be called on the loop. The accessors may be called from any
  * thread.
@@ -63,13 +63,13 @@ final class ProxyPool {
     }
 
     /** Returns the preferred proxy, which stays the same until {@link #avoid} is called for it. */
-    ProxyConnection any() {
+    ProxyConnection preferredProxy() {
         return connectionTo(addresses.get(preferred));
     }
 
     /** Prefers the next proxy if {@code failed} is the preferred one. */
     void avoid(ProxyConnection failed) {
-        if (any() == failed) {
+        if (preferredProxy() == failed) {
             preferred = (preferred + 1) % addresses.size();
         }
     }
@@ -78,14 +78,15 @@ final class ProxyPool {
      * Returns the proxy that {@code failure} names as the stream's owner. Returns the preferred proxy if the failure
      * names none, or names {@code avoidedUrl}.
      */
-    ProxyConnection ownerOrAny(StreamException failure, String avoidedUrl) {
+    ProxyConnection ownerOrPreferred(StreamException failure, String avoidedUrl) {
         StreamOwner owner = Redirects.owner(failure);
         HostPort address = owner == null || owner.address().equals(avoidedUrl) ? null : parse(owner.address());
-        return address == null ? any() : connectionTo(address);
+        return address == null ? preferredProxy() : connectionTo(address);
     }
 
     /**
-     * Returns null for a malformed URL and for another scheme, so that a redirect never leads from TLS to plaintext.
+     * Parses the URL of a proxy. Returns null if the URL is malformed or its scheme differs from this client's, so that
+     * a redirect never leads from TLS to plaintext.
      */
     private @Nullable HostPort parse(String url) {
         String prefix = channels.urlPrefix();

@@ -29,11 +29,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A reader that follows a stream over a read session. When the session fails, the reader continues at the same offset
- * in a new one, possibly with another proxy. If none works for the retry timeout, the next read fails; the reader stays
- * usable, and the read after that starts again.
+ * in a new session, possibly with another proxy. If no session succeeds within the retry timeout, the next read fails.
+ * The reader stays usable, and a further read tries to connect again.
  *
- * <p>Thread safety: the methods of {@link StreamReader} may be called from any thread. All other state belongs to the
- * loop.
+ * <p>Thread safety: the methods of {@link StreamReader} may be called from any thread. All other state is confined to
+ * the loop.
  */
 final class ProxyReader implements StreamReader {
     /** How many responses, of about 256 KiB each, are read ahead. */
@@ -57,7 +57,7 @@ final class ProxyReader implements StreamReader {
     private @Nullable WaitingRead waiting;
     private Loop.@Nullable Timer waitTimer;
 
-    /** The failure that the first read after the buffered chunks will report. */
+    /** A failure to report once the application has read all buffered chunks. */
     private @Nullable StreamException failure;
 
     private boolean proxyDecodes;
@@ -89,7 +89,7 @@ final class ProxyReader implements StreamReader {
     /** Starts the first session, and completes when the start position is resolved. Must be called on the loop. */
     CompletableFuture<StreamReader> open() {
         pool.metrics().readers.add(1);
-        connect(pool.any());
+        connect(pool.preferredProxy());
         return opened;
     }
 
@@ -155,7 +155,7 @@ final class ProxyReader implements StreamReader {
             pool.avoid(proxy);
         }
         if (retriable && !retries.isExhausted(reason)) {
-            reconnect = retries.retryLater(reason, () -> connect(pool.any()));
+            reconnect = retries.retryLater(reason, () -> connect(pool.preferredProxy()));
         } else if (!opened.isDone()) {
             opened.completeExceptionally(reason);
             end();
@@ -186,7 +186,7 @@ final class ProxyReader implements StreamReader {
         stopWaiting();
         waiting = read;
         if (session == null && reconnect == null && failure == null && !endOfStream && chunks.isEmpty()) {
-            connect(pool.any());
+            connect(pool.preferredProxy());
         }
         boolean ready = !chunks.isEmpty() || endOfStream || failure != null;
         (ready ? pool.metrics().readyReads : pool.metrics().awaitedReads).increment();
@@ -234,21 +234,21 @@ final class ProxyReader implements StreamReader {
         while (end < all.size() && end - chunk.delivered() < read.maxRecords() && bytes < read.maxBytes()) {
             bytes += all.get(end++).content().contentBytes();
         }
-        boolean whole = end == all.size();
+        boolean chunkConsumed = end == all.size();
         List<Gap> gaps = chunk.delivered() == 0 ? chunk.records().gaps() : List.of();
         Records records = new Records(
                 all.subList(chunk.delivered(), end),
-                whole && chunk.records().endOfStream(),
+                chunkConsumed && chunk.records().endOfStream(),
                 gaps,
                 chunk.records().batches());
         long before = offset;
-        offset = whole ? chunk.next() : all.get(end - 1).offset() + 1;
+        offset = chunkConsumed ? chunk.next() : all.get(end - 1).offset() + 1;
         if (!read.result().complete(records)) {
             offset = before;
             return;
         }
         chunks.remove();
-        if (!whole) {
+        if (!chunkConsumed) {
             chunks.addFirst(new Chunk(chunk.records(), chunk.next(), chunk.bytes(), end));
             return;
         }
@@ -322,7 +322,8 @@ final class ProxyReader implements StreamReader {
         @Override
         public void beforeStart(ClientCallStreamObserver<ReadRequest> started) {
             call = started;
-            // Chunks of an earlier session count towards the limit. Each requests another response when it is consumed.
+            // Buffered chunks from an earlier session count towards the read-ahead limit. One more response is
+            // requested whenever a chunk is consumed.
             started.disableAutoRequestWithInitial(Math.max(0, CHUNKS_AHEAD - chunks.size()));
         }
 

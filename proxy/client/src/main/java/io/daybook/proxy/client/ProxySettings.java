@@ -14,11 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the settings of the direct client that the proxy client cannot apply.
+ * Checks the settings that exist for the direct client but that the proxy client cannot apply.
  *
  * <p>A setting that asks for a guarantee about stored data is rejected, because only the proxy can give that guarantee.
- * The other settings tune connections to bookies, which the proxy client does not have. They cannot change a result, so
- * they only cause a warning.
+ * The other settings tune connections to bookies, and the proxy client has no such connections. These settings cannot
+ * change a result, so they only cause a warning.
  */
 public final class ProxySettings {
     private static final Logger LOG = LoggerFactory.getLogger(ProxySettings.class);

@@ -53,12 +53,12 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
 
     @Override
     public CompletableFuture<StreamReader> openReader(StartPosition start, ReaderOptions options) {
-        return namespace.openReader(this::verified, start, options);
+        return namespace.openReader(this::verifyExists, start, options);
     }
 
     @Override
     public CompletableFuture<StreamCursor> openCursor(String cursor, CursorOptions options) {
-        return namespace.openCursor(this::verified, cursor, options);
+        return namespace.openCursor(this::verifyExists, cursor, options);
     }
 
     @Override
@@ -110,8 +110,11 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
         return namespace.call(() -> calls.forceClose(sequence));
     }
 
-    /** Checks that the stream still exists, because proxies of early releases ignore the id in a session. */
-    private CompletableFuture<StreamCalls> verified() {
+    /**
+     * Checks that the stream still exists. This needs a separate call, because proxies of early releases ignore the
+     * stream id in session requests.
+     */
+    private CompletableFuture<StreamCalls> verifyExists() {
         return calls.lookUp(true).thenApply(found -> calls);
     }
 

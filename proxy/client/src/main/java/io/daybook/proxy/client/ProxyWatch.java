@@ -35,7 +35,7 @@ final class ProxyWatch implements AutoCloseable {
 
     void connect() {
         if (!closed) {
-            ProxyConnection proxy = pool.any();
+            ProxyConnection proxy = pool.preferredProxy();
             proxy.admin().watch(WatchRequest.getDefaultInstance(), new Session(proxy));
         }
     }

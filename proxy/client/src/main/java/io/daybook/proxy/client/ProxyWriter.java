@@ -28,11 +28,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A writer that appends through a proxy. It validates and bounds appends, and orders the other operations against them;
- * {@link AppendPipeline} sends them.
+ * A writer that appends through a proxy. This class validates appends, limits the size of the queue, and keeps other
+ * operations in order with the appends. {@link AppendPipeline} sends the appends.
  *
- * <p>Thread safety: the methods of {@link StreamWriter} may be called from any thread. All other state belongs to the
- * loop.
+ * <p>Thread safety: the methods of {@link StreamWriter} may be called from any thread. All other state is confined to
+ * the loop.
  */
 final class ProxyWriter implements StreamWriter {
     /** The bytes that a record counts towards the queue limit, in addition to its content. */
@@ -55,7 +55,7 @@ final class ProxyWriter implements StreamWriter {
     private final List<Promise<Void>> awaitingSpace = new ArrayList<>();
     private final ArrayDeque<Flush> flushes = new ArrayDeque<>();
 
-    /** Operations that were called after a fence that is still in flight. */
+    /** Operations that wait because an earlier fence request is still in flight. */
     private final ArrayDeque<Runnable> behindFence = new ArrayDeque<>();
 
     private boolean fencing;
@@ -69,7 +69,7 @@ final class ProxyWriter implements StreamWriter {
     private boolean sealing;
     private boolean stopped;
 
-    /** The first immediate refusal, if the writer stops on one. */
+    /** With {@code stopOnRefusal}: the failure of the first append that was rejected before it was queued. */
     private volatile @Nullable StreamException stoppedBy;
 
     private volatile long committedTail;
@@ -125,7 +125,10 @@ final class ProxyWriter implements StreamWriter {
         return append.result();
     }
 
-    /** Applies the limits that the stream's owner would apply, and returns the size of the records in the queue. */
+    /**
+     * Checks the limits that the stream's owner would check, and returns how many bytes the records count towards the
+     * queue limit.
+     */
     private long validate(List<LogRecord> records) {
         if (records.isEmpty()) {
             throw new StreamException.Invalid("an append to stream %s has no records".formatted(stream.name()));
@@ -174,7 +177,7 @@ final class ProxyWriter implements StreamWriter {
         }
     }
 
-    /** Runs {@code operation} on the loop, after those that were called before it. */
+    /** Runs {@code operation} on the loop, after all operations that were submitted earlier. */
     private void inOrder(Runnable operation) {
         loop.post(() -> {
             if (fencing) {
@@ -186,10 +189,10 @@ final class ProxyWriter implements StreamWriter {
     }
 
     private void accept(Append append) {
-        Supplier<StreamException> why = rejection;
-        if (why != null) {
+        Supplier<StreamException> rejectedBy = rejection;
+        if (rejectedBy != null) {
             queuedBytes.addAndGet(-append.bytes());
-            afterPendingAppends().thenRun(() -> append.result().completeExceptionally(why.get()));
+            afterPendingAppends().thenRun(() -> append.result().completeExceptionally(rejectedBy.get()));
             return;
         }
         acceptedAppends++;
@@ -216,9 +219,10 @@ final class ProxyWriter implements StreamWriter {
     }
 
     private <T> CompletableFuture<T> whenFlushed(Supplier<CompletableFuture<T>> operation) {
-        Supplier<StreamException> why = rejection;
+        Supplier<StreamException> rejectedBy = rejection;
         return afterPendingAppends()
-                .thenCompose(flushed -> why == null ? operation.get() : CompletableFuture.failedFuture(why.get()));
+                .thenCompose(flushed ->
+                        rejectedBy == null ? operation.get() : CompletableFuture.failedFuture(rejectedBy.get()));
     }
 
     @Override
@@ -231,7 +235,10 @@ final class ProxyWriter implements StreamWriter {
         return afterAppends(stream::barrier);
     }
 
-    /** Later appends wait for the fence, which is a call of its own, so that they cannot overtake it. */
+    /**
+     * Raises the fence. The fence is sent in a separate gRPC call, so later appends are held back until it completes;
+     * otherwise they could overtake it.
+     */
     @Override
     public CompletableFuture<Long> fence(long value) {
         if (value < 0) {
@@ -333,16 +340,18 @@ final class ProxyWriter implements StreamWriter {
         return loop.copyOf(ended);
     }
 
-    private void stop(StreamException sentFailure, Supplier<StreamException> why) {
+    private void stop(StreamException sentFailure, Supplier<StreamException> rejectedBy) {
         if (!stopped) {
             stopped = true;
-            rejection = why;
-            pipeline.abort(sentFailure, why.get());
+            rejection = rejectedBy;
+            pipeline.abort(sentFailure, rejectedBy.get());
             onProgress();
         }
     }
 
-    /** Completes the flushes, {@code writable()} futures and close that are no longer blocked. */
+    /**
+     * Completes the pending flushes, the {@code writable()} futures and a pending close, if they are no longer blocked.
+     */
     private void onProgress() {
         assignedTail = committedTail + pendingRecords;
         while (!flushes.isEmpty() && flushes.element().appends() <= finishedAppends) {
@@ -380,7 +389,10 @@ final class ProxyWriter implements StreamWriter {
         return epoch;
     }
 
-    /** Returns the next offset, without the appends of other writers since this writer's last result. */
+    /**
+     * Returns the expected offset of the next append. It does not count records that other writers have appended since
+     * this writer's last result.
+     */
     @Override
     public long assignedTail() {
         return Math.max(assignedTail, committedTail);

@@ -32,7 +32,7 @@ record ReceivedBatches(
         long timestamp,
         @Nullable StreamException failure) {
 
-    /** Decodes a response that should continue at {@code offset}. */
+    /** Decodes a response whose records are expected to start at {@code offset}. */
     static ReceivedBatches read(ReadResponse response, StreamId stream, long offset, ReaderOptions options) {
         Records plain = Messages.records(response);
         if (response.getBatchesCount() == 0) {
@@ -55,8 +55,8 @@ record ReceivedBatches(
                 }
                 next = batch.header().endOffset();
                 timestamp = batch.header().timestamp();
-            } catch (StreamException.Corrupt | StreamException.Unsupported refused) {
-                return new ReceivedBatches(new Records(records, false, gaps, batches), next, timestamp, refused);
+            } catch (StreamException.Corrupt | StreamException.Unsupported unreadable) {
+                return new ReceivedBatches(new Records(records, false, gaps, batches), next, timestamp, unreadable);
             }
         }
         return new ReceivedBatches(new Records(records, plain.endOfStream(), gaps, batches), next, timestamp, null);
@@ -66,7 +66,7 @@ record ReceivedBatches(
         boolean follows = first ? header.baseOffset() <= next : header.baseOffset() == next;
         if (header.control() || header.streamId() != stream.value() || !follows || header.endOffset() <= next) {
             throw new StreamException.Corrupt(
-                    "a proxy sent records %d to %d of stream %s where offset %d of stream %s was due"
+                    "a proxy sent records %d to %d of stream %s, but offset %d of stream %s was expected"
                             .formatted(
                                     header.baseOffset(),
                                     header.endOffset(),

@@ -29,7 +29,7 @@ final class RetriedCall<T> {
     private final RetrySchedule retries;
     private final CompletableFuture<T> result = new CompletableFuture<>();
 
-    private int unavailable;
+    private int unavailableCount;
     private int unknownOutcomes;
     private int redirects;
     private @Nullable StreamException unknownOutcomeFailure;
@@ -51,8 +51,10 @@ final class RetriedCall<T> {
     }
 
     /**
-     * Sends a request for a stream. {@code followsRename} returns true for a failure that reports a new name of the
-     * stream, after it has adopted that name for the retry.
+     * Sends a request for a stream.
+     *
+     * @param followsRename called with each failure; if the failure reports that the stream was renamed, it stores the
+     *     new name for the retry and returns true
      */
     static <T> CompletableFuture<T> send(
             ProxyPool pool,
@@ -67,7 +69,7 @@ final class RetriedCall<T> {
     }
 
     private CompletableFuture<T> start() {
-        attempt(pool.any());
+        attempt(pool.preferredProxy());
         return result;
     }
 
@@ -90,7 +92,7 @@ final class RetriedCall<T> {
         } else if (failure instanceof StreamException.Throttled) {
             retryLater(failure);
         } else if (failure instanceof StreamException.Owned) {
-            ProxyConnection owner = pool.ownerOrAny(failure, "");
+            ProxyConnection owner = pool.ownerOrPreferred(failure, "");
             if (owner != proxy && redirects++ < REDIRECTS_MAX) {
                 attempt(owner);
             } else {
@@ -109,8 +111,8 @@ final class RetriedCall<T> {
             unknownOutcomeFailure = failure;
             unknownOutcomes++;
         }
-        if (++unavailable < pool.size()) {
-            attempt(pool.any());
+        if (++unavailableCount < pool.size()) {
+            attempt(pool.preferredProxy());
         } else if (waitsForProxies && unknownOutcomes <= pool.size()) {
             retryLater(failure);
         } else {
@@ -122,11 +124,14 @@ final class RetriedCall<T> {
         if (retries.hasTimedOut()) {
             giveUp(failure);
         } else {
-            retries.retryLater(failure, () -> attempt(pool.any()));
+            retries.retryLater(failure, () -> attempt(pool.preferredProxy()));
         }
     }
 
-    /** Fails the request. If any attempt had an unknown outcome, that failure is reported instead of the last one. */
+    /**
+     * Fails the request. If an attempt had an unknown outcome, the failure of that attempt is reported instead of
+     * {@code failure}.
+     */
     private void giveUp(StreamException failure) {
         result.completeExceptionally(unknownOutcomeFailure == null ? failure : unknownOutcomeFailure);
     }

@@ -18,7 +18,10 @@ import java.util.function.Predicate;
  * <p>Thread safety: confined to the client's loop.
  */
 final class RetriedChange<T> {
-    /** No name has this version, so a proxy responds with the current one and changes nothing. */
+    /**
+     * The version that the first request sends. No stream name has this version, so the proxy changes nothing and
+     * responds with the current version.
+     */
     private static final long UNKNOWN_VERSION = -1;
 
     private static final int CONFLICTS_MAX = 100;
@@ -87,7 +90,10 @@ final class RetriedChange<T> {
         });
     }
 
-    /** Reports a failure as an unknown outcome if an earlier attempt may have been applied, or may still be. */
+    /**
+     * Converts a failure for the caller. The outcome is reported as unknown if an earlier attempt may have been
+     * applied, or may still be applied.
+     */
     CompletableFuture<T> failure(Throwable thrown) {
         StreamException failure = Failures.from(thrown);
         return CompletableFuture.failedFuture(

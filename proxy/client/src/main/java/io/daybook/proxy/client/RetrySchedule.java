@@ -20,7 +20,7 @@ final class RetrySchedule {
     private static final Backoff BACKOFF = Backoff.exponential(Duration.ofMillis(10), Duration.ofSeconds(1));
     private static final Duration WARN_AFTER = Duration.ofSeconds(5);
 
-    /** How long a rejected token is retried, because its file may be renewed a moment late. */
+    /** How long a request with a rejected token is retried, because the token file may be renewed a moment late. */
     private static final Duration TOKEN_GRACE = Duration.ofSeconds(3);
 
     private final ProxyPool pool;
@@ -45,7 +45,7 @@ final class RetrySchedule {
         return failures;
     }
 
-    /** Returns whether the series has lasted too long to retry after {@code failure}. */
+    /** Returns whether the series of failures has lasted so long that {@code failure} must not be retried. */
     boolean isExhausted(StreamException failure) {
         Duration timeout = pool.config().retryTimeout();
         boolean rejected = failure instanceof StreamException.Unauthenticated && TOKEN_GRACE.compareTo(timeout) < 0;

@@ -67,7 +67,7 @@ final class StreamCalls {
         return name;
     }
 
-    /** Adopts the new name that {@code thrown} reports, and returns whether it reports one. */
+    /** If {@code thrown} reports that the stream was renamed, stores the new name and returns true. */
     boolean followRename(Throwable thrown) {
         String next = Failures.newName(thrown);
         if (!next.isEmpty()) {
@@ -77,9 +77,9 @@ final class StreamCalls {
     }
 
     /**
-     * Adopts the name that {@code thrown} reports, and returns whether it differs from {@code requestedName}. The
-     * comparison is needed because proxies of earlier releases report the current name with every NotFound, even if the
-     * missing object is a cursor.
+     * If {@code thrown} reports the stream's name, stores that name and returns whether it differs from
+     * {@code requestedName}. The comparison is needed because proxies of earlier releases report the current name with
+     * every NotFound, even if the missing object is a cursor.
      */
     boolean followRename(Throwable thrown, String requestedName) {
         return followRename(thrown) && !name.equals(requestedName);
@@ -193,8 +193,9 @@ final class StreamCalls {
     }
 
     /**
-     * Truncates the stream. For a position that can move, such as the tail, the proxy only returns the offset, and a
-     * second request truncates there. A delayed duplicate therefore cannot delete newer records.
+     * Truncates the stream. A position that can move, such as the tail, needs two requests: the first resolves it to an
+     * offset, and the second truncates at that offset. A delayed duplicate of a request therefore cannot delete newer
+     * records.
      */
     CompletableFuture<StreamInfo> truncate(StartPosition before) {
         return truncateAtFixedPosition(before)
@@ -205,7 +206,8 @@ final class StreamCalls {
     }
 
     /**
-     * Converts a time to an offset without truncating. A proxy that predates {@code fixed_position_only} does truncate.
+     * Converts a time to an offset without truncating. However, a proxy that is too old to know
+     * {@code fixed_position_only} truncates the stream.
      */
     CompletableFuture<Long> truncationOffset(long beforeMillis, OptionalLong callerMillis) {
         return truncateAtFixedPosition(

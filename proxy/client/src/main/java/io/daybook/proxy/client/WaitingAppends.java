@@ -20,8 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue of one writer's unsent appends, which it combines into requests. Unless the application names a producer,
- * requests get consecutive sequence numbers of an anonymous producer with a random id.
+ * The queue of one writer's unsent appends. It combines the appends into requests. Unless the application names a
+ * producer, the requests use an <em>anonymous producer</em>, which has a random id, and get consecutive sequence
+ * numbers.
  *
  * <p>Thread safety: confined to the client's loop.
  */
@@ -31,7 +32,10 @@ final class WaitingAppends {
 
     private static final int BATCH_RECORDS_MAX = 10_000;
 
-    /** The size from which the client encodes a request. Smaller requests are cheap for the proxy to encode. */
+    /**
+     * The client encodes the records of a request only if they have at least this size. Smaller requests are cheap for
+     * the proxy to encode.
+     */
     private static final int ENCODED_BYTES_MIN = 1 << 10;
 
     private static final Entropy ENTROPY = new SecureEntropy();
@@ -96,7 +100,10 @@ final class WaitingAppends {
         return Objects.equals(appends.element().options().producer(), last == null ? null : last.next());
     }
 
-    /** Removes the oldest append and those that can share its request. */
+    /**
+     * Builds the next request from the oldest append and the following appends that fit, and removes them from the
+     * queue.
+     */
     Batch nextBatch(long nowNanos) {
         List<Append> parts = new ArrayList<>();
         List<LogRecord> records = new ArrayList<>();
@@ -137,7 +144,10 @@ final class WaitingAppends {
                 : records;
     }
 
-    /** Returns the same request with plain records, and stops encoding, for a proxy that predates encoded requests. */
+    /**
+     * Returns the same request with plain records, and disables encoding. Used when the proxy is too old to accept
+     * encoded records.
+     */
     Batch withoutEncoding(Batch batch) {
         encodes = false;
         AppendRequest.Builder plain = batch.message().toBuilder().clearEncoded();
@@ -158,7 +168,10 @@ final class WaitingAppends {
         nextSequence = sequence;
     }
 
-    /** Switches to a new producer, because it is unknown which sequence numbers of the current one the stream has. */
+    /**
+     * Switches to a new producer id. Used when it is unknown which requests of the current producer the stream has
+     * stored.
+     */
     void startNewProducer() {
         producer = ENTROPY.nextLong();
         nextSequence = 0;
@@ -170,7 +183,7 @@ final class WaitingAppends {
         nextSequence = next.sequence();
     }
 
-    /** Returns the producer and its next sequence number, or null if the stream has not seen it. */
+    /** Returns the producer and its next sequence number, or null if no sequence number has been used. */
     @Nullable
     ProducerSequence usedProducer() {
         return nextSequence == 0 ? null : new ProducerSequence(producer, 0, nextSequence);

@@ -58,7 +58,7 @@ public final class Failures {
                 .asRuntimeException(trailers);
     }
 
-    /** Removes the middle of a long message, because its end usually says what to do. */
+    /** Shortens a long message by removing its middle. The end is kept, because it usually says what to do. */
     private static String shorten(String message) {
         byte[] bytes = message.getBytes(StandardCharsets.UTF_8);
         if (bytes.length <= MESSAGE_BYTES_MAX) {

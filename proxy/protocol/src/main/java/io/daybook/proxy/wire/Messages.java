@@ -52,7 +52,7 @@ import java.util.function.Supplier;
 
 /** Converts between protobuf messages and the values of the stream API. Record content is not copied into messages. */
 public final class Messages {
-    // The maximum size of encoded records after decompression. It equals the limit for a whole request.
+    // The maximum size of encoded records after decompression. This is the same as the size limit of a whole request.
     private static final int ENCODED_BYTES_MAX = 8 << 20;
 
     private Messages() {}
@@ -71,7 +71,7 @@ public final class Messages {
     }
 
     /** Builds a value from the fields of a request, and reports an IllegalArgumentException as Invalid. */
-    public static <T> T checked(Supplier<T> value) {
+    public static <T> T buildOrReject(Supplier<T> value) {
         try {
             return value.get();
         } catch (IllegalArgumentException invalid) {
@@ -251,7 +251,7 @@ public final class Messages {
             Producer producer = request.getProducer();
             long numericId = producer.hasNumber() ? producer.getNumber() : producerId(producer.getName());
             options = options.withProducer(
-                    checked(() -> new ProducerSequence(numericId, producer.getEpoch(), producer.getSequence())));
+                    buildOrReject(() -> new ProducerSequence(numericId, producer.getEpoch(), producer.getSequence())));
         }
         return options;
     }
@@ -331,7 +331,7 @@ public final class Messages {
             case TIME -> StartPosition.time(Instant.ofEpochMilli(unsigned("time", position.getTime())));
             case TXID -> StartPosition.txid(unsigned("txid", position.getTxid()));
             case CURSOR -> StartPosition.cursor(position.getCursor());
-            case TOKEN -> StartPosition.token(checked(() -> PositionToken.parse(position.getToken())));
+            case TOKEN -> StartPosition.token(buildOrReject(() -> PositionToken.parse(position.getToken())));
             case PLACE, AT_NOT_SET ->
                 switch (position.getPlace()) {
                     case HEAD -> StartPosition.head();

@@ -16,10 +16,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Armeria connections to proxies, with an optional token and TLS. Proxies use them to call each other. Thread-safe.
+ * Armeria connections to proxies, with an optional token and TLS. Proxies use these connections to call each other.
+ * Thread-safe.
  *
- * <p>The Java client does not use this class, and does not bring Armeria. Applications that obtain it from the
- * deprecated {@code ProxyClientConfig.links()} must depend on {@code armeria-grpc} or on {@code daybook-proxy}.
+ * <p>The Java client does not use this class, and has no dependency on Armeria. An application that obtains an instance
+ * from the deprecated {@code ProxyClientConfig.links()} must depend on {@code armeria-grpc} or on
+ * {@code daybook-proxy}.
  *
  * @hidden
  */
@@ -45,12 +47,12 @@ public final class ProxyLinks implements AutoCloseable {
 
     /** Returns plaintext connections. {@code token} is called for each request, and may return null. */
     public static ProxyLinks plain(Supplier<@Nullable Secret> token) {
-        return new ProxyLinks(Connections.SHARED_PLAINTEXT, null, token);
+        return new ProxyLinks(ClientFactories.SHARED_PLAINTEXT, null, token);
     }
 
     /** Returns TLS connections. The result takes ownership of {@code tls}. */
     public static ProxyLinks over(ProxyTls tls, Supplier<@Nullable Secret> token) {
-        return new ProxyLinks(tls.protect(Connections.builder()).build(), tls, token);
+        return new ProxyLinks(tls.protect(ClientFactories.builder()).build(), tls, token);
     }
 
     /** Returns whether {@code address} is the URL of a proxy. */
@@ -78,12 +80,12 @@ public final class ProxyLinks implements AutoCloseable {
 
     /** Returns a builder of gRPC stubs for the proxy at {@code url}. */
     public GrpcClientBuilder calls(String url) {
-        return GrpcClients.builder(checked(url)).factory(factory).decorator(this::addToken);
+        return GrpcClients.builder(requireScheme(url)).factory(factory).decorator(this::addToken);
     }
 
     /** Returns an HTTP client for the proxy at {@code url}. */
     public WebClient web(String url) {
-        return WebClient.builder(checked(url))
+        return WebClient.builder(requireScheme(url))
                 .factory(factory)
                 .decorator(this::addToken)
                 .build();
@@ -97,7 +99,7 @@ public final class ProxyLinks implements AutoCloseable {
         }
     }
 
-    private String checked(String url) {
+    private String requireScheme(String url) {
         if (!url.startsWith(scheme)) {
             throw new IllegalArgumentException(
                     "%s is not the URL of a proxy: it must begin with %s".formatted(url, scheme));

@@ -22,8 +22,8 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Configures TLS on Armeria servers and clients. New connections use the current certificate files, and existing
- * connections are not affected by changes. The Java client does not use this class. Thread-safe.
+ * Configures TLS on Armeria servers and clients. If the certificate files are replaced, new connections use the new
+ * files, and existing connections are not affected. The Java client does not use this class. Thread-safe.
  *
  * @hidden
  */

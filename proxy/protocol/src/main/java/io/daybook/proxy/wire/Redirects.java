@@ -11,8 +11,8 @@ public final class Redirects {
     private Redirects() {}
 
     /**
-     * Returns whether a stream's owner is a proxy, given the owner's address. Other owners are processes that write
-     * directly.
+     * Returns whether the stream owner at {@code address} is a proxy. Any other owner is an application that writes
+     * directly to bookies.
      */
     public static boolean isProxy(String address) {
         return address.startsWith("http://") || address.startsWith("https://");
@@ -26,8 +26,8 @@ public final class Redirects {
     }
 
     /**
-     * Returns the URL of the proxy that owns the stream, if {@code thrown} names one and guarantees that nothing was
-     * stored. Otherwise returns the empty string.
+     * Returns the URL of the proxy that owns the stream, if {@code thrown} names such a proxy and guarantees that
+     * nothing was stored. Otherwise returns the empty string.
      */
     public static String redirectTarget(Throwable thrown) {
         if (!(Futures.cause(thrown) instanceof StreamException failure) || failure.outcome() != Outcome.NOT_APPLIED) {

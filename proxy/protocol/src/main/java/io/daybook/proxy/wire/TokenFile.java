@@ -54,7 +54,8 @@ public final class TokenFile implements Supplier<@Nullable Secret> {
             throw unusable("it must contain at most %d KiB of printable ASCII without spaces"
                     .formatted(TOKEN_LENGTH_MAX >> 10));
         }
-        // A shell redirection leaves the file empty until the new token has been issued.
+        // If the file is written by a shell redirection, it is empty until the new token has been issued. Keep using
+        // the previous token meanwhile.
         Secret token = text.isEmpty() && previous != null ? previous.token() : Secret.of(text);
         cached = new CachedToken(token, now);
         return token;

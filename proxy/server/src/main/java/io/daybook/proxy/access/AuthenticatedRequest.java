@@ -63,7 +63,8 @@ public final class AuthenticatedRequest implements AutoCloseable {
     }
 
     /**
-     * Returns a hint for the error message that names longer prefixes which the caller may list, or an empty string.
+     * Returns a hint for the error message, or an empty string. The hint names longer prefixes that the caller is
+     * allowed to list.
      */
     private String listingHint(RequiredPermission denied) {
         if (!denied.isPrefix() || denied.permission() != Permission.DESCRIBE) {
@@ -97,7 +98,7 @@ public final class AuthenticatedRequest implements AutoCloseable {
     }
 
     private StreamException denied(String message) {
-        return authenticator.audited(
+        return authenticator.auditDenial(
                 identity().principal(), remoteAddress, new StreamException.Denied(Outcome.NOT_APPLIED, message));
     }
 
@@ -118,7 +119,7 @@ public final class AuthenticatedRequest implements AutoCloseable {
         }
         StreamException denial = lostAccess();
         if (denial != null && authenticator.release(this)) {
-            onAccessLost.accept(authenticator.audited(identity().principal(), remoteAddress, denial));
+            onAccessLost.accept(authenticator.auditDenial(identity().principal(), remoteAddress, denial));
         }
     }
 

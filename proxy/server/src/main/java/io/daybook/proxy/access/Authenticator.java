@@ -151,10 +151,10 @@ public final class Authenticator implements AutoCloseable {
                     ? new Credential(certified, null, null)
                     : verifier.verify(authorization);
         } catch (StreamException.Unauthenticated rejected) {
-            throw audited("?", remoteAddress, rejected);
+            throw auditDenial("?", remoteAddress, rejected);
         }
         if (!rules.knows(credential.identity())) {
-            throw audited(credential.identity().principal(), remoteAddress, revoked(Outcome.NOT_APPLIED));
+            throw auditDenial(credential.identity().principal(), remoteAddress, revoked(Outcome.NOT_APPLIED));
         }
         AuthenticatedRequest request = new AuthenticatedRequest(this, credential, remoteAddress, onAccessLost);
         inFlight.add(request);
@@ -202,7 +202,7 @@ public final class Authenticator implements AutoCloseable {
     }
 
     /** Writes a denial to the audit log, and returns it. */
-    StreamException audited(String principal, String remoteAddress, StreamException denial) {
+    StreamException auditDenial(String principal, String remoteAddress, StreamException denial) {
         audit.denied(principal, remoteAddress, String.valueOf(denial.getMessage()), clock.nanos());
         return denial;
     }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Turns the value of an Authorization header into a {@link Credential}. Thread-safe.
  *
  * <p>Verifying a signature costs more than an append, so verified tokens are cached until they expire. A cached token
- * is used only while its key is trusted; other changes of the keys leave the cache intact.
+ * is used only while its key is trusted. Adding or removing other keys does not invalidate it.
  */
 final class CredentialVerifier {
     private static final int CACHE_BYTES_MAX = 8 << 20;
@@ -96,7 +96,7 @@ final class CredentialVerifier {
 
     private @Nullable Credential cached(Secret token) {
         Credential credential = verified.getIfPresent(token);
-        // The cache measures elapsed time, but the wall clock can jump.
+        // Check the expiry again: the cache expires entries by elapsed time, but the wall clock can jump.
         if (credential != null && (credential.hasExpired(clock.millis()) || !hasTrustedKey(credential))) {
             verified.invalidate(token);
             return null;
@@ -110,8 +110,8 @@ final class CredentialVerifier {
         if (proxy != null) {
             return proxy;
         }
-        // Read the status before the keys. In the opposite order, a download that completes in between would cause a
-        // permanent rejection.
+        // Read the provider's status before the keys. Otherwise a download could complete between the two reads, and a
+        // valid token would be checked against the old keys and rejected with a non-retriable error.
         boolean incomplete = keys.isProviderFailing();
         List<TokenKey> trusted = keys.keys();
         if (incomplete && !signed.hasKeyIdIn(trusted) && signed.mayNeedNewerKey(trusted)) {

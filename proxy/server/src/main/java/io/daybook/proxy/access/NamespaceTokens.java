@@ -28,8 +28,8 @@ final class NamespaceTokens {
     private static final String KEY_CLAIM = "key";
 
     /**
-     * The claim that holds the issue time of the caller's original credential. Revocations of a principal are compared
-     * with that time.
+     * The claim that holds the issue time of the credential with which the ticket was requested. When a principal is
+     * revoked, this time decides whether the revocation covers the ticket.
      */
     private static final String CREDENTIAL_ISSUED_CLAIM = "since";
 

@@ -64,7 +64,7 @@ final class TrustedKeys implements AutoCloseable {
                 ? new IssuerClient(config.issuer(), config.jwksUrl(), config.authorities(), DOWNLOAD_TIMEOUT)
                 : null;
         for (Path file : config.keys()) {
-            loaded(file.toString(), KeyFiles.verificationKeys(file));
+            onLoaded(file.toString(), KeyFiles.verificationKeys(file));
         }
     }
 
@@ -115,11 +115,11 @@ final class TrustedKeys implements AutoCloseable {
     void reloadFiles() {
         for (Path file : config.keys()) {
             try {
-                loaded(file.toString(), KeyFiles.verificationKeys(file));
+                onLoaded(file.toString(), KeyFiles.verificationKeys(file));
             } catch (EmptyKeySetException withdrawn) {
-                loaded(file.toString(), List.of());
+                onLoaded(file.toString(), List.of());
             } catch (IllegalArgumentException unusable) {
-                failed(file.toString(), unusable);
+                onLoadFailed(file.toString(), unusable);
             }
         }
     }
@@ -147,9 +147,9 @@ final class TrustedKeys implements AutoCloseable {
                     .thenComposeAsync(IssuerClient::fetchKeys)
                     .handle((keys, failure) -> {
                         if (keys == null) {
-                            failed(PROVIDER, Futures.cause(failure));
+                            onLoadFailed(PROVIDER, Futures.cause(failure));
                         } else {
-                            loaded(PROVIDER, keys);
+                            onLoaded(PROVIDER, keys);
                         }
                         return null;
                     });
@@ -157,7 +157,7 @@ final class TrustedKeys implements AutoCloseable {
         return download.copy();
     }
 
-    private synchronized void loaded(String source, List<TokenKey> keys) {
+    private synchronized void onLoaded(String source, List<TokenKey> keys) {
         boolean recovered = failures.remove(source) != null;
         if (keys.equals(bySource.put(source, keys)) && !recovered) {
             return;
@@ -172,7 +172,7 @@ final class TrustedKeys implements AutoCloseable {
         }
     }
 
-    private synchronized void failed(String source, Throwable failure) {
+    private synchronized void onLoadFailed(String source, Throwable failure) {
         String reason = String.valueOf(failure.getMessage());
         if (!reason.equals(failures.put(source, reason))) {
             LOG.warn(

@@ -58,8 +58,8 @@ final class AppendSession implements StreamObserver<AppendRequest> {
             caller.authorize(Action.APPEND, stream);
             return request -> appendIndependently(caller, target, request);
         }
-        Optional<String> unreachable = Optional.of(first.getAvoid()).filter(address -> !address.isEmpty());
-        Appends appends = call.service().writes().openSession(caller, target, unreachable);
+        Optional<String> unreachableProxy = Optional.of(first.getAvoid()).filter(address -> !address.isEmpty());
+        Appends appends = call.service().writes().openSession(caller, target, unreachableProxy);
         call.onEnd(appends::close);
         return request -> {
             checkSameStream(request);

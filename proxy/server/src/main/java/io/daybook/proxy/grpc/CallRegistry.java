@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Authenticates gRPC calls, and tracks the open calls so that a shutdown can end them. Thread-safe. */
 final class CallRegistry implements ServerInterceptor {
-    /** How long a call that does not wait for records may continue after a shutdown has started. */
+    /**
+     * How long a unary call may continue after a shutdown has started. Reads and streaming calls are ended immediately.
+     */
     private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(1);
 
     private final Authenticator authenticator;
@@ -38,7 +40,7 @@ final class CallRegistry implements ServerInterceptor {
     public <Q, A> Listener<Q> interceptCall(ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
         OpenCall<Q, A> opened;
         try {
-            opened = new OpenCall<>(call, ready(), authenticator);
+            opened = new OpenCall<>(call, requireService(), authenticator);
         } catch (StreamException refused) {
             OpenCall.close(call, refused);
             return new Listener<>() {};
@@ -52,7 +54,7 @@ final class CallRegistry implements ServerInterceptor {
         return opened.start(next, headers);
     }
 
-    private StreamService ready() {
+    private StreamService requireService() {
         StreamService current = service;
         if (current == null) {
             throw new StreamException.Unavailable(

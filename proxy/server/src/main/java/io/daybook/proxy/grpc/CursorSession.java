@@ -78,18 +78,18 @@ final class CursorSession implements StreamObserver<CursorRequest> {
             cursor = held;
             waitingForCursor.forEach(step -> step.accept(held));
             waitingForCursor.clear();
-            held.closed().whenCompleteAsync((released, lost) -> onClosed(lost), call.loop());
+            held.closed().whenCompleteAsync((released, closeFailure) -> onClosed(closeFailure), call.loop());
         }
         return response;
     }
 
     /**
-     * Fails the call because the cursor was closed. If the client requested the release, the outcome of the call is
-     * already set, and this has no effect.
+     * Fails the call because the cursor was closed. This has no effect if the client requested the release, because the
+     * outcome of the call is then already set.
      */
-    private void onClosed(@Nullable Throwable lost) {
-        Throwable failure = lost != null
-                ? lost
+    private void onClosed(@Nullable Throwable closeFailure) {
+        Throwable failure = closeFailure != null
+                ? closeFailure
                 : new StreamException.Unavailable(
                         Outcome.NOT_APPLIED, "this proxy is shutting down; retry at another proxy", null);
         responses.endWith(CompletableFuture.failedFuture(failure));
@@ -113,8 +113,8 @@ final class CursorSession implements StreamObserver<CursorRequest> {
     }
 
     /**
-     * Runs {@code step} once the cursor is acquired. If acquiring fails, the returned future never completes, and that
-     * failure ends the call.
+     * Runs {@code step} once the cursor is acquired. If the cursor cannot be acquired, the call fails and the returned
+     * future never completes.
      */
     private CompletableFuture<Void> whenAcquired(Function<StreamCursor, CompletableFuture<Void>> step) {
         if (cursor != null) {

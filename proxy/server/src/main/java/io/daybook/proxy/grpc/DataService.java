@@ -62,7 +62,7 @@ final class DataService extends DataGrpc.DataImplBase {
                 page -> {
                     ReadResponse response =
                             new ReadResponses(page, Requests.until(request).orElse(Long.MAX_VALUE)).next();
-                    Responses.sending(call.context(), memory, response.getSerializedSize());
+                    Responses.startSending(call.context(), memory, response.getSerializedSize());
                     return response;
                 });
     }

@@ -24,8 +24,8 @@ final class Deadlines {
     private Deadlines() {}
 
     /**
-     * Returns {@code request} with the default deadline if it has none. The deadline is added as a header, because
-     * Armeria clears the server's own request timeout for a call without one.
+     * Adds the default deadline to {@code request} if it has no deadline. The deadline is added as a
+     * {@code grpc-timeout} header, because Armeria disables the server's request timeout for calls without that header.
      */
     static HttpRequest withDefault(ServiceRequestContext context, HttpRequest request) {
         String timeout = request.headers().get(GrpcHeaderNames.GRPC_TIMEOUT);

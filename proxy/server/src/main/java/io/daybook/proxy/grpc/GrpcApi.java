@@ -45,15 +45,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GrpcApi {
     /**
-     * The limit on HTTP/2 stream resets per connection and time window. It only needs to stop floods, and is high
-     * because clients close readers by cancelling calls, and a load balancer uses one connection for many clients.
+     * The limit on HTTP/2 stream resets per connection and time window. The limit only needs to stop floods. It is high
+     * because clients close readers by cancelling calls, and because a load balancer uses one connection for many
+     * clients.
      */
     private static final int RESETS_MAX = 20_000;
 
     private static final int RESET_WINDOW_SECONDS = 10;
 
     /**
-     * A stalled session holds one stream window of unread requests, so the connection window must be many times larger.
+     * The flow-control window of one HTTP/2 stream. A stalled session can fill it with unread requests, so the
+     * connection window must be many times larger.
      */
     private static final int STREAM_WINDOW_BYTES = 1 << 20;
 
@@ -91,7 +93,10 @@ public final class GrpcApi {
                 .build();
     }
 
-    /** Adds the services to a server, and sets the HTTP/2 limits that they need. Call it before adding error handlers. */
+    /**
+     * Adds the services to a server, and sets the HTTP/2 limits that they need. Call this method before adding error
+     * handlers.
+     */
     public ServerBuilder install(ServerBuilder server) {
         return server.http2MaxResetFramesPerWindow(RESETS_MAX, RESET_WINDOW_SECONDS)
                 .http2InitialStreamWindowSize(STREAM_WINDOW_BYTES)

@@ -12,8 +12,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves reflection under its earlier name, v1alpha, which many tools still use. Both versions have the same messages,
- * and Armeria accepts only one reflection service, so this one passes its calls to the handler of v1.
+ * Serves gRPC reflection under its earlier name, v1alpha, which many tools still use. Armeria accepts only one
+ * reflection service. Both versions have the same messages, so this class passes v1alpha calls to the handler of v1.
  */
 final class LegacyReflection {
     private static final String SERVICE = "grpc.reflection.v1alpha.ServerReflection";

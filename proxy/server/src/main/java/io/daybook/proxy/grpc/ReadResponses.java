@@ -94,8 +94,8 @@ final class ReadResponses {
         List<StoredBatch> batches = page.records().batches();
         for (; nextBatch < batches.size(); nextBatch++) {
             StoredBatch batch = batches.get(nextBatch);
-            // Never leave out the first batch. It can start before the page does, so the client cannot continue at its
-            // offset.
+            // Always send the first batch. It can start before the page does, so its first offset would be a wrong
+            // position for the client to continue from.
             boolean beyondEnd = nextBatch > 0 && batch.firstOffset() >= until;
             if (beyondEnd || !size.tryAdd(batch.bytes().length)) {
                 return OptionalLong.of(batch.firstOffset());

@@ -105,7 +105,7 @@ final class Requests {
                 .withStart(Messages.start(request.getStart()));
         return request.getLease() == 0
                 ? options
-                : Messages.checked(() -> options.withLease(millis("lease", request.getLease())));
+                : Messages.buildOrReject(() -> options.withLease(millis("lease", request.getLease())));
     }
 
     /**

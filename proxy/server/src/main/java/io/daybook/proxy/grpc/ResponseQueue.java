@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * order. The next request is read only while the requests in flight are below the limits and the client keeps reading
  * responses. While request memory is scarce, only one request is in flight. The first failure ends the call.
  *
- * <p>Thread safety: must be used only on the event loop of the call. If other threads also sent messages, a message
- * from that loop could overtake theirs.
+ * <p>Thread safety: confined to the event loop of the call. A message that was sent from another thread could be
+ * overtaken by one that is sent later on the loop.
  */
 final class ResponseQueue<A> {
     /** How many responses may wait for a client that does not read them. */

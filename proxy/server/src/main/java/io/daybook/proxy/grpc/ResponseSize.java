@@ -7,7 +7,7 @@ final class ResponseSize {
     private static final int CLIENT_LIMIT_BYTES = 4 << 20;
 
     /**
-     * The space reserved for the message frame and the non-repeated fields, of which the longest is a name of 512
+     * The space reserved for the message frame and the non-repeated fields. The longest such field is a name of 512
      * bytes.
      */
     private static final int RESERVED_BYTES = 1 << 10;

@@ -24,8 +24,8 @@ record AppendBody(List<LogRecord> records, AppendOptions options, String produce
     private record NamedProducer(String name, ProducerSequence sequence) {}
 
     /**
-     * The maximum number of records in a body. Even the largest batch holds fewer, so this limit only keeps a body of
-     * empty lines from filling the heap.
+     * The maximum number of records in a body. Even the largest batch holds fewer records, so the only purpose of this
+     * limit is to stop a body of empty lines from filling the heap.
      */
     private static final int RECORDS_MAX = 200_000;
 

@@ -36,19 +36,19 @@ final class CursorHandlers {
         String cursor = exchange.target().item();
         CompletableFuture<CursorStatus> found =
                 exchange.cancellable(cursors.get(exchange.caller(), exchange.stream(), cursor));
-        return Remedies.forCursor(found, exchange.streamName(), cursor).thenApply(CursorHandlers::described);
+        return ErrorAdvice.forCursor(found, exchange.streamName(), cursor).thenApply(CursorHandlers::describeResponse);
     }
 
     CompletableFuture<HttpResponse> commit(Exchange exchange, byte[] body) {
         Commit commit = JsonInput.parse(body, CursorHandlers::readCommit);
-        return Remedies.forCommit(exchange.cancellable(cursors.commit(
+        return ErrorAdvice.forCommit(exchange.cancellable(cursors.commit(
                         exchange.caller(),
                         exchange.stream(),
                         exchange.target().item(),
                         commit.offset(),
                         commit.rewind(),
                         commit.takeOver())))
-                .thenApply(CursorHandlers::described);
+                .thenApply(CursorHandlers::describeResponse);
     }
 
     private static Commit readCommit(JsonInput in) throws IOException {
@@ -80,7 +80,7 @@ final class CursorHandlers {
                 });
     }
 
-    private static HttpResponse described(CursorStatus cursor) {
+    private static HttpResponse describeResponse(CursorStatus cursor) {
         return JsonResponses.ok(out -> StreamJson.write(out, cursor));
     }
 }

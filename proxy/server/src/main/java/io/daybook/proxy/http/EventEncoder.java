@@ -15,9 +15,11 @@ import java.util.concurrent.ThreadLocalRandom;
  * Encodes one response in the format {@code text/event-stream}; docs/http-events.md describes the events. All data is
  * JSON on one line, so line breaks in records cannot end an event.
  *
- * <p>The response always sets an id before the blank line that ends its first block. Otherwise, according to the
- * standard, the client would reset its last event id. Only the ids of records have the optional space after the colon,
- * so that a search for "id: " finds only records.
+ * <p>The first block of a response always contains an {@code id} field. Without that field, a client that follows the
+ * standard would reset its last event id.
+ *
+ * <p>The space after {@code id:} is optional. It is written only for records, so that a search for "id: " finds only
+ * records.
  *
  * <p>Thread safety: not thread-safe.
  */
@@ -45,11 +47,14 @@ final class EventEncoder {
 
     private String positionBlock() {
         idSent = true;
-        // A client that tracks bare offsets already has this id.
+        // A client that tracks plain offsets already knows its position, so it gets the id but no position event.
         return retryField() + (format == IdFormat.OFFSET ? idField() + "\n" : positionEvent());
     }
 
-    /** The event has data because some clients, such as the npm package eventsource, ignore an id without any. */
+    /**
+     * Returns a position event. It has a data field because some clients, such as the npm package eventsource, ignore
+     * the id of an event without data.
+     */
     private String positionEvent() {
         return idField() + "event: position\ndata: {\"next\":" + next + "}\n\n";
     }
@@ -93,8 +98,8 @@ final class EventEncoder {
     }
 
     /**
-     * Returns a complete response body that reports a problem and makes the client reconnect with the same last event
-     * id, which may be empty.
+     * Returns a complete response body that reports a problem and makes the client reconnect. The client keeps
+     * {@code lastEventId}, which may be empty.
      */
     static byte[] retryLater(String lastEventId, String problemJson) {
         return utf8(
@@ -102,8 +107,8 @@ final class EventEncoder {
     }
 
     /**
-     * Encodes a failure as a {@code failure} event, and again as an {@code error} event for older clients. The first
-     * name is preferred, because EventSource uses {@code error} for its own events.
+     * Encodes a failure as a {@code failure} event, and again as an {@code error} event for older clients. Clients
+     * should listen for {@code failure}, because EventSource also uses the name {@code error} for connection errors.
      */
     private static String failureEvents(String json) {
         return "event: failure\ndata: " + json + "\n\nevent: error\ndata: " + json + "\n\n";
@@ -113,7 +118,10 @@ final class EventEncoder {
         return "id:" + (next - 1) + (format == IdFormat.OFFSET ? "" : "@" + stream) + "\n";
     }
 
-    /** The delay is random, so that the clients of a restarted proxy do not all reconnect at the same moment. */
+    /**
+     * Returns the field that sets the reconnect delay. The delay is random, so that the clients of a restarted proxy do
+     * not all reconnect at the same moment.
+     */
     private static String retryField() {
         return "retry: " + ThreadLocalRandom.current().nextInt(RETRY_MILLIS_MIN, RETRY_MILLIS_MAX) + "\n";
     }

@@ -57,8 +57,8 @@ final class EventStream {
     private final EventEncoder encoder;
     private final WriteTracker writes;
     private final HttpResponseWriter out = HttpResponse.streaming();
-    // Whether the connection has taken everything from the writer, and no read is outstanding.
-    private boolean handedOver;
+    // Whether the connection has consumed everything that was written to the response, and no read is in flight.
+    private boolean outputConsumed;
 
     private EventStream(ServiceRequestContext context, LiveReader reader, ResponseMemory memory, ResumePoint resume) {
         this.context = context;
@@ -79,8 +79,8 @@ final class EventStream {
             ServiceRequestContext context, StreamService service, Caller caller, StreamRef stream, StartPosition from) {
         ResumePoint resume = ResumePoint.of(context);
         StartPosition resumeAt = resume.start();
-        // If the client explicitly requests a truncated offset, the read fails, as it does for a page. In all other
-        // cases the client receives a gap event.
+        // If the client explicitly requests an offset that has been truncated, the read fails, as a request for a page
+        // does. In all other cases, truncated records are reported with a gap event.
         ReaderOptions options = resumeAt == null && from.kind() == StartPosition.Kind.OFFSET
                 ? ReaderOptions.DEFAULT
                 : ReaderOptions.skipping(Gap.Reason.TRUNCATED);
@@ -120,7 +120,7 @@ final class EventStream {
 
     private void endRevoked(StreamException reason) {
         reader.close();
-        // The reservation stays as it is, because it may cover a page that is still being written.
+        // Do not release the memory reservation, because it may cover a page that is still being written.
         if (out.tryWrite(HttpData.wrap(encoder.failure(reason)))) {
             out.close();
         }
@@ -129,7 +129,7 @@ final class EventStream {
         context.eventLoop().withoutContext().schedule(() -> out.abort(), REVOKED_DRAIN_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Status 204 is the standard's way to tell EventSource that nothing will follow. */
+    /** Returns status 204, which tells EventSource that nothing will follow and that it must not reconnect. */
     private static HttpResponse stopReconnecting() {
         return HttpResponse.of(ResponseHeaders.of(HttpStatus.NO_CONTENT, HttpHeaderNames.CACHE_CONTROL, "no-store"));
     }
@@ -150,7 +150,7 @@ final class EventStream {
         if (!out.isOpen()) {
             return;
         }
-        Responses.sending(context, memory, events.length);
+        Responses.startSending(context, memory, events.length);
         for (HttpData slice : Responses.slices(events)) {
             if (!out.tryWrite(slice)) {
                 return;
@@ -163,7 +163,7 @@ final class EventStream {
             out.whenConsumed()
                     .thenRunAsync(
                             () -> {
-                                handedOver = true;
+                                outputConsumed = true;
                                 onWritten();
                             },
                             context.eventLoop());
@@ -171,14 +171,14 @@ final class EventStream {
     }
 
     private void onWritten() {
-        if (!handedOver || writes.isWriting()) {
+        if (!outputConsumed || writes.isWriting()) {
             StalledClients.watch(context, memory.reservation());
             return;
         }
         if (!out.isOpen()) {
             return;
         }
-        handedOver = false;
+        outputConsumed = false;
         memory.reservation().release();
         reader.next()
                 .thenAcceptAsync(page -> send(encoder.page(page), reader.isFinished()), context.eventLoop())

@@ -15,18 +15,18 @@ final class JsonBytes {
     private static final long JAVASCRIPT_SAFE_MAX = (1L << 53) - 1;
 
     /** Writes one value. */
-    interface Writing {
+    interface ValueWriter {
         void write(JsonGenerator out) throws IOException;
     }
 
     private JsonBytes() {}
 
-    /** Returns the value that {@code writing} writes. */
-    static byte[] toBytes(Writing writing) {
+    /** Returns the JSON that {@code writer} produces. */
+    static byte[] toBytes(ValueWriter writer) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (JsonGenerator out = FACTORY.createGenerator(bytes)) {
             out.setRootValueSeparator(null);
-            writing.write(out);
+            writer.write(out);
         } catch (IOException impossible) {
             throw new UncheckedIOException("writing to memory failed", impossible);
         }
@@ -34,11 +34,11 @@ final class JsonBytes {
     }
 
     /**
-     * Returns the value that {@code writing} writes, followed by a line feed so that it displays well in a terminal.
+     * Returns the JSON that {@code writer} produces, followed by a line feed so that it displays well in a terminal.
      */
-    static byte[] toLine(Writing writing) {
+    static byte[] toLine(ValueWriter writer) {
         return toBytes(out -> {
-            writing.write(out);
+            writer.write(out);
             out.writeRaw('\n');
         });
     }

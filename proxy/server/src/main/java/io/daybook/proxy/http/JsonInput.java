@@ -30,7 +30,7 @@ final class JsonInput {
     private static final int VALIDATION_BUFFER_CHARS = 4_096;
 
     /** Reads the value at which the input is positioned. */
-    interface Reading<T> {
+    interface ValueReader<T> {
         T read(JsonInput in) throws IOException;
     }
 
@@ -41,12 +41,12 @@ final class JsonInput {
     }
 
     /** Parses {@code json}, which must contain exactly one value. */
-    static <T> T parse(byte[] json, Reading<T> reading) {
+    static <T> T parse(byte[] json, ValueReader<T> reader) {
         requireUtf8(json);
         int start = Utf8.bomLength(json);
         try (JsonParser parser = FACTORY.createParser(json, start, json.length - start)) {
             require(parser.nextToken() != null, "expected a JSON object, but the input is empty");
-            T value = reading.read(new JsonInput(parser));
+            T value = reader.read(new JsonInput(parser));
             require(
                     parser.nextToken() == null,
                     "unexpected content after the JSON object; send one object, or use application/x-ndjson with one"
@@ -59,7 +59,7 @@ final class JsonInput {
         }
     }
 
-    /** Jackson's own message may quote the input, so only the kind and the position of the error are reported. */
+    /** Describes a parse error by its kind and position only, because Jackson's own message may quote the input. */
     private static String describe(JsonProcessingException malformed) {
         JsonLocation at = malformed.getLocation();
         if (at == null) {
@@ -71,7 +71,9 @@ final class JsonInput {
         return "%s at line %d, column %d".formatted(kind, at.getLineNr(), at.getColumnNr());
     }
 
-    /** Jackson accepts overlong forms and encoded surrogates, which are not UTF-8. */
+    /**
+     * Checks the encoding. Jackson alone would accept overlong forms and encoded surrogates, which are not valid UTF-8.
+     */
     private static void requireUtf8(byte[] json) {
         CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
         ByteBuffer bytes = ByteBuffer.wrap(json);

@@ -11,11 +11,11 @@ import com.linecorp.armeria.common.ResponseHeadersBuilder;
 final class JsonResponses {
     private JsonResponses() {}
 
-    static HttpResponse ok(JsonBytes.Writing value) {
+    static HttpResponse ok(JsonBytes.ValueWriter value) {
         return of(ResponseHeaders.builder(HttpStatus.OK), value);
     }
 
-    static HttpResponse of(ResponseHeadersBuilder headers, JsonBytes.Writing value) {
+    static HttpResponse of(ResponseHeadersBuilder headers, JsonBytes.ValueWriter value) {
         return HttpResponse.of(
                 headers.contentType(MediaType.JSON_UTF_8).build(), HttpData.wrap(JsonBytes.toLine(value)));
     }

@@ -10,16 +10,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Chooses the media type of a response from the Accept header (RFC 9110, section 12.5.1).
  *
- * <p>Each type gets the weight of the most specific range that matches it. The highest weight wins; among equal
- * weights, the more specific range, then the range that is listed first, then the route's own order.
+ * <p>Each type gets the weight of the most specific range that matches it, and the highest weight wins. Ties are broken
+ * first by the more specific range, then by the order of the ranges in the header, and then by the order of the route's
+ * types.
  */
 final class Negotiation {
     private static final Pattern WEIGHT = Pattern.compile("0(\\.\\d*)?|1(\\.0*)?|\\.\\d+");
     private static final Set<String> UTF_8 = Set.of("utf-8", "utf8");
 
     /**
-     * The other media types of the API. A client may list one of them in the Accept header of every request, so a route
-     * with a single response type tolerates them.
+     * The API's media types other than JSON. Some clients send the same Accept header with every request. A route with
+     * a single response type therefore responds normally if the header lists one of these types.
      */
     private static final List<String> OTHER_API_TYPES =
             List.of(MediaTypes.TEXT, MediaTypes.NDJSON, MediaTypes.EVENTS, MediaTypes.BINARY, MediaTypes.PROBLEM);

@@ -10,8 +10,8 @@ import java.util.stream.Stream;
 
 /**
  * Recognizes query parameter names that a client probably intended for this API, so that they can be rejected instead
- * of ignored. These are the API's own parameters and fields, their synonyms in similar APIs, abbreviations and
- * misspellings. The comparison ignores case, punctuation and array subscripts.
+ * of ignored. Such names are the API's own parameters and fields, their synonyms in similar APIs, and abbreviations and
+ * misspellings of the parameters. The comparison ignores case, punctuation and array subscripts.
  */
 final class ParameterLookalikes {
     private static final List<String> BODY_FIELDS = List.of(
@@ -139,7 +139,10 @@ final class ParameterLookalikes {
         return false;
     }
 
-    /** Returns whether two adjacent letters are swapped or, in a longer name, one is added, missing or wrong. */
+    /**
+     * Returns whether {@code name} is {@code parameter} with two adjacent letters swapped. For a longer parameter, one
+     * added, missing or wrong letter also counts.
+     */
     private static boolean isMisspelling(String name, String parameter) {
         int shorter = Math.min(name.length(), parameter.length());
         int prefix = 0;
@@ -152,11 +155,11 @@ final class ParameterLookalikes {
             suffix++;
         }
         String typed = name.substring(prefix, name.length() - suffix);
-        String meant = parameter.substring(prefix, parameter.length() - suffix);
-        boolean swapped = meant.length() == 2
+        String intended = parameter.substring(prefix, parameter.length() - suffix);
+        boolean swapped = intended.length() == 2
                 && typed.length() == 2
-                && typed.charAt(0) == meant.charAt(1)
-                && typed.charAt(1) == meant.charAt(0);
-        return swapped || (parameter.length() >= MISSPELT_LENGTH_MIN && typed.length() <= 1 && meant.length() <= 1);
+                && typed.charAt(0) == intended.charAt(1)
+                && typed.charAt(1) == intended.charAt(0);
+        return swapped || (parameter.length() >= MISSPELT_LENGTH_MIN && typed.length() <= 1 && intended.length() <= 1);
     }
 }

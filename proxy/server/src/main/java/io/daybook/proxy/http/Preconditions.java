@@ -25,8 +25,8 @@ final class Preconditions {
                 throw new HttpProblem(
                         HttpStatus.PRECONDITION_FAILED, "If-Match cannot match, because there are no ETags" + ADVICE);
             }
-            // "If-Match: *" needs no check on most routes, which fail with 404 if the resource is missing. Only the two
-            // routes that create a resource differ.
+            // Most routes need no check for "If-Match: *", because they fail with 404 if the resource is missing. The
+            // exceptions are the two routes that create a resource.
             if (route == Route.CREATE_STREAM) {
                 throw new HttpProblem(
                         HttpStatus.PRECONDITION_FAILED,

@@ -144,7 +144,7 @@ public final class Problems {
             String detail,
             Outcome outcome,
             HttpHeaders moreHeaders,
-            JsonBytes.Writing moreFields) {
+            JsonBytes.ValueWriter moreFields) {
         boolean retry = status.equals(HttpStatus.TOO_MANY_REQUESTS) || status.equals(HttpStatus.SERVICE_UNAVAILABLE);
         ResponseHeadersBuilder headers = ResponseHeaders.builder(status)
                 .contentType(PROBLEM)

@@ -35,8 +35,8 @@ final class RecordHandlers {
     private static final int RECORD_OBJECT_BYTES = 48;
 
     /**
-     * How long a read of a single record waits, because a record that was just appended through another proxy becomes
-     * readable here slightly later.
+     * How long a read of a single record waits for that record. A record that was just appended through another proxy
+     * becomes readable on this proxy slightly later.
      */
     private static final Duration RECORD_WAIT = Duration.ofSeconds(1);
 
@@ -69,7 +69,7 @@ final class RecordHandlers {
         CompletableFuture<Appended> written =
                 service.writes().append(exchange.caller(), exchange.stream(), append.records(), append.options());
         ProducerSequence producer = append.options().producer();
-        return (producer == null ? written : Remedies.forProducer(written, append.producerName(), producer))
+        return (producer == null ? written : ErrorAdvice.forProducer(written, append.producerName(), producer))
                 .thenApply(RecordHandlers::appended);
     }
 
@@ -93,7 +93,7 @@ final class RecordHandlers {
         CompletableFuture<HttpResponse> response =
                 exchange.responseType().equals(MediaTypes.EVENTS) ? follow(exchange, from) : readPage(exchange, from);
         String cursor = exchange.query().get(Parameter.CURSOR);
-        return cursor == null ? response : Remedies.forCursor(response, exchange.streamName(), cursor);
+        return cursor == null ? response : ErrorAdvice.forCursor(response, exchange.streamName(), cursor);
     }
 
     private CompletableFuture<HttpResponse> follow(Exchange exchange, StartPosition from) {

@@ -24,8 +24,8 @@ public final class RecordJson {
     private static final byte[] NO_BYTES = {};
 
     /**
-     * The maximum number of headers in a record. Even the largest batch holds fewer, so this limit only keeps an array
-     * of empty headers from filling the heap.
+     * The maximum number of headers in a record. Even the largest batch holds fewer headers, so the only purpose of
+     * this limit is to stop an array of empty headers from filling the heap.
      */
     private static final int HEADERS_MAX = 450_000;
 
@@ -102,11 +102,11 @@ public final class RecordJson {
             switch (field) {
                 case "text" -> {
                     hasValue = true;
-                    value = in.isNull() ? value : agreed(value, in.utf8(field), "text and value");
+                    value = in.isNull() ? value : requireEqual(value, in.utf8(field), "text and value");
                 }
                 case "value" -> {
                     hasValue = true;
-                    value = in.isNull() ? value : agreed(value, in.base64(field, "text"), "text and value");
+                    value = in.isNull() ? value : requireEqual(value, in.base64(field, "text"), "text and value");
                 }
                 case "key", "keyBase64" -> key = in.isNull() ? key : readTextOrBase64(in, field, "key", key);
                 case "headers" -> headers = in.isNull() ? headers : readHeaders(in);
@@ -128,8 +128,8 @@ public final class RecordJson {
             }
         }
         require(hasValue, "a record needs the field text, or value in base64, such as {\"text\":\"hello\"}");
-        // A record with both fields was copied from a read response, and the fields are ignored. With only one of them,
-        // the client is trying to choose that value, which is not possible.
+        // A record with both offset and timestamp was copied from a read response, so the two fields are ignored. If
+        // only one is present, the client is trying to set that value, which is not possible.
         require(
                 hasOffset == hasTimestamp,
                 "the stream assigns offset and timestamp; remove the field. For a conditional append use"
@@ -170,10 +170,10 @@ public final class RecordJson {
     private static byte[] readTextOrBase64(JsonInput in, String field, String textField, byte @Nullable [] earlier)
             throws IOException {
         byte[] bytes = field.equals(textField) ? in.utf8(field) : in.base64(field, textField);
-        return earlier == null ? bytes : agreed(earlier, bytes, textField + " and " + textField + BASE64_SUFFIX);
+        return earlier == null ? bytes : requireEqual(earlier, bytes, textField + " and " + textField + BASE64_SUFFIX);
     }
 
-    private static byte[] agreed(byte @Nullable [] earlier, byte[] bytes, String fields) {
+    private static byte[] requireEqual(byte @Nullable [] earlier, byte[] bytes, String fields) {
         if (earlier != null && !Arrays.equals(earlier, bytes)) {
             throw new StreamException.Invalid("the fields %s differ; send only one of them".formatted(fields));
         }

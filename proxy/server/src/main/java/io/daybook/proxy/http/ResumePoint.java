@@ -32,7 +32,10 @@ record ResumePoint(@Nullable StartPosition start, boolean reconnects, IdFormat f
 
     /** The formats of event ids in a response. */
     enum IdFormat {
-        /** Each record has its offset as id. A position event then sets the id to {@code OFFSET@STREAM}. */
+        /**
+         * The event id of a record is its offset. Each record is followed by a position event with the id
+         * {@code OFFSET@STREAM}.
+         */
         OFFSET_THEN_FULL,
         /** Only offsets, for a client that resumes from an offset that it has tracked itself. */
         OFFSET,

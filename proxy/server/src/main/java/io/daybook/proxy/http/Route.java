@@ -188,8 +188,8 @@ public enum Route {
     }
 
     /**
-     * Returns whether every unknown query parameter is rejected. This applies to requests that cannot be undone, which
-     * must not run without their guard because {@code id} was misspelt.
+     * Returns whether every unknown query parameter is rejected. This applies to requests that cannot be undone. If a
+     * misspelt {@code id} were ignored, such a request would run without checking the stream id.
      */
     boolean rejectsUnknownParameters() {
         return method.equals("DELETE") || method.equals("PATCH") || template.contains(":");

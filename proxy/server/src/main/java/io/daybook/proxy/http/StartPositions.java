@@ -13,10 +13,10 @@ final class StartPositions {
             List.of(Parameter.FROM, Parameter.SINCE, Parameter.LAST, Parameter.CURSOR, Parameter.FROM_TXID);
     private static final int DATE_LENGTH = "2026-01-31".length();
 
-    // The range of timestamps that are almost certainly in seconds by mistake. As seconds they are the years 2001 to
-    // 5138, and as milliseconds 1970 to 1973.
-    private static final long EVIDENT_SECONDS_MIN = 1_000_000_000L;
-    private static final long EVIDENT_SECONDS_MAX = 100_000_000_000L;
+    // Values of "since" in this range are almost certainly seconds that were sent instead of milliseconds. As seconds
+    // they mean the years 2001 to 5138, and as milliseconds the years 1970 to 1973.
+    private static final long LIKELY_SECONDS_MIN = 1_000_000_000L;
+    private static final long LIKELY_SECONDS_MAX = 100_000_000_000L;
 
     private StartPositions() {}
 
@@ -63,7 +63,7 @@ final class StartPositions {
     private static Instant time(String value) {
         if (value.matches("\\d+")) {
             long millis = Integers.parse("since", value, 0, Long.MAX_VALUE);
-            if (millis >= EVIDENT_SECONDS_MIN && millis <= EVIDENT_SECONDS_MAX) {
+            if (millis >= LIKELY_SECONDS_MIN && millis <= LIKELY_SECONDS_MAX) {
                 throw new StreamException.Invalid(
                         "since is in milliseconds since 1970, but %d looks like seconds; send since=%d or an RFC 3339 time"
                                 .formatted(millis, millis * 1_000));

@@ -59,7 +59,7 @@ final class StreamHandlers {
                 Preconditions.requiresAbsence(exchange.context().request().headers());
         return service.streams()
                 .create(exchange.caller(), exchange.streamName(), settings, OptionalLong.empty())
-                .thenApply(info -> created(info))
+                .thenApply(info -> createdResponse(info))
                 .exceptionallyCompose(
                         failure -> conditional && Futures.cause(failure) instanceof StreamException.AlreadyExists exists
                                 ? CompletableFuture.completedFuture(Problems.of(HttpStatus.PRECONDITION_FAILED, exists))
@@ -68,13 +68,13 @@ final class StreamHandlers {
 
     CompletableFuture<HttpResponse> describe(Exchange exchange) {
         return exchange.cancellable(service.streams().describe(exchange.caller(), exchange.stream()))
-                .thenApply(StreamHandlers::described);
+                .thenApply(StreamHandlers::describeResponse);
     }
 
     CompletableFuture<HttpResponse> update(Exchange exchange, byte[] body) {
         return service.streams()
                 .configure(exchange.caller(), exchange.stream(), SettingsJson.parse(body))
-                .thenApply(StreamHandlers::described);
+                .thenApply(StreamHandlers::describeResponse);
     }
 
     CompletableFuture<HttpResponse> delete(Exchange exchange) {
@@ -87,7 +87,7 @@ final class StreamHandlers {
         StartPosition before = StartPosition.offset(JsonInput.parse(body, StreamHandlers::readBefore));
         return service.streams()
                 .truncate(exchange.caller(), exchange.stream(), before, true, OptionalLong.empty())
-                .thenApply(StreamHandlers::described);
+                .thenApply(StreamHandlers::describeResponse);
     }
 
     private static long readBefore(JsonInput in) throws IOException {
@@ -104,7 +104,7 @@ final class StreamHandlers {
     }
 
     CompletableFuture<HttpResponse> seal(Exchange exchange) {
-        return service.writes().seal(exchange.caller(), exchange.stream()).thenApply(StreamHandlers::described);
+        return service.writes().seal(exchange.caller(), exchange.stream()).thenApply(StreamHandlers::describeResponse);
     }
 
     /**
@@ -138,11 +138,11 @@ final class StreamHandlers {
         return name;
     }
 
-    private static HttpResponse described(StreamInfo info) {
+    private static HttpResponse describeResponse(StreamInfo info) {
         return JsonResponses.ok(out -> StreamJson.write(out, info));
     }
 
-    private static HttpResponse created(StreamInfo info) {
+    private static HttpResponse createdResponse(StreamInfo info) {
         return JsonResponses.of(
                 ResponseHeaders.builder(HttpStatus.CREATED).set(HttpHeaderNames.LOCATION, Target.pathOf(info.name())),
                 out -> StreamJson.write(out, info));

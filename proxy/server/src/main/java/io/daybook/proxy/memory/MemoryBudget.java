@@ -18,12 +18,13 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * A memory limit that all requests of a proxy share for one purpose. Each request holds a {@link Reservation}.
  *
- * <p>Waiting reservations are served in arrival order. A reservation larger than half of the capacity is granted as
- * soon as half is free, so that a record of any size can be served. The budget can then exceed its capacity until that
- * reservation is released.
+ * <p>Waiting reservations are served in arrival order. A reservation that is larger than half of the capacity is
+ * granted as soon as half of the capacity is free, so that a record of any size can be served. The budget can then
+ * exceed its capacity until that reservation is released.
  *
- * <p>Memory is <i>scarce</i> while more than half is in use. A request for memory then evicts the reservations whose
- * clients have made no progress for {@link #STALL_TIMEOUT}. At other times, a client may stall indefinitely.
+ * <p>Memory is <i>scarce</i> while more than half of the capacity is in use. While memory is scarce, an attempt to
+ * reserve more evicts the reservations whose clients have made no progress for {@link #STALL_TIMEOUT}. Otherwise, a
+ * client may stall indefinitely.
  *
  * <p>Thread safety: thread-safe. The state is guarded by a lock, because the threads of all connections reserve memory
  * directly. Callbacks run outside the lock.

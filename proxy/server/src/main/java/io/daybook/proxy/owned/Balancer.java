@@ -75,7 +75,8 @@ final class Balancer {
     }
 
     /**
-     * Chooses the busiest stream that can move without giving the receiving proxy more load than this one keeps.
+     * Chooses the busiest stream that can be moved. After the move, the receiving proxy must not have more load than
+     * this proxy.
      *
      * @param states the states of all proxies, this one first
      */

@@ -22,8 +22,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reader for a client that follows a stream. It takes records from the stream's {@link SharedTail}, and uses a
- * private reader only while it is behind the records in that buffer.
+ * A reader for a client that follows a stream. It takes records from the stream's {@link SharedTail}, which is a buffer
+ * of the newest records. While its position is before that buffer, it uses a private reader instead.
  *
  * <p>Reads are subject to two memory budgets. The private reader is charged to the budget for readers, and records are
  * delivered only when the memory for their response has been reserved. A read waits for memory in the same way as for
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * either budget.
  *
  * <p>Thread safety: the methods of {@link StreamReader} may be called from any thread, with one {@code next} at a time.
- * All other state belongs to the loop.
+ * All other state is confined to the loop.
  */
 final class Follower implements StreamReader {
     private static final long TAIL_OPEN_TIMEOUT_NANOS = 100_000_000;
@@ -57,7 +57,7 @@ final class Follower implements StreamReader {
     private long openedNanos;
     private long lastUsedNanos;
 
-    private SharedTails.@Nullable Followed joined;
+    private SharedTails.@Nullable FollowedStream joined;
     private @Nullable Read current;
     private @Nullable TailWaiter tailWaiter;
     private @Nullable StreamException closeReason;
@@ -92,7 +92,7 @@ final class Follower implements StreamReader {
         loop.execute(() -> {
             if (closeReason == null) {
                 openedNanos = loop.clock().nanos();
-                tails.opened(this);
+                tails.onFollowerOpened(this);
                 switchToSharedTail();
                 closeReaderWhenIdle();
             }
@@ -198,8 +198,8 @@ final class Follower implements StreamReader {
 
     // ---- the shared tail
 
-    private SharedTails.Followed followed() {
-        SharedTails.Followed followed = joined;
+    private SharedTails.FollowedStream followed() {
+        SharedTails.FollowedStream followed = joined;
         if (followed == null) {
             followed = tails.join(stream.id(), options.stored());
             joined = followed;
@@ -306,7 +306,10 @@ final class Follower implements StreamReader {
         }
     }
 
-    /** Splits a long wait into short ones, so that a follower that has caught up can switch to the shared tail. */
+    /**
+     * Reads from the private reader. A long wait is split into short ones, so that a follower that has caught up can
+     * switch to the shared tail.
+     */
     private void readPrivately(StreamReader reader, Read read) {
         busy = true;
         Duration wait = Duration.ofNanos(Math.min(remainingNanos(read), PRIVATE_WAIT_NANOS));

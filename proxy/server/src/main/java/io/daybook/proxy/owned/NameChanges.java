@@ -7,7 +7,7 @@ import io.daybook.namespace.Namespace;
  * Runs a callback after streams have been created, deleted or renamed. The first change is reported immediately. While
  * changes keep arriving, the interval between two callbacks doubles up to one second.
  *
- * <p>Thread safety: belongs to the loop, except {@link #close}.
+ * <p>Thread safety: confined to the loop, except {@link #close}.
  */
 final class NameChanges implements AutoCloseable {
     private static final long INTERVAL_NANOS_MIN = 10_000_000;

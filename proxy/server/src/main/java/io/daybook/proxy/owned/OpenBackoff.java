@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
  * Delays new attempts to open streams that failed to open. The backoff is one second after the first failure, and
  * doubles after each further one.
  *
- * <p>Thread safety: belongs to the loop.
+ * <p>Thread safety: confined to the loop.
  */
 final class OpenBackoff {
     private static final long INITIAL_NANOS = 1_000_000_000;
-    // Well below the minute for which clients retry.
+    // The longest backoff. It is well below the clients' retry timeout of one minute.
     private static final long BACKOFF_NANOS_MAX = 16 * INITIAL_NANOS;
 
     private final Clock clock;

@@ -21,12 +21,13 @@ import org.jspecify.annotations.Nullable;
  * A session of ordered appends. The appends go to this proxy's writer, or are forwarded to the owner of the stream if
  * the client cannot reach that owner.
  *
- * <p>A session that has only a stream name resolves it with its first request, and then stays with that stream.
+ * <p>If the session knows only the name of its stream, the first request resolves the name to an id. All later requests
+ * use that id.
  *
- * <p>A request is pipelined behind another only if every reason to reject the earlier one also rejects the later one.
- * Otherwise the later request could be stored after a failure.
+ * <p>No request may be stored after an earlier one has failed. A request is therefore pipelined behind another only if
+ * a rejection of the earlier request guarantees that the later one is rejected too.
  *
- * <p>Thread safety: the methods of {@link Appends} may be called from any thread. All state belongs to the loop.
+ * <p>Thread safety: the methods of {@link Appends} may be called from any thread. All state is confined to the loop.
  */
 final class OrderedAppends implements Appends {
     private static final int REROUTES_MAX = 4;
@@ -43,7 +44,7 @@ final class OrderedAppends implements Appends {
     private @Nullable Appends owner;
     // How often the session has switched between appending locally and forwarding.
     private int reroutes;
-    // Whether a request has failed, so that no further one may be sent until the failure has been handled.
+    // Whether a request has failed. No further request is sent until the failure has been handled.
     private boolean stopped;
     private boolean identifying;
     private boolean ended;
@@ -102,8 +103,8 @@ final class OrderedAppends implements Appends {
         }
 
         /**
-         * Returns whether this request is certain to be rejected if {@code before} is. That is the case if its sequence
-         * number would then leave a gap, or if both requests have the same conditions.
+         * Returns whether this request is certain to be rejected if {@code before} is rejected. This holds if the two
+         * requests have consecutive sequence numbers of one producer, or if they have the same conditions.
          */
         boolean mayPipelineBehind(Request before) {
             ProducerSequence last = before.options.producer();
@@ -205,7 +206,7 @@ final class OrderedAppends implements Appends {
         if (failure == null) {
             sendWaiting();
         } else if (inFlight.stream().allMatch(Request::isDone)) {
-            // Handles the failure only when the later requests have been rejected too.
+            // Handle the failure only now that all later requests have completed too.
             if (!reroute(failure)) {
                 ended = true;
                 stopForwarding();

@@ -16,12 +16,12 @@ public interface OtherProxies {
     int HOPS_MAX = 2;
 
     /**
-     * Makes the proxy at {@code address} the owner of a stream that has none. Fails with Owned if another process owns
-     * the stream, and with Unavailable if that proxy accepts no streams.
+     * Makes the proxy at {@code address} the owner of a stream that has no owner. Fails with Owned if another process
+     * owns the stream, and with Unavailable if that proxy accepts no streams.
      *
-     * @param handedOver whether the caller has owned the stream until now. If the receiving proxy is itself offering
-     *     the stream to others, it waits for that offer only in this case. Otherwise two proxies could wait for each
-     *     other.
+     * @param handedOver whether the caller has owned the stream until now. The receiving proxy may be offering the same
+     *     stream to other proxies at that moment. If this flag is set, it waits for the outcome of its own offer.
+     *     Otherwise it declines, because two proxies could wait for each other.
      */
     CompletableFuture<Void> take(String address, String stream, boolean handedOver);
 

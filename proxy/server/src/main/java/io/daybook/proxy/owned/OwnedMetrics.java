@@ -9,7 +9,7 @@ import io.daybook.stream.Records;
 import io.daybook.stream.StoredBatch;
 import org.jspecify.annotations.Nullable;
 
-/** The metrics of a proxy's owned streams and followers. Belongs to the proxy's loop. */
+/** The metrics of a proxy's owned streams and followers. Confined to the proxy's loop. */
 final class OwnedMetrics {
     private final Counter delivered;
     private final Timer handOvers;

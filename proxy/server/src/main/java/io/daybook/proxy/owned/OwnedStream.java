@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The first state is OFFERING, or OPENING if this proxy was asked to take the stream. Requests wait in all states
  * except OWNED and RELEASED. {@link OwnershipTable} makes all transitions.
  *
- * <p>Thread safety: belongs to the loop of {@link OwnedStreams}.
+ * <p>Thread safety: confined to the loop of {@link OwnedStreams}.
  */
 final class OwnedStream {
     enum State {

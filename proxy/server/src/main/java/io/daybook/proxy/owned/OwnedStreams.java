@@ -34,11 +34,11 @@ import org.jspecify.annotations.Nullable;
  * owner, unless {@link Placement} prefers another proxy. The stream is released when it has had no request for
  * {@link Limits#idleRelease}.
  *
- * <p>Writers are cached by stream name, but a request is served only by the writer that has the stream id of the
- * request. If a request has no id, its name is first resolved in the metadata store, because the cache learns of
- * deletions and renames late. A request with an id needs no such read, because deleting a stream fences its writer.
+ * <p>Writers are cached by stream name, but a request is served only by a writer whose stream id matches the request's.
+ * If a request has no id, its name is first resolved in the metadata store, because the cache may not yet reflect a
+ * deletion or rename. A request with an id needs no such read, because deleting a stream fences its writer.
  *
- * <p>Thread safety: public methods may be called from any thread. All state belongs to the loop.
+ * <p>Thread safety: public methods may be called from any thread. All state is confined to the loop.
  */
 public final class OwnedStreams implements AutoCloseable {
     private static final Duration CLEANUP_INTERVAL_MAX = Duration.ofSeconds(1);
@@ -64,8 +64,8 @@ public final class OwnedStreams implements AutoCloseable {
 
     private final NameChanges nameChanges;
     private final StreamRequests requests;
-    // The requests whose stream id differs from that of the cached writer, and that wait until the name has been
-    // resolved again. The key is {@link #recheckKey}.
+    // Requests that wait for their stream name to be resolved again, because their stream id differs from the id of the
+    // cached writer. The key is built by recheckKey().
     private final TreeMap<String, List<StreamTask<?>>> rechecking = new TreeMap<>();
     // The number of requests that wait for their stream name to be resolved.
     private int resolving;
@@ -298,7 +298,8 @@ public final class OwnedStreams implements AutoCloseable {
                 } else if (writer != null) {
                     serve(request, owned, writer);
                 } else {
-                    // No proxy accepted the hand-over, or the failure concerns another stream with the same name.
+                    // Start again: either no proxy accepted the hand-over, or the failure concerns another stream with
+                    // the same name.
                     serve(request);
                 }
             });
@@ -315,7 +316,7 @@ public final class OwnedStreams implements AutoCloseable {
         owned.appendedBytes += request.bytes();
         CompletableFuture<T> done = request.operation()
                 .apply(writer)
-                .exceptionallyCompose(failure -> Refusals.confirmed(writer, Futures.cause(failure)));
+                .exceptionallyCompose(failure -> Refusals.failAfterOwnershipCheck(writer, Futures.cause(failure)));
         onLoop(done, (result, failure) -> {
             owned.requestsInFlight--;
             owned.lastUsedNanos = loop.clock().nanos();
@@ -400,7 +401,8 @@ public final class OwnedStreams implements AutoCloseable {
     }
 
     /**
-     * Releases all streams, after storing the appends in flight. A stream that is being opened is released once open.
+     * Releases all streams, after storing the appends in flight. A stream that is being opened is released as soon as
+     * it is open.
      */
     @Override
     public void close() {

@@ -22,13 +22,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The streams that this proxy owns or is acquiring, by name. Acquires, hands over and releases them, which are the
- * transitions listed in {@link OwnedStream}.
+ * The streams that this proxy owns or is acquiring, by name. This class acquires, hands over and releases streams;
+ * {@link OwnedStream} lists the state transitions.
  *
- * <p>Thread safety: belongs to the loop of {@link OwnedStreams}.
+ * <p>Thread safety: confined to the loop of {@link OwnedStreams}.
  */
 final class OwnershipTable {
-    /** How long to wait for an owner that is not another proxy, since such a writer may finish soon. */
+    /** How long to wait for an owner that is a direct client and not a proxy. Such a writer may finish soon. */
     private static final Duration DIRECT_OWNER_TIMEOUT = Duration.ofSeconds(5);
 
     /** How long to wait for an unreachable proxy. A killed process owns its streams until its session expires. */
@@ -64,7 +64,7 @@ final class OwnershipTable {
         this.measuredNanos = loop.clock().nanos();
     }
 
-    /** Returns the entry of a stream, which is never in state RELEASED, or null. */
+    /** Returns the entry of a stream, or null if there is none. The entry is never in state RELEASED. */
     @Nullable
     OwnedStream get(String name) {
         return streams.get(name);
@@ -77,17 +77,21 @@ final class OwnershipTable {
                 .toList();
     }
 
-    /** Returns the failure for a stream that must not be acquired yet because it recently failed to open, or null. */
+    /**
+     * If the stream recently failed to open and is still in backoff, returns the failure to report. Otherwise returns
+     * null.
+     */
     @Nullable
     StreamException backoffFailure(String name, long id) {
         return streams.containsKey(name) ? null : openBackoff.pendingFailure(name, id);
     }
 
     /**
-     * Adds an entry for a stream that has none, and starts to acquire the stream in a later task, so that the caller
-     * can first add its waiter.
+     * Adds an entry for a stream that has none, and starts to acquire the stream. The acquisition starts in a later
+     * loop task, so that the caller can first add its waiter.
      *
-     * @param first OFFERING to ask the proxies that placement prefers first, or OPENING to skip them
+     * @param first the initial state: OFFERING to offer the stream to the preferred proxies first, or OPENING to open
+     *     it directly
      */
     OwnedStream acquire(Target target, State first) {
         OwnedStream stream = new OwnedStream(target.name(), target.id(), first);
@@ -101,7 +105,10 @@ final class OwnershipTable {
         return stream;
     }
 
-    /** Completes if this proxy should open the stream. Fails with Owned if another process has it. */
+    /**
+     * Offers the stream to the proxies that {@link Placement} prefers. Completes normally if this proxy should open the
+     * stream, and fails with Owned if another process owns it.
+     */
     private Promise<Void> offerToPreferredProxies(Target target, OwnedStream stream) {
         List<String> preferred = stream.state != State.OFFERING
                 ? List.of()
@@ -117,7 +124,8 @@ final class OwnershipTable {
                     }
                 })
                 .recoverWith(StreamException.Owned.class, other -> {
-                    // The stream will soon be free if its owner is dead, or is this proxy under an earlier stream name.
+                    // The stream will soon be free in two cases: its owner is dead, or this proxy still owns it under
+                    // its name from before a rename.
                     String owner = other.owner().address();
                     boolean freeSoon =
                             owner.equals(self) || (target.presumedDead() && owner.equals(target.unreachableProxy()));
@@ -129,7 +137,7 @@ final class OwnershipTable {
         stream.state = State.OPENING;
         Promise<StreamWriter> opened = loop.<LogStream>adopt(
                         new StreamRequests(namespace).open(stream.name, target.id()))
-                .recoverWith(StreamException.NotFound.class, missing -> explain(missing, target.id()))
+                .recoverWith(StreamException.NotFound.class, missing -> failMissingStream(missing, target.id()))
                 .thenCompose(found -> {
                     stream.id = found.id().value();
                     return openWriter(found, target.presumedDead() ? target.unreachableProxy() : "");
@@ -146,7 +154,8 @@ final class OwnershipTable {
     }
 
     /**
-     * Opens a writer. Waits for the current owner unless that is a live proxy, to which the client can be redirected.
+     * Opens a writer. If a live proxy owns the stream, fails immediately, so that the client can be redirected. Waits
+     * for any other owner to release the stream.
      */
     private Promise<StreamWriter> openWriter(LogStream stream, String deadProxy) {
         return loop.<StreamWriter>adopt(stream.openWriter(WriterOptions.DEFAULT))
@@ -161,8 +170,11 @@ final class OwnershipTable {
                 });
     }
 
-    /** Fails with Deleted if the stream with this id was deleted, as its writer would have, and else with NotFound. */
-    private Promise<LogStream> explain(StreamException.NotFound missing, long id) {
+    /**
+     * Chooses the failure for a missing stream: Deleted if the stream with this id was deleted, which is what its
+     * writer would report, and otherwise NotFound.
+     */
+    private Promise<LogStream> failMissingStream(StreamException.NotFound missing, long id) {
         return id == 0
                 ? loop.failed(missing)
                 : loop.adopt(namespace.find(new StreamId(id))).thenCompose(renamed -> loop.failed(missing));
@@ -203,7 +215,7 @@ final class OwnershipTable {
     }
 
     /**
-     * Closes the writer of a stream in state OWNED, and offers the stream to one of {@code candidates} after another.
+     * Closes the writer of a stream in state OWNED, and offers the stream to each of {@code candidates} in turn.
      * Completes with the proxy that has accepted it, or with the empty string if none has. Fails with Owned if another
      * process has acquired the stream meanwhile.
      */
@@ -239,7 +251,10 @@ final class OwnershipTable {
         }
     }
 
-    /** Ignores a failure, because it has ended the ownership too, and the next owner recovers the stream. */
+    /**
+     * Closes a writer, and ignores any failure. A failed close also ends the ownership, and the next owner recovers the
+     * stream.
+     */
     private Promise<Void> close(StreamWriter writer) {
         return loop.<Void>adopt(writer.close()).exceptionally(lost -> null);
     }

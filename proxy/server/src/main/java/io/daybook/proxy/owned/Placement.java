@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * rendezvous hashing of the proxy URL and the stream name. All proxies therefore compute the same order, and a proxy
  * that joins or leaves affects only its own streams.
  *
- * <p>Thread safety: belongs to the loop, except {@link #start} and {@link #close}.
+ * <p>Thread safety: confined to the loop, except {@link #start} and {@link #close}.
  */
 final class Placement {
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(5);
@@ -113,10 +113,10 @@ final class Placement {
     }
 
     /**
-     * Refreshes the list of proxies. Completes with the state of this proxy, followed by those of the proxies that
-     * respond.
+     * Refreshes the list of proxies. Completes with the state of this proxy, followed by the states of the other
+     * proxies that respond.
      */
-    Promise<List<ProxyState>> states(Supplier<ProxyState> own) {
+    Promise<List<ProxyState>> states(Supplier<ProxyState> ownState) {
         return refresh()
                 .thenCompose(refreshed -> Async.map(
                         loop,
@@ -124,7 +124,7 @@ final class Placement {
                         Integer.MAX_VALUE,
                         other -> proxies.state(other).exceptionally(unreachable -> null)))
                 .thenApply(states -> Stream.concat(
-                                Stream.of(own.get()), states.stream().filter(Objects::nonNull))
+                                Stream.of(ownState.get()), states.stream().filter(Objects::nonNull))
                         .toList());
     }
 

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 /**
  * Applies the append rate limits: per caller, per stream, and for the whole proxy.
  *
- * <p>Thread safety: belongs to the loop.
+ * <p>Thread safety: confined to the loop.
  */
 final class Quotas {
     private final Limits limits;
@@ -52,8 +52,8 @@ final class Quotas {
         Runnable checkTotal = () -> applyLimit(total, bytes, step, refundStream, metrics.overTotalRate, subject);
         Runnable checkStream =
                 () -> applyLimit(stream, bytes, checkTotal, refundCaller, metrics.overStreamRate, subject);
-        // The caller's limit comes first, so that a caller that exceeds it uses none of the limits that it shares with
-        // others.
+        // Check the caller's limit first, so that a caller that exceeds its own limit does not use up the shared
+        // limits.
         applyLimit(
                 caller,
                 bytes,

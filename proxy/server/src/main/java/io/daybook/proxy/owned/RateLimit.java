@@ -4,10 +4,10 @@ import io.daybook.base.exec.Loop;
 import java.util.ArrayDeque;
 
 /**
- * A rate limiter for bytes, which allows a burst of two seconds' worth. Requests above the rate are delayed in order,
- * by at most one second, and are otherwise rejected.
+ * Limits a rate in bytes per second, and allows a burst of two seconds at that rate. Requests above the rate are
+ * delayed, and keep their order. A request that would have to wait for more than one second is rejected.
  *
- * <p>Thread safety: belongs to the loop.
+ * <p>Thread safety: confined to the loop.
  */
 final class RateLimit {
     private static final double NANOS_PER_SECOND = 1e9;

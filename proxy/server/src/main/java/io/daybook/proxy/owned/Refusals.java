@@ -27,21 +27,22 @@ public final class Refusals {
     }
 
     /**
-     * Fails with {@code refusal} after confirming that this proxy still owns the stream. A former owner cannot store
-     * anything, but its stale state could make it reject an append that the current owner would accept.
+     * Reports a rejected append, after checking that this proxy still owns the stream. A former owner cannot store
+     * anything, but its stale state could make it reject an append that the current owner would accept. The future
+     * fails with {@code refusal}, or with the loss of ownership if the check detects one.
      */
-    static <T> CompletableFuture<T> confirmed(StreamWriter writer, Throwable refusal) {
+    static <T> CompletableFuture<T> failAfterOwnershipCheck(StreamWriter writer, Throwable refusal) {
         if (!(refusal instanceof StreamException known) || !Redirects.isRaisedAfterDeduplication(known)) {
             return CompletableFuture.failedFuture(refusal);
         }
         return writer.barrier().handle((tail, lost) -> {
-            StreamException ended = lost == null ? null : ended(Futures.cause(lost));
-            throw ended == null ? known : ended;
+            StreamException asOwnershipEnd = lost == null ? null : asOwnershipEnd(Futures.cause(lost));
+            throw asOwnershipEnd == null ? known : asOwnershipEnd;
         });
     }
 
     /** If {@code failure} reports the end of ownership, returns it with the outcome NOT_APPLIED; otherwise null. */
-    private static @Nullable StreamException ended(Throwable failure) {
+    private static @Nullable StreamException asOwnershipEnd(Throwable failure) {
         String message = String.valueOf(failure.getMessage());
         if (failure instanceof StreamException.OwnershipLost lost) {
             return new StreamException.OwnershipLost(Outcome.NOT_APPLIED, lost.owner(), message);

@@ -21,11 +21,11 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A buffer of the newest records of one stream, which is filled by one reader and shared by all followers of the
- * stream. The buffer starts at the offset that was the tail when the first follower arrived. A follower that is behind
- * the buffer uses a private reader until it has caught up.
+ * A buffer of the newest records of one stream. One reader fills the buffer, and all followers of the stream share it.
+ * The buffer starts at the offset that was the tail when the first follower arrived. A follower whose position is
+ * before the buffer uses a private reader until it has caught up.
  *
- * <p>Thread safety: belongs to one loop.
+ * <p>Thread safety: confined to one loop.
  */
 final class SharedTail {
     private static final int RECORDS_MAX = 10_000;
@@ -47,7 +47,7 @@ final class SharedTail {
     private long next = -1;
     private boolean closed;
 
-    /** Is notified when the shared tail stops. */
+    /** A listener that is notified when the shared tail stops. */
     interface EndListener {
         /**
          * Reports that the positions of the followers may no longer be valid. Called before the waiting followers are
@@ -114,13 +114,14 @@ final class SharedTail {
     }
 
     /**
-     * After an outage, only a reader that was open before it can detect that the metadata has been restored from a
-     * backup. The reader is therefore kept for as long as opening a new one would wait. The followers fail if the
-     * outage lasts longer.
+     * Handles a failed read. The metadata may be restored from a backup during an outage, and only a reader that was
+     * opened before the outage can detect that. This reader is therefore kept after an Unavailable failure, while a
+     * request for the tail waits for the outage to end. If that request also fails with Unavailable, the followers
+     * fail.
      */
     private void onFailure(StreamReader from, Throwable failure) {
         if (closed || !(failure instanceof StreamException.Unavailable)) {
-            end(rollback(failure));
+            end(ifRollback(failure));
             return;
         }
         Futures.whenDone(loop.adopt(stream.tail()), loop, (tail, stillFailing) -> {
@@ -142,13 +143,13 @@ final class SharedTail {
                 if (records != null && records.isEmpty() && records.endOfStream()) {
                     checkSealedLater(from);
                 } else {
-                    end(rollback(failure));
+                    end(ifRollback(failure));
                 }
             });
         });
     }
 
-    private static @Nullable Throwable rollback(@Nullable Throwable failure) {
+    private static @Nullable Throwable ifRollback(@Nullable Throwable failure) {
         return failure instanceof StreamException.DataLost lost && lost.rolledBack() ? lost : null;
     }
 
@@ -255,8 +256,8 @@ final class SharedTail {
     }
 
     /**
-     * Returns the batches of {@code all} that end after {@code offset}, up to the first one that reaches
-     * {@code maxBytes}.
+     * Returns the batches of {@code all} that end after {@code offset}. Stops after the batch that brings the total
+     * size to {@code maxBytes}.
      */
     private static Records batches(Records all, long offset, long maxBytes) {
         List<StoredBatch> selected = new ArrayList<>();

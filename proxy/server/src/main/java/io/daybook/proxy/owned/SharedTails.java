@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Opens readers for clients that follow streams. The followers of a stream share one read of its newest records.
  *
- * <p>Thread safety: public methods are safe from any thread. All other state belongs to the loop.
+ * <p>Thread safety: public methods are safe from any thread. All other state is confined to the loop.
  */
 public final class SharedTails implements AutoCloseable {
     private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(30);
@@ -36,7 +36,7 @@ public final class SharedTails implements AutoCloseable {
     private final OwnedMetrics metrics;
     private final ProxyMemory memory;
     private final long bufferedBytesMax;
-    private final TreeMap<String, Followed> streams = new TreeMap<>();
+    private final TreeMap<String, FollowedStream> streams = new TreeMap<>();
     private final Set<Follower> followers = new LinkedHashSet<>();
     private long bufferedBytes;
     private boolean closed;
@@ -68,19 +68,22 @@ public final class SharedTails implements AutoCloseable {
     }
 
     /**
-     * A stream with followers. Its shared tail is null until a follower needs one, and again after that tail has ended.
+     * A stream that has followers. Its shared tail is null until a follower needs one, and becomes null again when the
+     * shared tail ends.
      */
-    final class Followed implements SharedTail.EndListener {
+    final class FollowedStream implements SharedTail.EndListener {
         private final String key;
         private @Nullable SharedTail tail;
         private @Nullable Throwable failure;
         private int followers;
 
-        private Followed(String key) {
+        private FollowedStream(String key) {
             this.key = key;
         }
 
-        /** Returns why these followers cannot continue, or null. Later followers of the stream are not affected. */
+        /**
+         * Returns why the current followers cannot continue, or null. Later followers of the stream are not affected.
+         */
         @Nullable
         Throwable failure() {
             return failure;
@@ -123,7 +126,7 @@ public final class SharedTails implements AutoCloseable {
     public CompletableFuture<StreamReader> open(
             LogStream stream, StartPosition start, ReaderOptions options, @Nullable ResponseMemory response) {
         Reservation readerMemory = memory.readers().newReservation();
-        CompletableFuture<StreamReader> opened = readerMemory
+        CompletableFuture<StreamReader> onFollowerOpened = readerMemory
                 .reserve(ProxyMemory.READER_BYTES, OPEN_TIMEOUT, loop)
                 .thenCompose(granted -> granted
                         ? TailWait.openReader(stream, start, options, loop)
@@ -135,10 +138,13 @@ public final class SharedTails implements AutoCloseable {
                         readerMemory.close();
                     }
                 });
-        return Futures.own(opened, StreamReader::close);
+        return Futures.own(onFollowerOpened, StreamReader::close);
     }
 
-    /** Returns a follower at an offset that is known to be valid. It opens no reader unless it is behind. */
+    /**
+     * Returns a follower at an offset that is known to be valid. The follower opens a private reader only if the shared
+     * tail does not have that offset.
+     */
     public StreamReader follow(
             LogStream stream, long offset, ReaderOptions options, @Nullable ResponseMemory response) {
         return new Follower(
@@ -159,7 +165,7 @@ public final class SharedTails implements AutoCloseable {
                 Outcome.NOT_APPLIED, "this proxy is stopping; reconnect to continue reading", null);
     }
 
-    void opened(Follower follower) {
+    void onFollowerOpened(Follower follower) {
         if (closed) {
             follower.close(stopping());
         } else {
@@ -181,19 +187,22 @@ public final class SharedTails implements AutoCloseable {
         return reader instanceof Follower follower ? follower.tail() : reader.offset();
     }
 
-    /** Stored batches have a separate shared tail, so that batches are decoded only if a follower wants records. */
+    /**
+     * Returns the key of a shared tail. Followers that want stored batches get a separate shared tail, so that batches
+     * are decoded only if some follower wants records.
+     */
     private static String key(StreamId id, boolean stored) {
         return stored ? id + " stored" : id.toString();
     }
 
-    Followed join(StreamId id, boolean stored) {
-        Followed followed = streams.computeIfAbsent(key(id, stored), Followed::new);
+    FollowedStream join(StreamId id, boolean stored) {
+        FollowedStream followed = streams.computeIfAbsent(key(id, stored), FollowedStream::new);
         followed.followers++;
         metrics.followers.add(1);
         return followed;
     }
 
-    void leave(Followed followed) {
+    void leave(FollowedStream followed) {
         metrics.followers.add(-1);
         if (--followed.followers == 0) {
             streams.remove(followed.key, followed);
@@ -206,7 +215,7 @@ public final class SharedTails implements AutoCloseable {
     }
 
     /** Returns the shared tail of a followed stream, and opens it if necessary. */
-    SharedTail tail(Followed followed, LogStream stream, boolean stored) {
+    SharedTail tail(FollowedStream followed, LogStream stream, boolean stored) {
         SharedTail existing = followed.tail;
         if (existing != null) {
             return existing;
@@ -229,7 +238,7 @@ public final class SharedTails implements AutoCloseable {
         for (long bytesMax = SharedTail.BUFFER_BYTES_MAX / 2;
                 bufferedBytes > bufferedBytesMax / 8 * 7 && bytesMax > 0;
                 bytesMax /= 2) {
-            for (Followed each : streams.values()) {
+            for (FollowedStream each : streams.values()) {
                 bufferedBytes -= each.tail == null ? 0 : each.tail.shrink(bytesMax);
             }
         }

@@ -17,9 +17,9 @@ import java.util.concurrent.CompletableFuture;
  * Resolves the stream that a request addresses, for all protocols, and serves the requests that need no owner.
  *
  * <p>A request has a stream name and may have an id. If the id is 0, the request addresses the stream that has the name
- * when the request arrives. Otherwise it addresses only the stream with that id, and fails with NotFound or Deleted
- * unless that stream has the name, because access rules are checked against the name. For {@code nameVersion}, see
- * {@link Namespace#stream}.
+ * when the request arrives. Otherwise it addresses only the stream with that id. That stream must still have the name
+ * in the request, because access rules are checked against the name; if not, the request fails with NotFound or
+ * Deleted. For {@code nameVersion}, see {@link Namespace#stream}.
  *
  * <p>Thread safety: all methods may be called from any thread.
  */
@@ -47,14 +47,17 @@ public final class StreamRequests {
                 : namespace.stream(name, new StreamId(id), OptionalLong.empty()).delete();
     }
 
-    /** Renames a stream. A request with an id succeeds also if the stream is called {@code next} already. */
+    /** Renames a stream. A request with an id also succeeds if the stream already has the name {@code next}. */
     public CompletableFuture<Void> rename(String name, long id, String next, OptionalLong nameVersion) {
         return id == 0
                 ? open(name, id, nameVersion).thenCompose(stream -> stream.rename(next))
                 : namespace.stream(name, new StreamId(id), nameVersion).rename(next);
     }
 
-    /** Changes the configuration from {@code before} to {@code after}. Fails with Invalid if the stream has neither. */
+    /**
+     * Changes the configuration from {@code before} to {@code after}. Fails with Invalid if the current configuration
+     * equals neither of them.
+     */
     public CompletableFuture<StreamInfo> configure(
             String name, long id, StreamConfig before, StreamConfig after, OptionalLong nameVersion) {
         return open(name, id, nameVersion)

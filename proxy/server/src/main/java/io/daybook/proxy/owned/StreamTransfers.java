@@ -17,7 +17,10 @@ import java.util.function.Supplier;
  * <p>Thread safety: all methods may be called from any thread. The work runs on the loop of {@link OwnedStreams}.
  */
 public final class StreamTransfers {
-    /** A stream accepts no appends during its hand-over, so few are handed over at a time, and each one quickly. */
+    /**
+     * How many streams a drain hands over at a time. A stream accepts no appends during its hand-over, so the number is
+     * small to keep each hand-over short.
+     */
     private static final int DRAIN_PARALLELISM = 2;
 
     private final OwnershipTable table;
@@ -47,7 +50,8 @@ public final class StreamTransfers {
             }
             Promise<Void> settled = loop.promise();
             stream.waiters.add(() -> settled.complete(null));
-            // This proxy's own offer predates the hand-over, so its outcome is out of date.
+            // If this proxy was itself offering the stream, that offer started before the hand-over and its outcome is
+            // out of date. Try again in that case.
             return settled.thenCompose(done -> offered ? take(name, true) : onTaken(stream, handedOver));
         });
     }
@@ -57,7 +61,7 @@ public final class StreamTransfers {
             return loop.failed(stream.failure == null ? Refusals.draining() : stream.failure);
         }
         if (handedOver) {
-            // Opens a segment now, so that it is ready when the redirected clients arrive.
+            // Open a segment now, so that it is ready when the redirected clients arrive.
             stream.writer.barrier();
         }
         return loop.completed(null);
@@ -100,7 +104,8 @@ public final class StreamTransfers {
 
     /**
      * Hands all streams to other proxies, and declines new ones until {@link #resume}. A stream that no proxy accepts
-     * is released. A stream that is being opened is handed over once it is open, which this method does not wait for.
+     * is released. A stream that is being opened is handed over once it is open; the returned promise does not wait for
+     * such streams.
      */
     public Promise<Void> drain() {
         return run(() -> {

@@ -12,20 +12,20 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Waits until a stream is readable up to an offset. A client can know of a record some milliseconds before the bookies
- * learn that it is confirmed.
+ * Waits until a stream is readable up to an offset. This is needed because a client can receive the acknowledgement of
+ * a record a few milliseconds before the bookies learn that the record is confirmed.
  */
 public final class TailWait {
     /** How long to wait for an offset beyond the tail before rejecting it. */
     public static final Duration CONFIRMATION_DELAY = Duration.ofMillis(200);
 
-    /** The options of a reader that only waits, and so need not decode records. */
-    public static final ReaderOptions BATCHES = ReaderOptions.DEFAULT.withStored(true);
+    /** The options of a reader that is used only for waiting, and so does not need to decode records. */
+    public static final ReaderOptions WAIT_ONLY_OPTIONS = ReaderOptions.DEFAULT.withStored(true);
 
     private TailWait() {}
 
     /** Returns whether {@code failure} reports that {@code start} is a fixed offset beyond the tail. */
-    public static boolean isEarly(Throwable failure, StartPosition start) {
+    public static boolean isBeyondTail(Throwable failure, StartPosition start) {
         return (start.kind() == StartPosition.Kind.OFFSET || start.kind() == StartPosition.Kind.TOKEN)
                 && Futures.cause(failure) instanceof StreamException.OffsetBeyondTail;
     }
@@ -34,8 +34,8 @@ public final class TailWait {
     static CompletableFuture<StreamReader> openReader(
             LogStream stream, StartPosition start, ReaderOptions options, Loop loop) {
         return stream.openReader(start, options)
-                .exceptionallyCompose(failure -> isEarly(failure, start)
-                        ? stream.openReader(StartPosition.tail(), BATCHES)
+                .exceptionallyCompose(failure -> isBeyondTail(failure, start)
+                        ? stream.openReader(StartPosition.tail(), WAIT_ONLY_OPTIONS)
                                 .thenCompose(reader -> await(reader, start.value(), CONFIRMATION_DELAY, loop))
                                 .thenCompose(reached -> stream.openReader(start, options))
                         : CompletableFuture.failedFuture(failure));

@@ -65,7 +65,10 @@ import java.util.function.BiConsumer;
 public final class ProxyCalls implements OtherProxies, Forwarder {
     private static final Duration STATE_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Must exceed the time that the other proxy waits for a direct writer to release the stream. */
+    /**
+     * The timeout of a take request. It must exceed the time that the other proxy waits for a direct writer to release
+     * the stream.
+     */
     private static final Duration TAKE_TIMEOUT = Duration.ofSeconds(7);
 
     private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(30);
@@ -164,7 +167,7 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
 
     /**
      * Makes a call to the {@code Proxies} service. Any failure to reach the proxy is reported with an unknown outcome,
-     * because that is how stream placement recognizes a proxy that it must skip.
+     * because stream placement skips a proxy only after such a failure.
      */
     private <T> CompletableFuture<T> callProxiesService(
             String address, Duration timeout, BiConsumer<ProxiesStub, StreamObserver<T>> call) {
@@ -184,7 +187,7 @@ public final class ProxyCalls implements OtherProxies, Forwarder {
     public CompletableFuture<AppendResult> append(Route route, List<LogRecord> records, AppendOptions options) {
         AppendRequest request = appendRequest(route, records, options);
         if (request.getSerializedSize() > ServiceLimits.REQUEST_BYTES_MAX) {
-            // Only a body with millions of tiny records grows this much as a protobuf message.
+            // An accepted request can exceed the limit as a protobuf message only if it has millions of tiny records.
             return CompletableFuture.failedFuture(new StreamException.TooLarge(
                     "an append of %d records to stream %s is too large to forward to its owner; send fewer records per request"
                             .formatted(records.size(), route.name())));

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Checks the Host and Origin headers, and implements CORS for the allowed origins. It runs before authentication,
  * because a preflight request has no credentials.
  *
- * <p>Requests from other origins are rejected, not merely left without CORS headers: a browser sends a plain-text POST
- * without a preflight, and that would append records.
+ * <p>Requests from other origins are rejected. Omitting the CORS headers would not be enough: a browser sends a
+ * plain-text POST without a preflight request, and such a POST would append records.
  */
 final class OriginFilter implements DecoratingHttpServiceFunction {
     private static final String METHODS = "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS";
@@ -60,7 +60,7 @@ final class OriginFilter implements DecoratingHttpServiceFunction {
         } else {
             response = next.serve(context, request);
         }
-        return origins.isEmpty() ? response : response.mapHeaders(headers -> complete(context, headers, cors));
+        return origins.isEmpty() ? response : response.mapHeaders(headers -> exposeHeaders(context, headers, cors));
     }
 
     /**
@@ -81,7 +81,7 @@ final class OriginFilter implements DecoratingHttpServiceFunction {
     }
 
     /** Exposes all headers of a response by name, because browsers ignore {@code *} for requests with credentials. */
-    private static ResponseHeaders complete(ServiceRequestContext context, ResponseHeaders headers, boolean cors) {
+    private static ResponseHeaders exposeHeaders(ServiceRequestContext context, ResponseHeaders headers, boolean cors) {
         if (cors) {
             context.setAdditionalResponseHeader(
                     HttpHeaderNames.ACCESS_CONTROL_EXPOSE_HEADERS,
@@ -100,7 +100,10 @@ final class OriginFilter implements DecoratingHttpServiceFunction {
                 && request.contains(HttpHeaderNames.ACCESS_CONTROL_REQUEST_METHOD);
     }
 
-    /** Allows every method and header, so that the page gets the API's own error for a request that is wrong. */
+    /**
+     * Responds to a preflight request. All methods and headers are allowed, so that an invalid request gets the API's
+     * error message instead of a CORS error.
+     */
     private static HttpResponse preflight(RequestHeaders request) {
         ResponseHeadersBuilder response = ResponseHeaders.builder(HttpStatus.NO_CONTENT)
                 .set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_METHODS, METHODS)

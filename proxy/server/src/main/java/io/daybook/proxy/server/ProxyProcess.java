@@ -86,9 +86,9 @@ public final class ProxyProcess implements AutoCloseable {
         closers.push(ledgers::close);
         ClusterLayout layout =
                 ClusterLayout.open(cluster.store(), cluster.uri(), loop).join();
-        NamespaceConfig chosen = config.namespace();
-        ClusterBinding binding =
-                new ClusterBinding(cluster.store(), layout, ledgers, chosen.streamRoot(), chosen.namespace(), loop);
+        NamespaceConfig namespaceConfig = config.namespace();
+        ClusterBinding binding = new ClusterBinding(
+                cluster.store(), layout, ledgers, namespaceConfig.streamRoot(), namespaceConfig.namespace(), loop);
         AccessStore access = new AccessStore(cluster.store(), binding.resolve().join(), loop);
 
         // The ports are bound first, because the namespace publishes their addresses.
@@ -97,9 +97,10 @@ public final class ProxyProcess implements AutoCloseable {
         HostPort admin = server.openAdmin(
                 ledgers.metrics(),
                 ClusterApi.open(new SameClusterStore(cluster.store(), cluster.uri(), layout, loop), true));
-        NamespaceConfig published = chosen.withAddress(server.url())
+        NamespaceConfig published = namespaceConfig
+                .withAddress(server.url())
                 .withAdminAddress(admin.toString())
-                .withReader(chosen.reader().withReadAheadSize(READ_AHEAD));
+                .withReader(namespaceConfig.reader().withReadAheadSize(READ_AHEAD));
         Namespace namespace = Namespaces.open(published, cluster, ledgers).join();
         try {
             server.serve(namespace, loop, access).join();
@@ -109,8 +110,8 @@ public final class ProxyProcess implements AutoCloseable {
             throw failure;
         }
 
-        // The janitor is started last and therefore closed first, so that another proxy's janitor takes over while this
-        // proxy hands over its streams.
+        // The janitor is started last and is therefore closed first. Another proxy's janitor can then take over while
+        // this proxy is still handing over its streams.
         Janitor janitor = Namespaces.lookAfter(published, cluster, ledgers).join();
         closers.push(janitor::close);
         janitor.start();

@@ -25,7 +25,7 @@ import io.daybook.proxy.http.HttpApi;
 import io.daybook.proxy.http.Problems;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.OwnedStreams;
-import io.daybook.proxy.owned.Serving;
+import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.SharedTails;
 import io.daybook.proxy.peer.ProxyCalls;
 import io.daybook.proxy.service.ServiceLimits;
@@ -75,7 +75,7 @@ public final class ProxyServer implements AutoCloseable {
     private final ProxyMemory memory;
     private final ProxyLinks links;
     private final ProxyCalls proxies;
-    private volatile @Nullable Serving serving;
+    private volatile @Nullable ProxyComponents serving;
     private volatile @Nullable HttpApi api;
     private volatile @Nullable RequestMetrics requests;
     private volatile @Nullable ProxyAdmin admin;
@@ -191,7 +191,7 @@ public final class ProxyServer implements AutoCloseable {
 
     private void begin(Namespace streams, Loop loop) {
         OwnedStreams owned = new OwnedStreams(streams, config.limits(), url(), proxies, loop);
-        Serving current = new Serving(streams, owned, new SharedTails(streams, loop, memory), loop);
+        ProxyComponents current = new ProxyComponents(streams, owned, new SharedTails(streams, loop, memory), loop);
         memory.register(streams.metrics());
         requests = new RequestMetrics(streams.metrics(), grpc.methodNames());
         serving = current;
@@ -206,7 +206,7 @@ public final class ProxyServer implements AutoCloseable {
 
     /** Returns the metrics of the proxy and of its writers and readers. They are empty until it serves. */
     public Metrics metrics() {
-        Serving current = serving;
+        ProxyComponents current = serving;
         return current == null ? new Metrics() : current.namespace().metrics();
     }
 
@@ -224,7 +224,8 @@ public final class ProxyServer implements AutoCloseable {
     }
 
     private HttpResponse serveHttp(ServiceRequestContext context, HttpRequest request) {
-        // An HTTP/2 client that is still uploading must see an early error before its stream is reset.
+        // Delay the stream reset, so that an HTTP/2 client that is still uploading can first receive an early error
+        // response.
         context.setRequestAutoAbortDelay(UPLOAD_RESET_DELAY);
         HttpApi readyApi = api;
         return readyApi == null ? Problems.of(notReady()) : readyApi.serve(context, request);
@@ -234,7 +235,7 @@ public final class ProxyServer implements AutoCloseable {
     @Override
     public void close() {
         grpc.reportUnhealthy();
-        Serving active = serving;
+        ProxyComponents active = serving;
         if (active != null) {
             active.owned()
                     .transfers()

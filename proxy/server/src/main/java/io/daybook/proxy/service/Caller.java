@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * The client of one request or session: its permissions, the name under which its quota is counted, and how many
  * proxies have forwarded the request.
  *
- * <p>Permissions that a request has used stay registered in its {@link AuthenticatedRequest}, which ends a long request when they
- * are revoked or the token expires. Close the caller when the request is over.
+ * <p>The {@link AuthenticatedRequest} remembers the permissions that the request has used. It aborts the request if one
+ * of them is revoked or the token expires. Close the caller when the request is over.
  *
  * <p>Thread safety: immutable.
  */
@@ -48,11 +48,12 @@ public final class Caller implements AutoCloseable {
     }
 
     /**
-     * Returns this caller for a request that another proxy may have forwarded. Both callers share one authenticated request.
+     * Returns a copy of this caller with the forwarding details of a request. The copy shares this caller's
+     * authenticated request.
      *
      * @param hops how many proxies have forwarded the request, as an unsigned number
-     * @param origin the quota name of the original client, or empty. An authenticated client that is not a proxy cannot
-     *     choose its quota name.
+     * @param origin the quota name of the original client, or empty. It is ignored if this caller is authenticated and
+     *     is not a proxy.
      */
     public Caller forwarded(int hops, String origin) {
         boolean mayNameOrigin = request == null || request.identity().trusted();

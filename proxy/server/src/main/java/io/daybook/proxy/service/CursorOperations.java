@@ -2,7 +2,7 @@ package io.daybook.proxy.service;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
-import io.daybook.proxy.owned.Serving;
+import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.StreamRequests;
 import io.daybook.proxy.owned.TailWait;
 import io.daybook.stream.CursorInfo;
@@ -46,7 +46,7 @@ public final class CursorOperations {
     private final Dispatcher dispatcher;
     private final SerialQueues commits;
 
-    CursorOperations(Serving serving, Dispatcher dispatcher) {
+    CursorOperations(ProxyComponents serving, Dispatcher dispatcher) {
         this.requests = serving.streams();
         this.loop = serving.loop();
         this.dispatcher = dispatcher;
@@ -162,15 +162,15 @@ public final class CursorOperations {
     }
 
     /**
-     * Fails unless the stream has reached {@code offset}. A consumer could not read from a cursor beyond the tail, and
-     * would skip the records that are appended next.
+     * Fails unless the stream has reached {@code offset}. If a cursor were beyond the tail, a consumer could not read
+     * from it at first, and would later skip the records before it.
      */
     private CompletableFuture<Void> requireReached(LogStream stream, long offset, Cleanup cleanup) {
         return stream.tail().thenCompose(tail -> {
             if (offset <= tail) {
                 return CompletableFuture.completedFuture(null);
             }
-            return stream.openReader(StartPosition.tail(), TailWait.BATCHES)
+            return stream.openReader(StartPosition.tail(), TailWait.WAIT_ONLY_OPTIONS)
                     .thenCompose(reader -> {
                         cleanup.add(reader);
                         return TailWait.await(reader, offset, COMMIT_TAIL_WAIT, loop);
@@ -187,8 +187,8 @@ public final class CursorOperations {
     }
 
     /**
-     * Acquires a cursor with a short lease. The wall clock is used only to choose the timeout; the cursor's lease alone
-     * decides whether the previous holder is gone.
+     * Acquires a cursor with a short lease. The wall clock is used only to choose the timeout. Whether the previous
+     * holder is gone is decided only by its lease.
      */
     private CompletableFuture<StreamCursor> acquireBriefly(
             LogStream stream, String cursor, boolean takeOver, Cleanup cleanup) {

@@ -45,8 +45,8 @@ final class Dispatcher {
     }
 
     /**
-     * Unwraps a failure. A task that was rejected by a closed loop is reported as Unavailable, because it means that
-     * the proxy is shutting down.
+     * Unwraps a failure. If a closed loop has rejected a task, the proxy is shutting down, so the failure is reported
+     * as Unavailable.
      */
     static Throwable normalize(Throwable thrown) {
         Throwable failure = Futures.cause(thrown);
@@ -56,7 +56,10 @@ final class Dispatcher {
                 : failure;
     }
 
-    /** Returns {@code result}, with the new name in its failure if the stream is missing because of a rename. */
+    /**
+     * Returns a future with the outcome of {@code result}. If {@code result} fails because the stream was renamed, the
+     * new name is added to the failure.
+     */
     <T> CompletableFuture<T> reportRename(StreamRef stream, CompletableFuture<T> result) {
         if (stream.id().isEmpty()) {
             return result;

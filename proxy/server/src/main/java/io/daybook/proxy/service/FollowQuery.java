@@ -8,7 +8,7 @@ import java.util.OptionalLong;
  * A request to follow a stream.
  *
  * @param from the start position
- * @param options which missing records to skip, and whether to return stored batches
+ * @param options which kinds of gaps to skip, and whether to return stored batches
  * @param limit the maximum number of records per page; capped at {@link ServiceLimits#RECORDS_MAX}
  * @param until if present, the reader ends before this offset
  * @param toTail whether the reader ends at the tail that the stream has when the reader is opened

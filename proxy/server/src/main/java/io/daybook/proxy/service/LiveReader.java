@@ -42,8 +42,8 @@ public final class LiveReader implements AutoCloseable {
     }
 
     /**
-     * Reads the next page, which is empty if no record arrives within {@link ServiceLimits#HEARTBEAT_INTERVAL}. Must not
-     * be called once the reader {@linkplain #isFinished is finished}. To stop waiting, close the reader.
+     * Reads the next page, which is empty if no record arrives within {@link ServiceLimits#HEARTBEAT_INTERVAL}. Must
+     * not be called once the reader {@linkplain #isFinished is finished}. To stop waiting, close the reader.
      */
     public CompletableFuture<Page> next() {
         int limit = (int) Math.min(recordsMax, until - reader.offset());

@@ -5,7 +5,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.memory.ResponseMemory;
-import io.daybook.proxy.owned.Serving;
+import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.SharedTails;
 import io.daybook.proxy.owned.TailWait;
 import io.daybook.stream.Gap;
@@ -24,9 +24,9 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Reads one page for a {@link PageQuery}. The steps run sequentially, on any thread.
  *
- * <p>Memory is reserved before the stream reader is opened, and before records are added to the page. Only the first
- * records wait for memory; after that, the page ends early if more records would make memory scarce. No memory is held
- * while waiting for new records.
+ * <p>Memory is reserved before the stream reader is opened, and before records are added to the page. The reader waits
+ * for memory only for the first records of the page. After that, it ends the page early if more records would make
+ * memory scarce. No memory is held while waiting for new records.
  */
 final class PageReader {
     /** How long to wait for records that are known to exist. */
@@ -39,12 +39,12 @@ final class PageReader {
     private final LogStream stream;
     private final PageQuery query;
     private final ResponseMemory memory;
-    private final Serving serving;
+    private final ProxyComponents serving;
     private final Reservation readerMemory;
     private final Loop loop;
     private final Cleanup cleanup;
 
-    PageReader(LogStream stream, PageQuery query, ResponseMemory memory, Serving serving, Cleanup cleanup) {
+    PageReader(LogStream stream, PageQuery query, ResponseMemory memory, ProxyComponents serving, Cleanup cleanup) {
         this.stream = stream;
         this.query = query;
         this.memory = memory;
@@ -57,13 +57,13 @@ final class PageReader {
     }
 
     /**
-     * Reads the page. If the start position is beyond the tail, waits briefly, because the client may know of records
-     * for which the bookies have not yet received the LAC (last add confirmed).
+     * Reads the page. If the start position is beyond the tail, this method waits briefly: records may already have
+     * been acknowledged to the client, while the bookies have not yet received the new LAC (last add confirmed).
      */
     CompletableFuture<Page> read() {
         StartPosition from = query.from();
         return readOnce()
-                .exceptionallyCompose(failure -> TailWait.isEarly(failure, from)
+                .exceptionallyCompose(failure -> TailWait.isBeyondTail(failure, from)
                         ? await(
                                         from.value(),
                                         from.value() <= query.minOffset()
@@ -95,7 +95,7 @@ final class PageReader {
 
     private CompletableFuture<Boolean> await(long offset, Duration timeout) {
         return serving.tails()
-                .open(stream, StartPosition.tail(), TailWait.BATCHES)
+                .open(stream, StartPosition.tail(), TailWait.WAIT_ONLY_OPTIONS)
                 .thenCompose(reader -> {
                     cleanup.add(reader);
                     return TailWait.await(reader, offset, timeout, loop);
@@ -122,7 +122,10 @@ final class PageReader {
                 });
     }
 
-    /** Long polls wait at the shared tail, so that new records are read once for all of them. */
+    /**
+     * Waits for new records (a long poll). The wait uses the shared tail, so that new records are read only once for
+     * all waiting requests.
+     */
     private CompletableFuture<Page> awaitRecords(long offset) {
         StreamReader follower = serving.tails().follow(stream, offset, query.options(), memory);
         cleanup.add(follower);

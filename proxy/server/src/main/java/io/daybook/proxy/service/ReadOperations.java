@@ -2,7 +2,7 @@ package io.daybook.proxy.service;
 
 import io.daybook.proxy.access.Ticket;
 import io.daybook.proxy.memory.ResponseMemory;
-import io.daybook.proxy.owned.Serving;
+import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.StreamRequests;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
@@ -17,10 +17,10 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class ReadOperations {
     private final StreamRequests requests;
-    private final Serving serving;
+    private final ProxyComponents serving;
     private final Dispatcher dispatcher;
 
-    ReadOperations(Serving serving, Dispatcher dispatcher) {
+    ReadOperations(ProxyComponents serving, Dispatcher dispatcher) {
         this.requests = serving.streams();
         this.serving = serving;
         this.dispatcher = dispatcher;

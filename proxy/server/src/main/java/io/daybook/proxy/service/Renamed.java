@@ -31,8 +31,8 @@ public final class Renamed extends Exception {
     }
 
     /**
-     * Returns a failure that reports the new {@code name}, with the code and outcome of {@code missing}, which is
-     * NotFound or Deleted.
+     * Returns a failure that reports the new {@code name}. It has the same code and outcome as {@code missing}, which
+     * is NotFound or Deleted.
      */
     static StreamException failure(StreamException missing, String name) {
         String message = "the stream was renamed to %s; retry the request with that name".formatted(name);

@@ -7,9 +7,9 @@ import java.time.Duration;
 /**
  * The limits on requests, for all protocols.
  *
- * <p>A limit on the number of records to read is silently capped at the maximum, which is safe because every response
- * says where to continue. Any other value that is out of range is rejected with Invalid, because the client could not
- * detect that it had been changed.
+ * <p>If a request asks for more records than the maximum, the number is silently reduced. This is safe, because every
+ * response says where to continue. Any other value that is out of range is rejected with Invalid, because the client
+ * could not detect a silent change.
  */
 public final class ServiceLimits {
     /** The largest request, after decompression. */
@@ -24,7 +24,9 @@ public final class ServiceLimits {
     /** The maximum number of records in one page. */
     public static final int RECORDS_MAX = 10_000;
 
-    /** A page ends with the record that brings its content to this size. */
+    /**
+     * The size limit for the record content of a page. The record that reaches the limit is the last one in the page.
+     */
     public static final int PAGE_BYTES_MAX = 4 << 20;
 
     /** The equivalent of {@link #PAGE_BYTES_MAX} for the pages of a {@link LiveReader}. */

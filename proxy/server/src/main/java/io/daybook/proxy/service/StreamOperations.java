@@ -2,7 +2,7 @@ package io.daybook.proxy.service;
 
 import io.daybook.base.exec.Futures;
 import io.daybook.namespace.Namespace;
-import io.daybook.proxy.owned.Serving;
+import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.StreamRequests;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StartPosition;
@@ -32,7 +32,7 @@ public final class StreamOperations {
     private final Dispatcher dispatcher;
     private final SerialQueues updates;
 
-    StreamOperations(Serving serving, Dispatcher dispatcher) {
+    StreamOperations(ProxyComponents serving, Dispatcher dispatcher) {
         this.namespace = serving.namespace();
         this.requests = serving.streams();
         this.dispatcher = dispatcher;
@@ -146,17 +146,17 @@ public final class StreamOperations {
      */
     private static CompletableFuture<StreamInfo> configure(
             LogStream stream, UnaryOperator<StreamConfig> change, int attempt) {
-        AtomicBoolean accepted = new AtomicBoolean();
+        AtomicBoolean mayRetry = new AtomicBoolean();
         return stream.configure(current -> {
                     StreamConfig next = change.apply(current);
-                    // A change of these two settings also fails with Invalid, but permanently, so it must not be
-                    // retried.
-                    accepted.set(
+                    // Changing either of these two settings also fails with Invalid. That failure is permanent, so it
+                    // must not be retried.
+                    mayRetry.set(
                             next.txidMode() == current.txidMode() && next.initialOffset() == current.initialOffset());
                     return next;
                 })
                 .exceptionallyCompose(failure -> {
-                    if (!accepted.get() || !(Futures.cause(failure) instanceof StreamException.Invalid)) {
+                    if (!mayRetry.get() || !(Futures.cause(failure) instanceof StreamException.Invalid)) {
                         return CompletableFuture.failedFuture(failure);
                     }
                     if (attempt == CONFIGURE_ATTEMPTS_MAX) {

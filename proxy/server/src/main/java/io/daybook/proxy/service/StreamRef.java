@@ -9,8 +9,9 @@ import java.util.Optional;
  * Identifies the stream that a request addresses. Access rules are checked against the name.
  *
  * @param name the name of the stream
- * @param id if present, the request applies only to this stream, and fails with NotFound or Deleted unless the stream
- *     has this name; if absent, it applies to the stream that has the name when the request arrives
+ * @param id the id of the stream, if known. With an id, the request applies only to that stream, and fails with
+ *     NotFound or Deleted if the stream no longer has this name. Without an id, the request applies to the stream that
+ *     has the name when the request arrives.
  */
 public record StreamRef(String name, Optional<StreamId> id) {
 

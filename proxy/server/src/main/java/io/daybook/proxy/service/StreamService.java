@@ -1,7 +1,7 @@
 package io.daybook.proxy.service;
 
 import io.daybook.proxy.memory.ProxyMemory;
-import io.daybook.proxy.owned.Serving;
+import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.stream.StreamException;
 
 /**
@@ -30,7 +30,7 @@ public final class StreamService {
      *
      * @param forwarder sends requests to the proxies that own their streams
      */
-    public StreamService(Serving serving, Forwarder forwarder) {
+    public StreamService(ProxyComponents serving, Forwarder forwarder) {
         Dispatcher dispatcher = new Dispatcher(serving.namespace());
         OwnerRouter router = new OwnerRouter(serving.owned());
         this.streams = new StreamOperations(serving, dispatcher);

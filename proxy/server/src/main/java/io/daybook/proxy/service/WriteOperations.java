@@ -4,7 +4,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.proxy.owned.Appends;
 import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.OwnedStreams.Target;
-import io.daybook.proxy.owned.Serving;
+import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.StreamRequests;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
@@ -30,7 +30,7 @@ public final class WriteOperations {
     private final OwnerRouter router;
     private final Forwarder forwarder;
 
-    WriteOperations(Serving serving, Dispatcher dispatcher, OwnerRouter router, Forwarder forwarder) {
+    WriteOperations(ProxyComponents serving, Dispatcher dispatcher, OwnerRouter router, Forwarder forwarder) {
         this.owned = serving.owned();
         this.requests = serving.streams();
         this.dispatcher = dispatcher;

@@ -86,7 +86,10 @@ final class KeyEncodings {
         }
     }
 
-    /** Decodes any format but a plain secret, also inside layers of base64 or hex. Returns null if none matches. */
+    /**
+     * Decodes any format except a plain secret, even if it is wrapped in layers of base64 or hex. Returns null if no
+     * format matches.
+     */
     private static @Nullable List<TokenKey> decodeStructured(byte[] content) {
         String text = text(content);
         List<Der.Element> elements = Der.sequence(content);
@@ -141,7 +144,8 @@ final class KeyEncodings {
                             .formatted(block.group(1)));
             }
         }
-        // In a chain, only the leaf signs tokens. Its authorities must not become trusted token issuers.
+        // In a certificate chain, only the leaf signs tokens. The keys of the certificate authorities must not be
+        // trusted for tokens.
         for (X509Certificate certificate : certificates) {
             if (certificates.stream().noneMatch(other -> isIssuer(certificate, other))) {
                 keys.add(certificate.getPublicKey());
@@ -159,8 +163,8 @@ final class KeyEncodings {
     }
 
     /**
-     * Returns whether DER elements look like a public key or certificate. These start with a sequence, an identifier or
-     * a modulus, whereas private keys start with a one-byte version.
+     * Returns whether DER elements look like a public key or certificate. Public keys and certificates start with a
+     * sequence, an identifier or a modulus, whereas private keys start with a one-byte version.
      */
     private static boolean isPublicDer(List<Der.Element> elements) {
         if (elements.size() < 2) {

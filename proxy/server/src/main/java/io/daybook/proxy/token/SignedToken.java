@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /** A token that is well-formed, but not yet verified. Only {@link TokenVerifier} gives access to its claims. */
 public final class SignedToken {
     /**
-     * The syntax of a compact JWS. It is checked here because Nimbus skips characters that are not base64url, so many
-     * different strings would be accepted as the same token.
+     * The syntax of a compact JWS. It is checked here because Nimbus skips characters that are not base64url. Without
+     * the check, many different strings would be accepted as the same token.
      */
     private static final Pattern COMPACT = Pattern.compile("[\\w-]+={0,2}\\.[\\w-]+={0,2}\\.[\\w-]*={0,2}");
 

@@ -66,7 +66,7 @@ public record TokenVerifier(String audience, String issuer, Duration lifetimeMax
         if (expires <= validFrom) {
             throw rejected("it expires (exp) before it becomes valid (nbf, iat)");
         }
-        // Whole seconds, so that fractions do not push a token of exactly the maximum lifetime over the limit.
+        // Compare whole seconds, so that rounding cannot reject a token that has exactly the maximum lifetime.
         if ((expires - issued) / 1_000 > lifetimeMax.toSeconds()) {
             throw rejected("its lifetime is longer than proxy.tokens.life-max");
         }

@@ -41,8 +41,8 @@ public final class CloseDelimitedResponse extends ChannelOutboundHandlerAdapter 
             response.headers().remove(HttpHeaderNames.TRANSFER_ENCODING);
         }
         if (message instanceof LastHttpContent) {
-            // Close immediately. Armeria would wait several seconds for the client to close first, while the client
-            // waits for the end of the body.
+            // Close immediately. Otherwise Armeria would wait several seconds for the client to close first, while the
+            // client waits for the close that marks the end of the body.
             context.write(message, promise.unvoid()).addListener(ChannelFutureListener.CLOSE);
         } else {
             context.write(message, promise);

@@ -100,7 +100,10 @@ public final class RequestMemory {
             return part;
         }
 
-        /** The inherited method would collect the whole body first, and filter it afterwards. */
+        /**
+         * Overridden because the inherited method would collect the whole body first, and charge it to the budget only
+         * afterwards.
+         */
         @Override
         public CompletableFuture<List<HttpObject>> collect(EventExecutor executor, SubscriptionOption... options) {
             Publisher<HttpObject> parts = subscriber -> subscribe(subscriber, executor);

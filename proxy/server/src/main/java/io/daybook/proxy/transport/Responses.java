@@ -30,7 +30,7 @@ public final class Responses {
     }
 
     /** Resizes the reservation to the encoded size of the response, and starts watching the client for stalls. */
-    public static void sending(ServiceRequestContext context, ResponseMemory memory, long bytes) {
+    public static void startSending(ServiceRequestContext context, ResponseMemory memory, long bytes) {
         memory.reservation().resize(bytes);
         StalledClients.watch(context, memory.reservation());
     }
@@ -38,7 +38,7 @@ public final class Responses {
     /** Returns a response that sends {@code body} at the client's pace, without a time limit. */
     public static HttpResponse of(
             ServiceRequestContext context, ResponseHeaders headers, byte[] body, ResponseMemory memory) {
-        sending(context, memory, body.length);
+        startSending(context, memory, body.length);
         if (body.length <= SLICE_BYTES) {
             return HttpResponse.of(headers, HttpData.wrap(body));
         }
@@ -51,8 +51,8 @@ public final class Responses {
     }
 
     /**
-     * Splits data without copying it. The connection copies one slice at a time to direct memory, and each written slice
-     * shows that the client is making progress.
+     * Splits data without copying it. The connection copies one slice at a time to direct memory, and each written
+     * slice shows that the client is making progress.
      */
     public static HttpData[] slices(byte[] data) {
         HttpData[] slices = new HttpData[(data.length + SLICE_BYTES - 1) / SLICE_BYTES];

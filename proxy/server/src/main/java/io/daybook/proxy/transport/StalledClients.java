@@ -42,7 +42,8 @@ public final class StalledClients {
         ChannelHandlerContext first =
                 channel == null ? null : channel.pipeline().firstContext();
         if (first != null && !context.log().isComplete()) {
-            // Bypasses TLS and HTTP/2, whose graceful close would wait for the pending writes.
+            // Close at the head of the pipeline to bypass TLS and HTTP/2, whose graceful close would wait for the
+            // pending writes.
             first.close();
         }
     }

@@ -15,11 +15,12 @@ import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
 
 /**
- * Reports when a streaming response has been written to the socket. Armeria's own signals, {@code whenConsumed} and
- * gRPC's {@code isReady}, fire too early, when the data is only queued. The connection requests the next part of a
- * response only after it has written the previous one, so this class observes that demand.
+ * Reports when a part of a streaming response has been written to the socket. Armeria's own signals,
+ * {@code whenConsumed} and gRPC's {@code isReady}, fire too early, when the data is only queued. The connection
+ * requests the next part of a response only after it has written the previous one, so this class treats each such
+ * request as the signal.
  *
- * <p>Thread safety: used only on the event loop of the connection.
+ * <p>Thread safety: confined to the event loop of the connection.
  */
 public final class WriteTracker {
     private static final AttributeKey<WriteTracker> KEY = AttributeKey.valueOf(WriteTracker.class, "tracker");

@@ -12,7 +12,7 @@ import io.daybook.stream.Records;
  * @param tails the readers that followers share
  * @param loop the loop for timers
  */
-public record Serving(Namespace namespace, OwnedStreams owned, SharedTails tails, Loop loop) {
+public record ProxyComponents(Namespace namespace, OwnedStreams owned, SharedTails tails, Loop loop) {
 
     /** Returns the service for requests that need no owner. */
     public StreamRequests streams() {

@@ -11,19 +11,19 @@ import java.util.function.UnaryOperator;
  * come from lower layers, which know neither the HTTP API nor the names of producers. Codes and outcomes stay the same,
  * and other failures pass through unchanged.
  */
-final class Remedies {
-    private Remedies() {}
+final class ErrorAdvice {
+    private ErrorAdvice() {}
 
     /** Rewrites the failures of a cursor commit. */
     static <T> CompletableFuture<T> forCommit(CompletableFuture<T> commit) {
-        return restate(commit, failure -> {
+        return rewriteFailure(commit, failure -> {
             String message = String.valueOf(failure.getMessage());
             if (failure instanceof StreamException.Invalid invalid && invalid.isCursorRewind()) {
-                return new StreamException.Invalid(withRemedy(message, "send \"rewind\":true to move it back"));
+                return new StreamException.Invalid(withAdvice(message, "send \"rewind\":true to move it back"));
             }
             if (failure instanceof StreamException.CursorFenced) {
                 return new StreamException.CursorFenced(
-                        withRemedy(message, "stop that consumer, or send \"takeOver\":true to fence it"));
+                        withAdvice(message, "stop that consumer, or send \"takeOver\":true to fence it"));
             }
             return failure;
         });
@@ -31,7 +31,7 @@ final class Remedies {
 
     /** Rewrites the failure of a request whose {@code cursor} does not exist. */
     static <T> CompletableFuture<T> forCursor(CompletableFuture<T> request, String stream, String cursor) {
-        return restate(request, failure -> {
+        return rewriteFailure(request, failure -> {
             if (failure instanceof StreamException.NotFound missing && missing.isCursor()) {
                 String path =
                         "/v1/streams/" + PercentEncoding.encode(stream) + "/cursors/" + PercentEncoding.encode(cursor);
@@ -48,7 +48,7 @@ final class Remedies {
      * that name.
      */
     static <T> CompletableFuture<T> forProducer(CompletableFuture<T> append, String name, ProducerSequence sent) {
-        return restate(append, failure -> {
+        return rewriteFailure(append, failure -> {
             String message = String.valueOf(failure.getMessage())
                     .replace("producer " + sent.producer(), "producer '" + name + "'");
             if (failure instanceof StreamException.SequenceGap gap) {
@@ -67,13 +67,14 @@ final class Remedies {
     }
 
     /** Replaces the advice after the last semicolon. */
-    private static String withRemedy(String message, String remedy) {
+    private static String withAdvice(String message, String remedy) {
         int advice = message.lastIndexOf("; ");
         return (advice < 0 ? message : message.substring(0, advice)) + "; " + remedy;
     }
 
-    private static <T> CompletableFuture<T> restate(CompletableFuture<T> operation, UnaryOperator<Throwable> restated) {
+    private static <T> CompletableFuture<T> rewriteFailure(
+            CompletableFuture<T> operation, UnaryOperator<Throwable> rewrite) {
         return operation.exceptionallyCompose(
-                thrown -> CompletableFuture.failedFuture(restated.apply(Futures.cause(thrown))));
+                thrown -> CompletableFuture.failedFuture(rewrite.apply(Futures.cause(thrown))));
     }
 }

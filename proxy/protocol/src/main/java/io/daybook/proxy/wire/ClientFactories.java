@@ -9,12 +9,12 @@ import java.time.Duration;
  * Creates Armeria client factories for connections to proxies. Unlike Armeria's default factory, they stay usable
  * during JVM shutdown.
  */
-public final class Connections {
+public final class ClientFactories {
 
     /** The factory for plaintext connections, shared by the whole process. */
     public static final ClientFactory SHARED_PLAINTEXT = builder().build();
 
-    private Connections() {}
+    private ClientFactories() {}
 
     /**
      * Returns a builder with the common settings. The HTTP/2 connection window is unlimited, so that one stalled call
