@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * Stores a bookie's entries and the state of each ledger, first in the write cache and then in entry logs and the
  * index.
  *
- * <p>A write to the store is not durable by itself. The {@link DurableLog} protects it until the next flush, and is
- * replayed into the store after a crash. Writing an entry again replaces it.
+ * <p>A write to the store is not durable until the next flush. The caller therefore also appends the write to the
+ * {@link DurableLog}, which is replayed into the store after a crash. Writing an entry again replaces the stored copy.
  *
  * <p>Thread safety: all calls for a ledger must come from the loop that owns the ledger. Promises complete on that
  * loop.

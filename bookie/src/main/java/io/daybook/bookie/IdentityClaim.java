@@ -44,7 +44,8 @@ public record IdentityClaim(
         try {
             if (identity != null) {
                 BookieIdentity own = BookieIdentity.decode(identity);
-                // An identity that is not formatted yet only reserves the bookie's id.
+                // An identity file can be written before the directory is formatted. Such a file only reserves the
+                // bookie's id.
                 return own.formatted() ? of(where, own) : of(where, NONE, null);
             }
             if (cookie != null) {

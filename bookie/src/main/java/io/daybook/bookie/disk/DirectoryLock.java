@@ -26,11 +26,11 @@ import org.slf4j.LoggerFactory;
  * An exclusive lock on a bookie's directories. It excludes other processes as well as other bookies in this JVM.
  *
  * <p>The operating system releases file locks when a process exits, so a crash needs no cleanup. On close, a lock file
- * that this object created is deleted if the directory contains nothing else, which means it was never used.
+ * that this object created is deleted if its directory is otherwise empty and was therefore never used.
  *
- * <p>A POSIX file lock belongs to the process, which loses it when it closes <em>any</em> descriptor of the file. No
- * other code may therefore open a lock file, and a directory that this JVM has already locked is rejected before its
- * lock file is opened.
+ * <p>A process loses a POSIX file lock when it closes <em>any</em> descriptor of the file. No other code may therefore
+ * open a lock file. For the same reason, a directory that this JVM has already locked is rejected before its lock file
+ * is opened.
  *
  * <p>Thread safety: an instance is not thread-safe, but different instances may be acquired and closed concurrently.
  */
@@ -154,7 +154,8 @@ public final class DirectoryLock implements AutoCloseable {
         }
         channels.clear();
         synchronized (IN_USE) {
-            // This must come last, because the next lock on these directories opens their lock files.
+            // This must come last. Once the keys are removed, another DirectoryLock in this JVM may open the lock
+            // files.
             directories.forEach(IN_USE::remove);
         }
         directories.clear();

@@ -179,7 +179,8 @@ public final class DiskWatch {
             if (failure == null) {
                 updated = soFar.and(directory, space.usable(), limits.of(directory, space.total()));
             } else if (!listener.isDispensable(directory)) {
-                // For a dispensable directory, the next write to it detects and handles the failure.
+                // A failed check of a dispensable directory is ignored. The next write to that directory detects the
+                // failure.
                 updated = new CheckResult(
                         "cannot check the free space of %s (%s): new entries are rejected until the check succeeds"
                                 .formatted(directory, failure),

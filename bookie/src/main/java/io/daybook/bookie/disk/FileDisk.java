@@ -206,8 +206,9 @@ public final class FileDisk implements Disk {
             } catch (NoSuchFileException | FileAlreadyExistsException e) {
                 throw e;
             } catch (UnsupportedOperationException | IOException unsupported) {
-                // Some file systems, such as tmpfs, reject direct I/O after they have created the file, so open the
-                // existing file with buffered I/O. If the failure had another cause, this attempt reports that cause.
+                // Some file systems, such as tmpfs, reject direct I/O only after they have created the file. Open the
+                // existing file with buffered I/O instead. If direct I/O was not the problem, this second attempt fails
+                // with the real cause.
                 if (Files.exists(file)) {
                     FileChannel channel = FileChannel.open(file, readOnly(access) ? Set.of(READ) : Set.of(READ, WRITE));
                     return new ChannelFile(file, channel, 1, owner, worker);

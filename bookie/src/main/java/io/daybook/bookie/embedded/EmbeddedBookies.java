@@ -177,7 +177,7 @@ public final class EmbeddedBookies implements AutoCloseable {
     public static EmbeddedBookies start(Options options) {
         Path folder = options.folder() == null ? createTemporaryDirectory() : options.folder();
         for (int k = 0; k < options.bookies() && options.bookiePort() != 0; k++) {
-            // Check all ports before any bookie starts, because a bookie that has started once must keep its port.
+            // Check all ports before any bookie starts, because a bookie's port must not change after its first start.
             EmbeddedZooKeeper.checkFree("bookie " + k, options.bookiePort() + k);
         }
         // ZooKeeper gets the same share of file descriptors as each bookie.
@@ -194,25 +194,22 @@ public final class EmbeddedBookies implements AutoCloseable {
             }
             cluster.awaitStarted(starting);
             return cluster;
-        } catch (RuntimeException onFatalError) {
-            cluster.close();
-            throw onFatalError;
-        }
+        } catch (RuntimeException failure) { cluster.close(); throw failure; }
     }
 
     private void awaitStarted(List<CompletableFuture<BookieProcess>> starting) {
-        RuntimeException refused = null;
+        RuntimeException firstFailure = null;
         for (int k = 0; k < starting.size(); k++) {
             try {
                 BookieProcess process = await(starting.get(k), "starting bookie " + k);
                 members.add(new Member(k, process));
                 lastAddress(k).save(process.address());
             } catch (RuntimeException failure) {
-                refused = refused == null ? failure : refused;
+                firstFailure = firstFailure == null ? failure : firstFailure;
             }
         }
-        if (refused != null) {
-            throw refused;
+        if (firstFailure != null) {
+            throw firstFailure;
         }
     }
 
@@ -358,7 +355,7 @@ public final class EmbeddedBookies implements AutoCloseable {
         return BookieProcess.start(config, host, "b" + k, options.standing().apply(k));
     }
 
-    /** Handles a fatal error that would terminate a standalone bookie's process, by stopping only that bookie. */
+    /** Stops bookie {@code k} after a fatal error. A standalone bookie would exit its process instead. */
     private void onFatalError(int k, int status) {
         LOG.error("bookie {} exited with status {}", k, status);
         Member member = members.get(k);
@@ -415,8 +412,7 @@ public final class EmbeddedBookies implements AutoCloseable {
     private static <T> T await(CompletableFuture<T> future, String step) {
         try {
             return future.get(STEP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-        } catch (ExecutionException onFatalError) {
-            Throwable cause = Futures.cause(onFatalError);
+        } catch (ExecutionException failure) { Throwable cause = Futures.cause(failure);
             throw cause instanceof DaybookException daybook
                     ? daybook
                     : new BookieException.Refused("%s failed: %s".formatted(step, cause), cause);

@@ -37,11 +37,11 @@ import org.slf4j.LoggerFactory;
  * <p>Its data is durable: a server that is restarted on the same directory continues with the same state, even after a
  * crash.
  *
- * <p>If one of the server's threads fails, for example because the disk is full, the whole server stops. {@link #ended}
- * reports this.
+ * <p>If one of the server's threads fails, for example because the disk is full, the whole server stops and
+ * {@link #ended} fails.
  *
  * <p>Thread safety: the server has its own threads. {@link #start} blocks until the server is running, and
- * {@link #close} until it has released its port.
+ * {@link #close} blocks until the server has released its port.
  */
 public final class EmbeddedZooKeeper implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedZooKeeper.class);
@@ -201,7 +201,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
 
     /** Fails early if a port is in use. ZooKeeper's own startup would only time out. */
     static void checkFree(String serverName, int port) {
-        if (!free(port)) {
+        if (!isPortFree(port)) {
             throw new BookieException.Refused(
                     "%s cannot listen on %s:%s: the port is in use; choose another one, or 0 for any free one"
                             .formatted(serverName, LOOPBACK, port));
@@ -209,7 +209,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
     }
 
     /** Returns whether {@code port} is free at the moment. */
-    static boolean free(int port) {
+    static boolean isPortFree(int port) {
         try (ServerSocket probe = new ServerSocket()) {
             probe.setReuseAddress(true);
             probe.bind(new InetSocketAddress(LOOPBACK, port));
@@ -250,7 +250,10 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
             }
         }
 
-        /** ZooKeeper calls this with {@code ERROR} on any of its threads that fails. */
+        /**
+         * Detects fatal errors. When one of ZooKeeper's threads fails, that thread calls this method with
+         * {@code ERROR}.
+         */
         @Override
         protected void setState(State state) {
             super.setState(state);
@@ -259,7 +262,7 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
             }
         }
 
-        /** Stops only the server if a snapshot fails. ZooKeeper would terminate the JVM. */
+        /** Stops the server if a snapshot fails. By default, ZooKeeper would terminate the whole JVM. */
         @Override
         public File takeSnapshot(boolean synced, boolean severe) throws IOException {
             try {

@@ -40,7 +40,7 @@ public final class LastAddress {
     /** Returns the recorded port if it is still free, and otherwise 0, which selects any free port. */
     public int freePort() {
         int last = port();
-        return last != 0 && EmbeddedZooKeeper.free(last) ? last : 0;
+        return last != 0 && EmbeddedZooKeeper.isPortFree(last) ? last : 0;
     }
 
     /** Records {@code address}. An unchanged file is not rewritten, so that a restart works on a full disk. */

@@ -33,12 +33,14 @@ import org.slf4j.LoggerFactory;
 /**
  * The set of a bookie's entry log files, together with the manifest that lists which files must exist.
  *
- * <p>A file is committed when the manifest lists it, which happens after the file and its directory have been synced.
- * Unlisted files, left by a crash or by a flush that restarted on a full disk, are deleted at startup. Their entries
- * are in the journal or in later files (R37). If no manifest is readable, or only a copy that may be stale, all files
- * are kept and {@link #suspect} reports that other files may be missing (R27, R67).
+ * <p>A file is committed when the manifest lists it, which happens after the file and its directory have been synced. A
+ * crash, or a flush that restarts on a full disk, can leave unlisted files. These files are deleted at startup, because
+ * their entries are also in the journal or in later files (R37).
  *
- * <p>Thread safety: belongs to the flush loop, except for {@link #path}, {@link #has} and the methods that are
+ * <p>If no copy of the manifest is readable, or the only readable copy may be stale, all files are kept.
+ * {@link #suspect} then reports that other files may be missing (R27, R67).
+ *
+ * <p>Thread safety: confined to the flush loop, except for {@link #path}, {@link #has} and the methods that are
  * documented as callable from any loop.
  */
 public final class EntryLog {
@@ -50,7 +52,7 @@ public final class EntryLog {
     private final EntryDirectories directories;
     private final Disk disk;
     private final Loop loop;
-    private final DurableFiles durable;
+    private final DurableFiles durableFiles;
     private final ConcurrentSkipListMap<Long, Path> paths = new ConcurrentSkipListMap<>();
     // Directories with a test write in flight.
     private final Set<Path> probing = new TreeSet<>();
@@ -72,7 +74,7 @@ public final class EntryLog {
         this.directories = new EntryDirectories(directories);
         this.disk = disk;
         this.loop = loop;
-        this.durable = new DurableFiles(disk, loop);
+        this.durableFiles = new DurableFiles(disk, loop);
     }
 
     /**
@@ -108,8 +110,8 @@ public final class EntryLog {
     }
 
     /**
-     * Returns whether a file is missing and the loss has been handled: the affected ledgers are marked as suspect in
-     * later files, so the missing file can be removed from the manifest.
+     * Returns whether a file is missing and its loss has already been handled. Later files then mark the affected
+     * ledgers as suspect, so the missing file can be removed from the manifest.
      */
     public boolean isLost(long number) {
         return isMissing(number) && number < settledBelow();
@@ -151,7 +153,7 @@ public final class EntryLog {
      * If the disk of any of the files has failed, the stage fails and none of them is added; see
      * {@link #isOnFailedDisk}.
      */
-    public CompletionStage<Void> list(List<ListedFile> finished) {
+    public CompletionStage<Void> addToManifest(List<ListedFile> finished) {
         return syncDirectories()
                 .thenCompose(synced -> requireDisks(finished))
                 .thenCompose(checked -> updateManifest(listed -> listed.with(finished)))
@@ -274,7 +276,10 @@ public final class EntryLog {
                 });
     }
 
-    /** Removes obsolete files from the manifest and deletes them. After a crash, the next startup deletes the rest. */
+    /**
+     * Removes obsolete files from the manifest, and then deletes them. If the bookie crashes in between, the next
+     * startup deletes the files.
+     */
     public CompletionStage<Void> drop(Set<Long> numbers) {
         if (numbers.isEmpty()) {
             return loop.completed(null);
@@ -324,9 +329,11 @@ public final class EntryLog {
     }
 
     /**
-     * Durably clears the suspect flag, once every affected ledger has been marked as suspect individually. The bookie
-     * can then report entries of other ledgers as absent again (R80). The individual marks are in files written since
-     * startup, so only the loss of older files counts as handled.
+     * Durably clears the suspect flag, so that the bookie can report entries of unaffected ledgers as absent again
+     * (R80). Every affected ledger must already be marked as suspect individually.
+     *
+     * <p>These marks are stored in files that were written since startup. Losing such a file would lose marks too, so
+     * only the loss of older files counts as handled.
      */
     public CompletionStage<Void> clearSuspect() {
         return updateManifest(listed -> listed.settledBelow(firstNumberSinceStartup));
@@ -349,7 +356,7 @@ public final class EntryLog {
         CompletionStage<Void> listed = loop.completed(null);
         for (Path directory : directories.all()) {
             // The process that created the directory may have crashed before syncing its parent.
-            listed = listed.thenCompose(before -> durable.createDirectories(directory))
+            listed = listed.thenCompose(before -> durableFiles.createDirectories(directory))
                     .thenCompose(created -> syncParent(directory))
                     .thenCompose(synced -> disk.list(directory, loop))
                     .thenAccept(names -> names.forEach(name -> classify(directory, name, found)));
@@ -449,7 +456,10 @@ public final class EntryLog {
                 .thenCompose(done -> deleteOutdated(copies.keySet()));
     }
 
-    /** Deletes manifest copies that are no longer updated. If one became the only copy, it would omit newer files. */
+    /**
+     * Deletes manifest copies that are no longer updated. If such a copy became the only readable one, newer files
+     * would be missing from the manifest.
+     */
     private CompletionStage<Void> deleteOutdated(Set<Path> copies) {
         CompletionStage<Void> deleted = loop.completed(null);
         for (Path copy : copies) {
@@ -462,8 +472,8 @@ public final class EntryLog {
     }
 
     /**
-     * Refuses to start if a file is missing while another file has an unparsable number. They may be the same file, in
-     * which case its entries must not be treated as lost.
+     * Refuses to start if a listed file is missing while another file has an unparsable number. The second file may be
+     * the missing one under a wrong name, in which case its entries must not be treated as lost.
      */
     private void checkNumbered(FoundFiles found, @Nullable Manifest newest) {
         if (found.unnumbered.isEmpty()) {
@@ -541,7 +551,7 @@ public final class EntryLog {
 
     private CompletionStage<Void> storeCopy(Path path, Manifest next) {
         Path partial = path.resolveSibling(path.getFileName() + PARTIAL);
-        return durable.replace(path, partial, next.encode());
+        return durableFiles.replace(path, partial, next.encode());
     }
 
     /** Syncs all writable directories, and excludes any whose disk fails. */

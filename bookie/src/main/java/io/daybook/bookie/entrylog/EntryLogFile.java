@@ -102,11 +102,11 @@ public final class EntryLogFile {
                                 failure == null
                                         ? "the file size differs from the manifest"
                                         : Futures.cause(failure).getMessage());
-                        // Without the footer, only the manifest says where the data ends, and thus whether any is
-                        // missing.
+                        // Without the footer, only the manifest records where the data ends. That offset is needed to
+                        // detect a truncated file.
                         long dataEnd = listing == null ? size : Math.min(listing.footerOffset(), size);
-                        boolean known = listing != null && listing.footerOffset() <= size;
-                        return new Scan(dataEnd, known).run();
+                        boolean endIsKnown = listing != null && listing.footerOffset() <= size;
+                        return new Scan(dataEnd, endIsKnown).run();
                     })
                     .thenCompose(same -> same);
         });
@@ -238,7 +238,7 @@ public final class EntryLogFile {
             }
             reread(at, (int) Math.min(dataEnd - at, BLOCK_HEADER_BYTES + EntryLogFormat.BLOCK_BYTES + 1024))
                     .thenCompose(this::readWholeBlock)
-                    .thenAccept(this::step)
+                    .thenAccept(this::processBlock)
                     .whenComplete((done, failure) -> {
                         if (failure == null) {
                             return;
@@ -272,7 +272,7 @@ public final class EntryLogFile {
             return (int) Math.min(header.blockLength(), dataEnd - at);
         }
 
-        private void step(ByteBuf bytes) {
+        private void processBlock(ByteBuf bytes) {
             BlockHeader header = EntryLogFormat.header(bytes, 0, number, at);
             if (header == null) {
                 complete = false;

@@ -48,7 +48,7 @@ public final class EntryLogWriter {
     private int end;
     private int recordsInBlock;
     // The size of the records that were declared with addRecord but not yet copied.
-    private int uncopied;
+    private int uncopiedBytes;
 
     private final List<EntryRun> runs = new ArrayList<>();
     private final List<LedgerNote> notes = new ArrayList<>();
@@ -130,8 +130,8 @@ public final class EntryLogWriter {
 
     /** Declares the next record of a bulk copy. {@code recordBytes} includes the record header. */
     public void addRecord(long ledgerId, long entryId, int recordBytes) {
-        collector.add(ledgerId, entryId, end - blockStart + uncopied, recordBytes);
-        uncopied += recordBytes;
+        collector.add(ledgerId, entryId, end - blockStart + uncopiedBytes, recordBytes);
+        uncopiedBytes += recordBytes;
         recordsInBlock++;
         entries++;
     }
@@ -140,10 +140,10 @@ public final class EntryLogWriter {
      * Copies the records declared since {@link #begin}. They start at {@code index} of {@code from}, which is borrowed.
      */
     public void copy(ByteBuf from, int index) {
-        buffer = aligned.ensure(end + uncopied + EntryLogFormat.BLOCK_ALIGNMENT, end);
-        buffer.setBytes(end, from, index, uncopied);
-        end += uncopied;
-        uncopied = 0;
+        buffer = aligned.ensure(end + uncopiedBytes + EntryLogFormat.BLOCK_ALIGNMENT, end);
+        buffer.setBytes(end, from, index, uncopiedBytes);
+        end += uncopiedBytes;
+        uncopiedBytes = 0;
         finishFullBlock();
     }
 

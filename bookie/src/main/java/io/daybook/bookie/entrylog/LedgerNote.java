@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * entries. The current state is obtained by combining all notes in order with {@link #merge}, which is associative. The
  * byte arrays must not be modified.
  *
- * @param deleted whether the ledger was deleted, which voids all earlier notes and entries
+ * @param deleted whether the ledger was deleted; all earlier notes and entries are then obsolete
  * @param masterKey the stored key record, or null for no change
  * @param fenced true if the ledger is fenced; false means no change, because a fence is never removed (R26)
  * @param suspect the change to the suspect flag, if any

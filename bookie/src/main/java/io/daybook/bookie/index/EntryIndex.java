@@ -29,10 +29,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Files are added ("published") one at a time, in ascending order. A crash can lose only the most recently published
  * files, so the index always covers a prefix of the files.
  *
- * <p><b>Rows.</b> The index has one row per file, one per ledger, and one per {@link EntryRun}. Runs in different files
- * can overlap, because journal replay and ledger recovery write entries again. Each run's row therefore stores a
- * <em>floor</em>: the lowest first entry of all runs that span this run's first entry. A lookup seeks to the last run
- * that starts at or before the entry, and scans backwards to that run's floor. Without overlap it reads one row.
+ * <p><b>Rows.</b> The index has one row per file, one per ledger, and one per {@link EntryRun} (adjacent entries of one
+ * ledger in one block). Runs in different files can overlap, because journal replay and ledger recovery write entries
+ * again.
+ *
+ * <p>To bound the search among overlapping runs, the row of a run R stores a <em>floor</em>. Among all runs whose range
+ * covers R's first entry, the floor is the lowest starting entry id. A lookup seeks to the last run that starts at or
+ * before the wanted entry, and scans backwards to that run's floor. If no runs overlap, a lookup reads one row.
  *
  * <p><b>Threads.</b> May be used from any loop that may block, but only one loop may modify the index.
  *
@@ -73,8 +76,8 @@ public final class EntryIndex implements AutoCloseable {
     private record Row(EntryRun run, long floor) {}
 
     /**
-     * The run that holds the current copy of an entry. Its entries from {@code first} to {@code last} are known to be
-     * current too, whereas the others may have newer copies.
+     * The run that holds the current copy of an entry. The run's entries from {@code first} to {@code last} are also
+     * known to be current. Its other entries may have newer copies in later files.
      */
     private record CurrentRun(EntryRun run, long first, long last) {}
 
@@ -86,11 +89,11 @@ public final class EntryIndex implements AutoCloseable {
         Row nearest = row(cursor);
         EntryRun best = null;
         // The runs that extend beyond the entry.
-        List<EntryRun> extending = new ArrayList<>();
+        List<EntryRun> runsBeyondEntry = new ArrayList<>();
         for (Row row = nearest; row.run().ids().first() >= nearest.floor(); row = row(cursor)) {
             EntryRun run = row.run();
             if (run.ids().last() > entryId) {
-                extending.add(run);
+                runsBeyondEntry.add(run);
             }
             if ((best == null || run.file() > best.file()) && run.ids().contains(entryId)) {
                 best = run;
@@ -106,7 +109,7 @@ public final class EntryIndex implements AutoCloseable {
         boolean noOverlap =
                 best == nearest.run() && nearest.floor() == best.ids().first();
         long last = Long.MAX_VALUE;
-        for (EntryRun run : extending) {
+        for (EntryRun run : runsBeyondEntry) {
             if (run.file() > best.file()) {
                 last = Math.min(last, run.ids().ceiling(entryId) - 1);
             }
@@ -137,7 +140,7 @@ public final class EntryIndex implements AutoCloseable {
                 EntryRun next = row(cursor).run();
                 if (next.ids().first()
                         > Math.min(lastEntry, Math.max(lastWanted, last.ids().last()))) {
-                    // This run and all later ones are neither wanted nor overlap the selected runs.
+                    // This run and all later ones start after the wanted entries, and do not overlap the selected runs.
                     break;
                 }
                 if (next.file() > file) {
@@ -376,7 +379,7 @@ public final class EntryIndex implements AutoCloseable {
     /**
      * Removes the row of a retired file after the file has been deleted.
      *
-     * @param deletedLedgers deleted ledgers that no remaining file has data of; their rows are removed too
+     * @param deletedLedgers the deleted ledgers whose data is in no remaining file; their rows are removed too
      */
     public void dropped(long file, List<Long> deletedLedgers) {
         BatchedChanges batch = new BatchedChanges();
@@ -403,14 +406,14 @@ public final class EntryIndex implements AutoCloseable {
                     LedgerNote.empty(run.ledgerId()).withIds(run.ids().last(), -1),
                     LedgerNote::merge);
         }
-        TreeMap<Long, Long> lastBefore = new TreeMap<>();
+        TreeMap<Long, Long> previousLastEntries = new TreeMap<>();
         for (LedgerNote note : ledgers.values()) {
             LedgerRow before = ledgerRow(note.ledgerId());
             if (note.deleted()) {
                 removals.removeRuns(note.ledgerId());
             }
             LedgerRow after = LedgerRow.join(before, note, contents.file());
-            lastBefore.put(
+            previousLastEntries.put(
                     note.ledgerId(),
                     before == null || before.isDeleted() || note.deleted()
                             ? -1
@@ -419,7 +422,7 @@ public final class EntryIndex implements AutoCloseable {
         }
         removals.write();
         for (EntryRun run : contents.runs()) {
-            Long before = lastBefore.get(run.ledgerId());
+            Long before = previousLastEntries.get(run.ledgerId());
             long floor = run.ids().first();
             if (before == null || floor <= before) {
                 try (Rows.Cursor cursor = runsOf(run.ledgerId())) {

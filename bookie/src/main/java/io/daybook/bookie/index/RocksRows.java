@@ -47,7 +47,9 @@ final class RocksRows implements Rows {
     /** The name of the marker file that is created when corruption is detected. */
     static final String DAMAGED_MARK = "DAYBOOK_DAMAGED";
 
-    /** A higher limit has no benefit, because a bookie's index consists of few files. */
+    /**
+     * The maximum number of open files. A higher limit has no benefit, because a bookie's index consists of few files.
+     */
     static final int OPEN_FILES_MAX = 256;
 
     private static final int CLEAR_BATCH = 10_000;
@@ -154,7 +156,7 @@ final class RocksRows implements Rows {
         try {
             return db.get(readOptions, key);
         } catch (RocksDBException failure) {
-            throw failed(failure);
+            throw translateFailure(failure);
         }
     }
 
@@ -187,7 +189,7 @@ final class RocksRows implements Rows {
             }
             db.write(writeOptions, batch);
         } catch (RocksDBException failure) {
-            throw failed(failure);
+            throw translateFailure(failure);
         }
     }
 
@@ -197,7 +199,7 @@ final class RocksRows implements Rows {
         try (FlushOptions wait = new FlushOptions().setWaitForFlush(true)) {
             db.flush(wait);
         } catch (RocksDBException failure) {
-            throw failed(failure);
+            throw translateFailure(failure);
         }
     }
 
@@ -240,7 +242,7 @@ final class RocksRows implements Rows {
         }
     }
 
-    private BookieException failed(RocksDBException failure) {
+    private BookieException translateFailure(RocksDBException failure) {
         if (!isDamage(failure)) {
             return new BookieException.Damaged(
                     "the index in %s cannot be used: %s; check free space, permissions and the limit on open files"
@@ -318,7 +320,10 @@ final class RocksRows implements Rows {
             iterator.prev();
         }
 
-        /** An iterator also becomes invalid on corruption. Only its status distinguishes that from the end (R27). */
+        /**
+         * Checks the iterator's status too, because an iterator becomes invalid both at the end and on corruption
+         * (R27).
+         */
         @Override
         public boolean valid() {
             boolean valid = iterator.isValid();
@@ -326,7 +331,7 @@ final class RocksRows implements Rows {
                 try {
                     iterator.status();
                 } catch (RocksDBException failure) {
-                    throw failed(failure);
+                    throw translateFailure(failure);
                 }
             }
             return valid;

@@ -18,7 +18,7 @@ final class AppendQueue {
 
     private final MpscUnboundedArrayQueue<PendingAppend> waiting = new MpscUnboundedArrayQueue<>(CHUNK_ELEMENTS);
     private final AtomicLong bytes = new AtomicLong();
-    private final AtomicLong refused = new AtomicLong();
+    private final AtomicLong rejectedCount = new AtomicLong();
     private final AtomicBoolean awake = new AtomicBoolean();
     private final long bytesMax;
 
@@ -34,7 +34,7 @@ final class AppendQueue {
         if (newTotal > limit && newTotal > charge) {
             // An empty queue accepts an append of any size. Otherwise an oversized append could never succeed.
             bytes.addAndGet(-charge);
-            refused.incrementAndGet();
+            rejectedCount.incrementAndGet();
             return false;
         }
         waiting.offer(append);
@@ -62,7 +62,9 @@ final class AppendQueue {
         bytes.addAndGet(-charge);
     }
 
-    /** Marks the journal as asleep. Returns false if an append arrived meanwhile, so that it must poll again. */
+    /**
+     * Marks the journal as asleep. Returns false if an append has arrived meanwhile; the journal must then poll again.
+     */
     boolean sleep() {
         awake.set(false);
         return waiting.isEmpty() || !mustWake();
@@ -74,7 +76,7 @@ final class AppendQueue {
     }
 
     /** Returns the total number of appends rejected because the queue was full. May be called from any thread. */
-    long refused() {
-        return refused.get();
+    long rejectedCount() {
+        return rejectedCount.get();
     }
 }

@@ -23,20 +23,21 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A group consists of whatever was queued while the previous group was being synced. The journal never waits for a
  * group to fill. A second loop prepares the next file while the current one is written. After a restart, that
- * preparation is deferred until a released file can be recycled, a quarter of the first file is used, or an entry does
- * not fit.
+ * preparation starts only when one of these happens: a released file can be recycled, a quarter of the first file is
+ * used, or an entry does not fit.
  *
- * <p><b>Threads.</b> The public methods may be called from any loop. All other state belongs to the journal loop.
+ * <p><b>Threads.</b> The public methods may be called from any loop. All other state is confined to the journal loop.
  *
  * <p><b>Buffers.</b> {@link #append} takes ownership of {@code payload} and always releases it.
  *
  * <p><b>Failure.</b> A failed write or sync is permanent, because the state of the disk is then unknown (R32). All
- * pending and later appends fail with {@link BookieException.Stopped}, and the listener stops the bookie unless it has
- * other journals. A full disk is not permanent: entries are rejected with {@link BookieException.Overloaded} until
- * space is free, while fences and keys use reserved space (R31).
+ * pending and later appends fail with {@link BookieException.Stopped}, and the listener stops the bookie unless the
+ * bookie has other journals. A full disk is not permanent: entries are rejected with {@link BookieException.Overloaded}
+ * until space is free, while fences and keys use reserved space (R31).
  */
 public final class Journal implements DurableLog {
-    // The idle time after which an idle marker is written. It must be written within 100 ms of the last group (R36).
+    // The idle time after which an idle marker (an empty group; see scheduleMarker) is written. The marker must be
+    // written within 100 ms of the last group (R36).
     private static final long MARKER_DELAY_NANOS = 50_000_000;
 
     private final JournalConfig config;
@@ -127,13 +128,13 @@ public final class Journal implements DurableLog {
                         .prepare(0, loop)
                         .thenAccept(first -> promise.complete(
                                 new Journal(config, loop, directory, replayed.tail(), first, listener, metrics)
-                                        .started(replayed.salt() == 0)))
-                        .exceptionally(failure -> refuse(promise, config, failure))))
-                .exceptionally(failure -> refuse(promise, config, failure)));
+                                        .start(replayed.salt() == 0)))
+                        .exceptionally(failure -> failOpen(promise, config, failure))))
+                .exceptionally(failure -> failOpen(promise, config, failure)));
         return promise;
     }
 
-    private static @Nullable Void refuse(Promise<Journal> promise, JournalConfig config, Throwable failure) {
+    private static @Nullable Void failOpen(Promise<Journal> promise, JournalConfig config, Throwable failure) {
         Throwable cause = Futures.cause(failure);
         promise.completeExceptionally(new BookieException.Refused(
                 "the journal in %s cannot be opened: %s; check that disk, then start again"
@@ -142,10 +143,10 @@ public final class Journal implements DurableLog {
         return null;
     }
 
-    private Journal started(boolean isNew) {
+    private Journal start(boolean isNew) {
         fileStartNanos = loop.clock().nanos();
         if (isNew) {
-            // A new journal has no file to recycle for a long time, so there is no reason to wait.
+            // In a new journal, no file will be available for recycling for a long time, so prepare the next file now.
             prepareNext();
         }
         return this;
@@ -334,7 +335,8 @@ public final class Journal implements DurableLog {
         queue.releaseBytes(charge);
         if (!refused.isEmpty()) {
             if (!diskFull) {
-                // The next file may be large enough: after a start on a nearly full disk, the first file is small.
+                // The append does not fit into an empty file. The first file is small if the bookie started on a nearly
+                // full disk, so the next file may be large enough for a retry.
                 prepareNext();
             }
             refused.complete(new BookieException.Overloaded(
@@ -445,8 +447,8 @@ public final class Journal implements DurableLog {
     // ---- idle markers
 
     /**
-     * Schedules an idle marker: an empty group which records that the last group was synced. Replay needs it to
-     * distinguish corruption of that group from a torn write (R36).
+     * Schedules an idle marker: an empty group whose header records that the previous group was synced. Without the
+     * marker, replay could not tell whether an invalid last group is corrupt or only a torn write (R36).
      */
     private void scheduleMarker(long delay) {
         if (markerDue && !markerScheduled) {
@@ -493,7 +495,7 @@ public final class Journal implements DurableLog {
             } else if (failed instanceof NoSpaceException noSpace) {
                 diskFull = true;
                 if (retry != null) {
-                    // A release triggered this attempt before the timer fired.
+                    // The retry timer is still pending if a call of release() triggered this attempt.
                     retry.cancel();
                 }
                 retry = loop.schedule(noSpace.retryNanos, this::prepareNext);

@@ -50,8 +50,9 @@ record JournalContents(
 
     /** Returns the highest file number that is known to have been used, or 0 if there is none. */
     long highest() {
-        // Use lastFile, not the mark's position: a new journal's position names file 1, which may not exist yet.
-        long named = mark == null ? 0 : mark.lastFile();
-        return files.isEmpty() ? named : Math.max(named, files.last());
+        // Use the mark's lastFile instead of its position. In a new journal, the position refers to file 1, which may
+        // not exist yet.
+        long lastFileInMark = mark == null ? 0 : mark.lastFile();
+        return files.isEmpty() ? lastFileInMark : Math.max(lastFileInMark, files.last());
     }
 }

@@ -35,13 +35,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A new file is filled with zeros once. A released file becomes a <em>spare</em>, and is recycled by writing and
  * syncing a new header, renaming the file, and syncing the directory. As a result, journal writes never change file
- * system metadata, and every numbered file has a durable header. After a restart, a prepared file without groups is
- * used first, so that starting needs no disk space.
+ * system metadata, and every numbered file has a durable header. After a restart, the journal first uses any file that
+ * was prepared but never written to, so that starting needs no disk space.
  *
  * <p>To keep preallocation from filling the disk, each file takes at most a quarter of the free space, and no spares
  * are kept while space is low.
  *
- * <p>Thread safety: all state belongs to the loop passed to {@link #open}. {@link #prepare}, {@link #speedUp},
+ * <p>Thread safety: all state is confined to the loop passed to {@link #open}. {@link #prepare}, {@link #speedUp},
  * {@link #stopPreparing}, {@link #release} and {@link #setLowOnSpace} may be called from any loop.
  */
 final class JournalDirectory {
@@ -54,8 +54,8 @@ final class JournalDirectory {
     private static final long STARTUP_FILE_BYTES_MIN = 1 << 20;
 
     /**
-     * The minimum size of later files, unless a smaller size is configured. The part of a file that is reserved for
-     * fences has to last while the disk is full.
+     * The minimum size of later files, unless a smaller size is configured. A fraction of each file is reserved for
+     * fences, and this reserve must be large enough to last while the disk is full.
      */
     private static final long LATER_FILE_BYTES_MIN = 16 << 20;
 
@@ -320,7 +320,8 @@ final class JournalDirectory {
     }
 
     /**
-     * Grows a spare to the wanted size, unless that would leave little free space, which flushes need more urgently.
+     * Grows a spare to the wanted size. The spare is not grown if little free space would remain, because flushes need
+     * the space more urgently.
      */
     private CompletableFuture<Long> growSpare(Path path, long wanted, long nanos) {
         return DurableFiles.with(

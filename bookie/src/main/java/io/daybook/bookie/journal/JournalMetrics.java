@@ -21,6 +21,6 @@ final class JournalMetrics {
         slow = new SlowCalls(
                 metrics.gauge("daybook.journal.slow", "journal", directory), "syncs of journal " + directory);
         metrics.gauge("daybook.journal.queue.bytes", queue::bytes, "journal", directory);
-        metrics.counter("daybook.journal.refused.appends", queue::refused, "journal", directory);
+        metrics.counter("daybook.journal.refused.appends", queue::rejectedCount, "journal", directory);
     }
 }

@@ -30,9 +30,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads a journal from its mark (the stored replay position), and passes every record to a visitor in order.
  *
- * <p>Replay distinguishes a torn write from corruption (R36). Invalid bytes are dropped as a torn write, unless the
- * header of a later group or idle marker shows that they had been synced. After corruption, the remaining records are
- * still replayed, so that the bookie keeps as much data as possible.
+ * <p>Replay distinguishes a torn write from corruption (R36). Each group header records how far the journal had been
+ * synced. Invalid bytes are corruption if a later header shows that they had been synced, and are otherwise dropped as
+ * a torn write. After corruption, the remaining records are still replayed, so that the bookie keeps as much data as
+ * possible.
  *
  * <p>Replay runs on one loop, on which the visitor is also called. It changes nothing on disk.
  */
@@ -332,18 +333,18 @@ public final class JournalReplay {
         dropChunk();
         int wanted = (int) Math.min(Math.max(READ_BYTES, length), size - offset);
         // The buffer is unpooled, because the visitor may keep records for a long time.
-        ByteBuf fresh = Unpooled.wrappedBuffer(new byte[wanted]).clear();
+        ByteBuf newChunk = Unpooled.wrappedBuffer(new byte[wanted]).clear();
         DiskFile source = file;
         if (source == null) {
             throw new IllegalStateException("no journal file is open");
         }
         chunkStart = offset;
-        source.read(offset, wanted, fresh).whenComplete((count, failure) -> {
+        source.read(offset, wanted, newChunk).whenComplete((count, failure) -> {
             if (failure != null || count < wanted) {
-                fresh.release();
+                newChunk.release();
                 fail(failure != null ? failure : new EOFException(source.path() + " became shorter while it was read"));
             } else {
-                chunk = fresh;
+                chunk = newChunk;
                 loop.execute(this::advance);
             }
         });

@@ -76,7 +76,8 @@ final class Adds {
     }
 
     /**
-     * Returns whether every entry is valid (R21) and has a higher id than all earlier ones, so cannot be a duplicate.
+     * Returns whether every entry is valid (R21) and has a higher id than all earlier entries. Such entries cannot be
+     * duplicates.
      */
     private boolean newAndInOrder(HostedLedger ledger, AddGroup group) {
         ByteBuf entries = group.entries();
@@ -161,7 +162,10 @@ final class Adds {
         return !group.single();
     }
 
-    /** Appends cached entries to the journal after the ledger's key, and raises the ledger's LAC to {@code lac}. */
+    /**
+     * Appends the ledger's key, if necessary, and then the cached entries to the journal. Raises the ledger's LAC to
+     * {@code lac}.
+     */
     private void append(HostedLedger ledger, AddGroup group, long lac) {
         ledger.appendKey();
         ledger.beginOperation();
@@ -239,8 +243,8 @@ final class Adds {
     /*
      * Queues an add until the write cache has space. Waiting is better than rejecting, because an Apache BookKeeper
      * writer replaces a bookie that rejects an add. The byte budgets of the connections bound the size of the queue,
-     * and this method bounds the waiting time. Later adds must not overtake queued ones: each queued add would then
-     * need a disk read to check for a duplicate, and the ledger's entries would be interleaved across two files.
+     * and this method bounds the waiting time. Later adds must not overtake queued ones. Otherwise each queued add
+     * would need a disk read to check for a duplicate, and the ledger's entries would be interleaved across two files.
      */
 
     private void waitForSpace(HostedLedger ledger, AddGroup group) {
@@ -249,7 +253,7 @@ final class Adds {
             group.startWaitingForSpace(now);
             waitingForSpace.addLast(group);
         } else if (now - group.waitStartNanos() <= CACHE_FULL_TIMEOUT_NANOS) {
-            // Keep its position at the head of the queue.
+            // This is a retry, so the add keeps its position at the head of the queue.
             waitingForSpace.addFirst(group);
         } else {
             group.refuse(Status.BUSY);
@@ -269,7 +273,10 @@ final class Adds {
         }
     }
 
-    /** Retries the waiting adds in order, until one is queued again. No space can be freed during this task. */
+    /**
+     * Retries the waiting adds in order. Stops at the first add that still does not fit, because no space can be freed
+     * while this task runs.
+     */
     private void retry() {
         for (AddGroup group = waitingForSpace.poll(); group != null; group = waitingForSpace.poll()) {
             HostedLedger ledger = group.ledger();

@@ -79,8 +79,8 @@ final class ExplicitLac {
     }
 
     /**
-     * The ledgers of one loop whose explicit LAC has yet to be journaled. It is written with the next add, or after 5
-     * ms.
+     * The ledgers of one loop whose explicit LAC is not in the journal yet. Their LACs are journaled with the next add,
+     * or after 5 ms.
      */
     static final class Queue {
         private static final long WAIT_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -105,7 +105,8 @@ final class ExplicitLac {
         }
 
         /**
-         * Journals the LAC of all queued ledgers. Also called after each add, because the journal then syncs anyway.
+         * Journals the LAC of all queued ledgers. This is also called after each add, so that the LACs share the add's
+         * journal sync.
          */
         void appendAll() {
             if (!ledgers.isEmpty()) {

@@ -52,7 +52,7 @@ final class LongPolls {
         poll.timer = loop.schedule(nanos, () -> poll.complete(PollCallback.NO_UPDATE));
     }
 
-    /** Completes the polls of a ledger that are waiting for a LAC above {@code previousLac} or a lower value. */
+    /** Completes each poll in {@code ledgerPolls} whose own previous LAC is at most {@code previousLac}. */
     static void wake(@Nullable Set<Poll> ledgerPolls, long previousLac, long updateMillis) {
         if (ledgerPolls != null) {
             for (Poll poll : List.copyOf(ledgerPolls)) {

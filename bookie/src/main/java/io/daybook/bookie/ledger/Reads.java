@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The read path for the ledgers of one loop. It reports an entry as absent only if that is certain (R27), based on the
- * state in {@link HostedLedger}. In particular, a <em>suspect</em> ledger, of which this bookie may have lost entries,
- * yields UNKNOWN_STATE instead.
+ * The read path for the ledgers of one loop. It reports an entry as absent only if the state in {@link HostedLedger}
+ * makes that certain (R27). A ledger is <em>suspect</em> if this bookie may have lost some of its entries. Reading a
+ * missing entry of such a ledger yields UNKNOWN_STATE.
  */
 public final class Reads {
     private static final Logger LOG = LoggerFactory.getLogger(Reads.class);
@@ -34,8 +34,8 @@ public final class Reads {
     /**
      * Reads an entry. An {@code entryId} of -1 reads the last stored entry.
      *
-     * @param fencing whether the read is part of a fence request; a read of the last entry may then report that there
-     *     is none, even if the ledger is suspect (R81)
+     * @param fencing whether the read is part of a fence request. If so, reading the last entry of an empty ledger
+     *     yields NO_SUCH_ENTRY even if the ledger is suspect (R81)
      */
     public void read(HostedLedger ledger, long entryId, boolean fencing, ReadCallback<ByteBuf> callback) {
         if (ledger.loaded()) {

@@ -24,11 +24,12 @@ import org.slf4j.LoggerFactory;
  * (R82).
  *
  * <p>The suspect flag on the bookie's disk durably records that entries of a ledger may be missing here. Each round
- * clears the flag of every closed ledger whose entries can all be read, and requests the repair of the others. A lost
- * request, or a repair that a second loss undoes, is therefore repeated without the help of an auditor. Each round also
- * reports how many suspect ledgers remain.
+ * clears the flag of every closed ledger whose entries can all be read, and requests the repair of the other ledgers.
+ * The bookie therefore needs no auditor to repeat a request that was lost, or to notice that repaired entries were lost
+ * again. Each round also reports how many suspect ledgers remain.
  *
- * <p>Ledgers are reviewed one at a time, each followed by a pause as long as its review. Belongs to its loop.
+ * <p>Ledgers are reviewed one at a time. After each ledger, the task pauses for as long as the review took. Confined to
+ * its loop.
  */
 public final class SuspectReview {
     private static final Logger LOG = LoggerFactory.getLogger(SuspectReview.class);
@@ -56,9 +57,12 @@ public final class SuspectReview {
     private final PeriodicTask rounds;
 
     /** Ledgers that became suspect while this process runs. The index lists them only after the next flush. */
-    private final LedgerSet recent = new LedgerSet();
+    private final LedgerSet recentSuspects = new LedgerSet();
 
-    /** Ledgers in which damage was found during the current round, perhaps after the round had read that part. */
+    /**
+     * Ledgers in which damage was found during the current round. The round may have read those entries before the
+     * damage occurred, so it must not clear these ledgers.
+     */
     private LedgerSet damagedDuringRound = new LedgerSet();
 
     /** The ledgers of which this bookie may lack copies, as of the last round. */
@@ -68,7 +72,10 @@ public final class SuspectReview {
     private boolean firstRound = true;
     private long cleared;
 
-    /** Whether this round has seen a suspect ledger that is not closed, whose metadata may list this bookie later. */
+    /**
+     * Whether this round has seen a suspect ledger that is not closed. An ensemble change may still add this bookie to
+     * such a ledger.
+     */
     private boolean sawOpenLedger;
 
     /**
@@ -101,8 +108,8 @@ public final class SuspectReview {
     /** Adds a ledger that has just been made suspect. */
     public void onSuspect(long ledgerId) {
         damagedDuringRound.add(ledgerId);
-        if (!recent.contains(ledgerId)) {
-            recent.add(ledgerId);
+        if (!recentSuspects.contains(ledgerId)) {
+            recentSuspects.add(ledgerId);
             interval = INTERVAL_MIN;
             rounds.trigger();
         }
@@ -121,7 +128,7 @@ public final class SuspectReview {
     private Promise<Void> runRound() {
         LedgerSet suspects = new LedgerSet();
         LedgerSet remaining = new LedgerSet();
-        recent.stream().forEach(suspects::add);
+        recentSuspects.stream().forEach(suspects::add);
         damagedDuringRound = new LedgerSet();
         cleared = 0;
         sawOpenLedger = false;
@@ -146,9 +153,9 @@ public final class SuspectReview {
         });
     }
 
-    /** Reports new suspects before the review, which can take long. */
+    /** Reports the number of suspect ledgers before reviewing them, because the review can take a long time. */
     private Promise<Void> reportNew(LedgerSet suspects) {
-        return incomplete.isEmpty() && (!recent.isEmpty() || (firstRound && !suspects.isEmpty()))
+        return incomplete.isEmpty() && (!recentSuspects.isEmpty() || (firstRound && !suspects.isEmpty()))
                 ? cluster.report(suspects.stream().count())
                 : loop.completed(null);
     }
@@ -180,7 +187,7 @@ public final class SuspectReview {
                     if (lacksCopies) {
                         remaining.add(id);
                     } else if (!damagedDuringRound.contains(id)) {
-                        recent.remove(id);
+                        recentSuspects.remove(id);
                     }
                     return Async.delay(loop, Duration.ofNanos(loop.clock().nanos() - startNanos));
                 });
@@ -191,7 +198,7 @@ public final class SuspectReview {
         Loop owner = owners.of(id);
         return loop.adopt(Async.on(owner, () -> store.load(id, owner))).thenCompose(stored -> {
             // The index still lists a ledger that was cleared since the last flush.
-            if (!recent.contains(id) && (stored == null || !stored.suspect())) {
+            if (!recentSuspects.contains(id) && (stored == null || !stored.suspect())) {
                 return loop.completed(false);
             }
             return ledgers.readLinearizable(new LedgerId(id), loop)

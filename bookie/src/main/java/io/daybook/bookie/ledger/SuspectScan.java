@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs at startup after a data loss, and marks every ledger that this bookie may have stored as suspect, before any
  * request is served (R79, R80). The bookie never reports an entry of a suspect ledger as absent. It also rejects normal
- * adds to it, which substitutes for a fence that may have been lost.
+ * adds to such a ledger, because the ledger's fence may have been lost.
  *
  * <p>The scan lists all ledgers, and reads their metadata with bounded parallelism. A ledger is marked, in the store
  * and in the journal, in these cases:
@@ -27,14 +27,15 @@ import org.jspecify.annotations.Nullable;
  *   <li>This bookie is in the ensemble of any fragment.
  *   <li>The ledger is in recovery, whatever its ensembles are. A recovery that replaces a bookie writes entries to the
  *       new bookie long before it adds that bookie to the metadata (X10).
- *   <li>This bookie still has data of the ledger, even though the metadata no longer lists it. A fenced writer may
- *       still send adds here.
+ *   <li>This bookie still has data of the ledger, even though the metadata no longer lists the bookie. A fenced writer
+ *       may still send adds here.
  * </ul>
  *
- * <p>If the scan fails it must be repeated, and existing marks stay. The list and all later reads in the same metadata
- * session are at least as recent as the start of the scan. If the session changes, the scan restarts.
+ * <p>If the scan fails it must be repeated, and existing marks stay. Within one metadata session, every read is at
+ * least as recent as the initial listing. A new session does not guarantee that, so the scan restarts if the session
+ * changes.
  *
- * <p>Thread safety: belongs to one loop. Each ledger is marked on the loop that owns it.
+ * <p>Thread safety: confined to one loop. Each ledger is marked on the loop that owns it.
  */
 public final class SuspectScan {
     private static final int PARALLELISM = 64;
@@ -93,14 +94,14 @@ public final class SuspectScan {
         while (inFlight < PARALLELISM && next < ids.length && !result.isDone()) {
             long id = ids[next++];
             inFlight++;
-            Futures.whenDone(metadata.read(new LedgerId(id), loop), loop, (record, failure) -> {
+            Futures.whenDone(metadata.read(new LedgerId(id), loop), loop, (ledgerMetadata, failure) -> {
                 if (failure != null) {
                     fail(failure);
-                } else if (record == null) {
+                } else if (ledgerMetadata == null) {
                     // The ledger was deleted in the meantime, so it needs no mark.
-                    done();
+                    onLedgerDone();
                 } else {
-                    boolean involved = mayInvolveSelf(record.value());
+                    boolean involved = mayInvolveSelf(ledgerMetadata.value());
                     owners.of(id).execute(() -> mark(id, involved, owners.of(id)));
                 }
             });
@@ -124,36 +125,36 @@ public final class SuspectScan {
      * Returns whether any state of the ledger is stored. If even the key was lost, no mark is needed, because the next
      * add triggers a metadata lookup (R65a).
      */
-    private static boolean isStored(@Nullable StoredLedger known) {
-        return known != null && (known.masterKey() != null || known.fenced() || known.lastEntry() >= 0);
+    private static boolean isStored(@Nullable StoredLedger stored) {
+        return stored != null && (stored.masterKey() != null || stored.fenced() || stored.lastEntry() >= 0);
     }
 
     private void mark(long id, boolean involved, Loop owner) {
-        Futures.whenDone(store.load(id, owner), owner, (known, failure) -> {
+        Futures.whenDone(store.load(id, owner), owner, (stored, failure) -> {
             if (failure != null) {
                 loop.execute(() -> fail(failure));
                 return;
             }
-            if (!involved && !isStored(known)) {
-                loop.execute(this::done);
+            if (!involved && !isStored(stored)) {
+                loop.execute(this::onLedgerDone);
                 return;
             }
-            StoredLedger state = known == null ? StoredLedger.UNSEEN : known;
+            StoredLedger state = stored == null ? StoredLedger.UNSEEN : stored;
             store.putState(id, state.asSuspect(), owner);
-            log.append(DurableLog.Kind.SUSPECT, id, -1, null, owner, refused -> loop.execute(() -> marked(refused)));
+            log.append(DurableLog.Kind.SUSPECT, id, -1, null, owner, appendFailure -> loop.execute(() -> marked(appendFailure)));
         });
     }
 
-    private void marked(@Nullable BookieException refused) {
-        if (refused != null) {
-            fail(refused);
+    private void marked(@Nullable BookieException appendFailure) {
+        if (appendFailure != null) {
+            fail(appendFailure);
         } else {
             marked++;
-            done();
+            onLedgerDone();
         }
     }
 
-    private void done() {
+    private void onLedgerDone() {
         inFlight--;
         startReads();
     }

@@ -81,8 +81,9 @@ final class BookieBackgroundTasks {
     }
 
     /**
-     * Applies the current operator commands and a pending scrub's known damage, and starts to watch for new commands.
-     * Called before the bookie registers. Completes even if the metadata cannot be read.
+     * Applies the current operator commands, and starts to watch for new ones. Also marks the ledgers as suspect that a
+     * pending scrub request lists as damaged. Called before the bookie registers. Completes even if the metadata cannot
+     * be read.
      */
     Promise<Void> applyOperatorCommands() {
         return commands.start()
@@ -115,7 +116,10 @@ final class BookieBackgroundTasks {
         scrub.close();
     }
 
-    /** Tells the tasks that free space whether a disk is nearly full, in which case they run more aggressively. */
+    /**
+     * Tells garbage collection and the removal of moved copies whether a disk is nearly full. If so, they run more
+     * aggressively.
+     */
     void setLowDiskSpace(boolean on) {
         garbage.setLowOnSpace(on);
         moved.setLowOnSpace(on);

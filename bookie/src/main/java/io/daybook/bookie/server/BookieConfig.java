@@ -401,9 +401,11 @@ public record BookieConfig(
 
     /**
      * Returns the journal configuration with a queue that is large enough for all requests that {@link #limits} admits.
-     * The journal then never rejects an entry because its disk is slow, which would make a BookKeeper writer replace
-     * the bookie. Each loop can exceed its limit by one request, and the journal record of a small entry can be twice
-     * as large as the entry.
+     * A slow disk then never causes the journal to reject an entry. This matters because a BookKeeper writer replaces a
+     * bookie that rejects an add.
+     *
+     * <p>The extra space is needed because each loop can exceed its limit by one request, and because the journal
+     * record of a small entry can be twice as large as the entry.
      */
     JournalConfig journalWithSufficientQueue() {
         long required =

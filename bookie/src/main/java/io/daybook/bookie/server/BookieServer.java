@@ -233,7 +233,7 @@ public final class BookieServer {
                 .thenCompose(identity -> {
                     SameClusterStore clusterStore = Objects.requireNonNull(metadata);
                     DataLossHandler dataLoss = new DataLossHandler(
-                            identity, places(clusterStore), seams.loops().serving());
+                            identity, identityContext(clusterStore), seams.loops().serving());
                     BookieRegistry registry = new BookieRegistry(clusterStore, clusterStore.cluster());
                     Promise<Void> prepared =
                             Registration.prepare(id(), serviceInfo(identity), registry, clusterStore, control);
@@ -258,7 +258,7 @@ public final class BookieServer {
         DirectoryCheck check = new DirectoryCheck(config.layout(), seams.disk(), directories, control);
         return check.run().thenCompose(usable -> {
             lock = seams.lock().take(usable);
-            return Identity.establish(config.id(), usable, config.lossAccepted(), places(clusterStore))
+            return Identity.establish(config.id(), usable, config.lossAccepted(), identityContext(clusterStore))
                     .handle((identity, failure) -> {
                         if (failure == null) {
                             check.logUnusable();
@@ -277,7 +277,7 @@ public final class BookieServer {
         });
     }
 
-    private Identity.Context places(SameClusterStore clusterStore) {
+    private Identity.Context identityContext(SameClusterStore clusterStore) {
         return new Identity.Context(
                 clusterStore.cluster(), clusterStore, seams.disk(), seams.entropy(), control, address());
     }
@@ -333,7 +333,7 @@ public final class BookieServer {
         }
         LedgerLookup lookup = config.firstTouchCheck() ? LedgerLookup.in(ledgerMetadata, id()) : LedgerLookup.OFF;
         RestoreWatch restores = new RestoreWatch(
-                identity, places(clusterStore), opened, seams.loops().serving(), ledgerMetadata, seams.metrics());
+                identity, identityContext(clusterStore), opened, seams.loops().serving(), ledgerMetadata, seams.metrics());
         restoreWatch = restores;
         RequestDispatcher requests = new RequestDispatcher(
                 seams.loops().serving(),
@@ -381,7 +381,7 @@ public final class BookieServer {
                             exit(EXIT_REPLACED, replacement);
                         }
                     });
-                    IdentityRenewal identityRenewal = new IdentityRenewal(identity, places(clusterStore));
+                    IdentityRenewal identityRenewal = new IdentityRenewal(identity, identityContext(clusterStore));
                     renewal = identityRenewal;
                     if (shutdown != null) {
                         return control.completed(null);

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Accepts the connections to the bookie's port, and closes them immediately unless the bookie is serving.
  *
  * <p>The port is bound as the first step of startup, so that a second bookie on the same port fails before it touches
- * any directory. This class covers the time from then until the bookie is ready, and the time after its shutdown.
+ * any directory. Clients can therefore connect before the bookie is ready. The gate rejects those connections, and also
+ * the ones that arrive during shutdown.
  *
  * <p>Thread safety: may be called from any loop.
  */

@@ -60,15 +60,15 @@ final class DamageHandler {
                         failure -> LOG.warn("ledger={} cannot store its repair hints: {}", id, failure.getMessage()));
     }
 
-    private List<RepairHint> hints(LedgerMetadata record) {
+    private List<RepairHint> hints(LedgerMetadata metadata) {
         List<RepairHint> hints = new ArrayList<>();
-        List<Fragment> fragments = record.fragments();
+        List<Fragment> fragments = metadata.fragments();
         for (int i = 0; i < fragments.size(); i++) {
             Fragment fragment = fragments.get(i);
             int slot = fragment.bookies().indexOf(self);
             long end = i + 1 < fragments.size()
                     ? fragments.get(i + 1).firstEntry() - 1
-                    : record.closed() ? record.lastEntry() : Long.MAX_VALUE;
+                    : metadata.closed() ? metadata.lastEntry() : Long.MAX_VALUE;
             if (slot >= 0 && end >= fragment.firstEntry()) {
                 hints.add(new RepairHint(fragment.firstEntry(), slot, self, fragment.firstEntry(), end));
             }

@@ -23,23 +23,23 @@ final class DataLossHandler {
     private static final Logger LOG = LoggerFactory.getLogger(DataLossHandler.class);
 
     private final Identity identity;
-    private final Identity.Context places;
+    private final Identity.Context context;
     private final Loops serving;
     private final Loop control;
 
-    DataLossHandler(Identity identity, Identity.Context places, Loops serving) {
+    DataLossHandler(Identity identity, Identity.Context context, Loops serving) {
         this.identity = identity;
-        this.places = places;
+        this.context = context;
         this.serving = serving;
-        this.control = places.loop();
+        this.control = context.loop();
     }
 
     /**
-     * If directories have lost data, claims them for this bookie again and records the loss. Must be called on the
-     * control loop, before anything else is written to them.
+     * If directories have lost data, assigns them to this bookie again and records the loss. Must be called on the
+     * control loop, before anything else is written to the directories.
      */
     Promise<Void> begin() {
-        return identity.loss() ? identity.beginIncrementIncarnation(places) : control.completed(null);
+        return identity.loss() ? identity.beginIncrementIncarnation(context) : control.completed(null);
     }
 
     /** Marks the store as suspect if directories have lost data. Completes on the control loop. */
@@ -55,8 +55,8 @@ final class DataLossHandler {
         if (!store.suspect() && !identity.loss()) {
             return control.completed(identity);
         }
-        LedgerMetadataStore metadata = new LedgerMetadataStore(places.store(), places.cluster(), places.entropy());
-        return identity.incrementIncarnation(places)
+        LedgerMetadataStore metadata = new LedgerMetadataStore(context.store(), context.cluster(), context.entropy());
+        return identity.incrementIncarnation(context)
                 .thenCompose(raised -> SuspectScan.run(metadata, identity.bookie(), store, log, serving, control)
                         // Flush the marks, because the review of suspect ledgers reads them from the index.
                         .thenCompose(marked -> store.flush(control).thenApply(flushed -> marked))

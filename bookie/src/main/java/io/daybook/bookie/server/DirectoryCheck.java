@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates a bookie's missing directories at startup, and determines which directories are usable. If the bookie has
- * several journal or storage directories, one on a failed disk can be left out. The identity check then decides whether
- * the bookie may start without that data. Confined to its loop.
+ * several journal or storage directories, a directory on a failed disk can be left out. The identity check then decides
+ * whether the bookie may start without the data of that directory. Confined to its loop.
  */
 final class DirectoryCheck {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryCheck.class);

@@ -25,7 +25,8 @@ public record FileDescriptorBudget(int index, int entryLogs, int connections) {
     public static FileDescriptorBudget of(Host host, int loops) {
         long rest = Math.max(0, host.filesMax() - RESERVED - (long) PER_EVENT_LOOP * loops);
         int cachedFiles = (int) Math.min(CACHED_FILES_MAX, rest / 2);
-        // Leave room for a burst, which adds an eighth of the limit plus one.
+        // Leave room for a burst of new connections, which can exceed the connection limit by one eighth of the limit
+        // plus one.
         long connections = (rest - cachedFiles - 1) / 9 * 8;
         return new FileDescriptorBudget(cachedFiles / 2, Math.max(1, cachedFiles / 2 / BookieProcess.READERS), (int)
                 Math.max(CONNECTIONS_MIN, Math.min(CONNECTIONS_MAX, connections)));

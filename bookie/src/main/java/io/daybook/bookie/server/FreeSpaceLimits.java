@@ -9,11 +9,11 @@ import java.util.function.Supplier;
 
 /**
  * Computes the free space below which a bookie becomes read-only, and above which it becomes writable again. The
- * reserve covers the writes that a read-only bookie still accepts, and on disks with entry logs also a flush of the
- * write cache.
+ * reserved space is for the writes that a read-only bookie still accepts. On a disk with entry logs, it must also hold
+ * one flush of the write cache.
  *
- * <p>Small disks get lower limits. An empty journal keeps two files, each of which may use a quarter of the disk, so a
- * bookie that required more than the other half would stay read-only forever.
+ * <p>Small disks get lower limits. Even an empty journal keeps two files, which together may use half of the disk. If
+ * the bookie required more than half of the disk to be free, it could stay read-only forever.
  *
  * @param entryDirectories returns the directories that flushes currently write to
  */

@@ -10,26 +10,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews the identity that a bookie stores in its directories and in the metadata store: after it has registered, every
- * ten minutes, and at shutdown. An older copy of the directories, such as a restored snapshot, then no longer matches
- * and is detected. A failed renewal is made up for by the next one. Confined to its loop.
+ * Renews the identity that a bookie stores in its directories and in the metadata store, by incrementing its generation
+ * number. An older copy of the directories, such as a restored snapshot, then has an outdated generation and is
+ * detected at startup.
+ *
+ * <p>The identity is renewed after the bookie has registered, every ten minutes, and at shutdown. A failed renewal is
+ * retried at the next interval. Confined to its loop.
  */
 final class IdentityRenewal {
     private static final Logger LOG = LoggerFactory.getLogger(IdentityRenewal.class);
     private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private final Identity identity;
-    private final Identity.Context places;
+    private final Identity.Context context;
     private final Loop loop;
     private Promise<Void> lastRenewal;
     private Loop.@Nullable Timer timer;
     // The last failure that was logged, so that it is not logged repeatedly.
     private @Nullable String lastLoggedFailure;
 
-    IdentityRenewal(Identity identity, Identity.Context places) {
+    IdentityRenewal(Identity identity, Identity.Context context) {
         this.identity = identity;
-        this.places = places;
-        this.loop = places.loop();
+        this.context = context;
+        this.loop = context.loop();
         this.lastRenewal = loop.completed(null);
     }
 
@@ -40,8 +43,8 @@ final class IdentityRenewal {
     }
 
     /**
-     * Stops the periodic renewals. Completes when a renewal in flight has succeeded or failed; until then, it may still
-     * write to the directories.
+     * Stops the periodic renewals. Completes when the renewal in flight, if any, has succeeded or failed. That renewal
+     * may write to the directories until the promise completes.
      */
     Promise<Void> close() {
         if (timer != null) {
@@ -63,7 +66,7 @@ final class IdentityRenewal {
         Futures.whenDone(
                 before,
                 loop,
-                (ended, ignored) -> Futures.whenDone(identity.incrementGeneration(places), loop, (renewed, failure) -> {
+                (ended, ignored) -> Futures.whenDone(identity.incrementGeneration(context), loop, (renewed, failure) -> {
                     report(failure == null ? null : String.valueOf(failure.getMessage()));
                     done.complete(null);
                 }));

@@ -33,9 +33,10 @@ import org.slf4j.LoggerFactory;
  * <p>The assignment of ledgers to journals can change with each start. That is safe, because all journals are replayed,
  * flushed and released before the bookie registers.
  *
- * <p>If one of several journals fails, its ledgers accept no more entries, and the store is flushed immediately to save
- * what that journal has acknowledged. From then on, a flush makes the keys and fences of those ledgers durable, so that
- * clients can still recover them. When the last journal fails, the bookie exits (R32).
+ * <p>If one of several journals fails, its ledgers accept no more entries. The store is flushed immediately, to save
+ * the entries that the failed journal has acknowledged. Later keys and fences of those ledgers are made durable by
+ * flushing the store, so that clients can still recover the ledgers. When the last journal fails, the bookie exits
+ * (R32).
  *
  * <p>Thread safety: as specified by {@link DurableLog}. {@link #open} and {@link #close} may be called from any loop.
  */
@@ -156,8 +157,8 @@ final class Journals implements DurableLog {
     }
 
     /**
-     * Advances a journal's mark. The mark of a failed journal stays, so the next start only replays more than
-     * necessary.
+     * Advances a journal's mark. A failed journal keeps its old mark. That is harmless: the next start only replays
+     * more records than necessary.
      */
     private CompletableFuture<Void> release(Journal journal, JournalPosition written, Loop caller) {
         if (journals.size() > 1 && !journal.takesEntries(caller)) {
@@ -167,7 +168,7 @@ final class Journals implements DurableLog {
             if (journals.size() == 1) {
                 throw new CompletionException(Futures.cause(failure));
             }
-            // The same failure stops the journal, which reports it.
+            // The journal stops because of this failure, and reports it to onJournalFailed.
             return null;
         });
     }
@@ -175,9 +176,9 @@ final class Journals implements DurableLog {
     // ---- failure and shutdown
 
     private void onJournalFailed(Path directory, BookieException.Stopped failure) {
-        boolean othersWork =
+        boolean hasWorkingJournal =
                 !servingLoops.isEmpty() && journals.stream().anyMatch(each -> each.takesEntries(firstJournalLoop));
-        if (!othersWork) {
+        if (!hasWorkingJournal) {
             onFailure.accept(failure);
             return;
         }

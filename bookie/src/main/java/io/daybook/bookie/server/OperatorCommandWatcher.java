@@ -73,8 +73,8 @@ final class OperatorCommandWatcher {
     }
 
     private void apply(OperatorCommands latest) {
-        // Do not repeat a one-time request for garbage collection after a restart. Either it was served before, or the
-        // first regular round serves it.
+        // Do not repeat a one-time request for garbage collection after a restart. The request was either handled
+        // before the restart, or is covered by the first regular round of garbage collection.
         OperatorCommands previous =
                 commands == null ? new OperatorCommands(false, true, latest.collections()) : commands;
         commands = latest;

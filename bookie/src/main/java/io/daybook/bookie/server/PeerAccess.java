@@ -26,11 +26,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If the bookie requires authentication, a connection without a client certificate starts unauthenticated. It then
  * has ten seconds to authenticate, may send only small frames, and all its requests other than authentication and
- * StartTLS are rejected. Once established, the identity never changes, but its roles follow changes of the rules.
+ * StartTLS are rejected. Once established, the identity never changes, but its roles are recomputed whenever the access
+ * rules change.
  */
 final class PeerAccess {
     private static final Duration AUTHENTICATION_TIMEOUT = Duration.ofSeconds(10);
-    private static final int UNPROVEN_FRAME_BYTES_MAX = 16 << 10;
+    private static final int UNAUTHENTICATED_FRAME_BYTES_MAX = 16 << 10;
 
     private final AccessControl control;
     private final @Nullable Supplier<AccessRules> rules;
@@ -74,7 +75,7 @@ final class PeerAccess {
             return;
         }
         counted = true;
-        conn.frameBytesMax(UNPROVEN_FRAME_BYTES_MAX);
+        conn.frameBytesMax(UNAUTHENTICATED_FRAME_BYTES_MAX);
         authenticationTimer = conn.loop()
                 .schedule(
                         AUTHENTICATION_TIMEOUT.toNanos(),
@@ -224,8 +225,8 @@ final class PeerAccess {
                 all.add(complete ? EntryHeader.ledgerId(group.entries()) : -1);
             }
         } catch (MalformedFrameException malformed) {
-            // A malformed group is in no namespace. Only a client that may append everywhere is told that it is
-            // malformed.
+            // A malformed group belongs to no namespace, so it is denied. Only a client that may append to all ledgers
+            // gets BAD_REQUEST.
             return LongStream.of(-1);
         } finally {
             entries.rewind();

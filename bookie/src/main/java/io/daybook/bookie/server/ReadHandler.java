@@ -114,8 +114,8 @@ final class ReadHandler {
     }
 
     /**
-     * Responds to a long poll with the next entry, if this bookie has it. In a striped ledger, only other bookies may
-     * have it.
+     * Responds to a long poll with the next entry, if this bookie has it. In a striped ledger, the entry may be stored
+     * only on other bookies.
      */
     private record PiggybackCallback(RequestContext context, Request.Read read, long updateMillis)
             implements ReadCallback<ByteBuf> {

@@ -38,7 +38,10 @@ final class RepairRequests implements SuspectReview.Cluster {
         this.control = control;
     }
 
-    /** Marks nothing while repair is disabled. A later round of the review requests the repair again. */
+    /**
+     * Marks the ledger for repair, unless repair is disabled. In that case, a later round of {@link SuspectReview}
+     * repeats the request.
+     */
     @Override
     public Promise<Void> requestRepair(LedgerId ledger) {
         return repairSettings.isEnabled(control).thenCompose(on -> on ? mark(ledger) : control.<Void>completed(null));

@@ -168,7 +168,10 @@ final class RequestedScrub {
             return publish(state(Phase.PENDING, ""));
         }
 
-        /** A late progress report overwrites neither the result nor a newer request. */
+        /**
+         * Stores the state only if this scrub is still pending, so that a late progress report overwrites neither the
+         * result nor a newer request.
+         */
         private Promise<Void> publish(ScrubState next) {
             return states.update(
                             self,

@@ -11,10 +11,11 @@ import io.daybook.base.error.Check;
  *     from the connection
  * @param totalBytes the bytes of requests and responses of all connections together
  * @param batchBytes the maximum size of a response with several entries, or with a list of entry ids
- * @param connections the open connections; a further one evicts an idle one, or is closed immediately
- * @param pollsPerConnection the waiting long polls per connection; a further one fails with BUSY
- * @param residentLedgers the ledgers whose state is kept in memory on all loops together; idle ones are evicted beyond
- *     that
+ * @param connections the maximum number of open connections; at the limit, a new connection evicts an idle one or is
+ *     closed immediately
+ * @param pollsPerConnection the maximum number of waiting long polls per connection; further polls fail with BUSY
+ * @param residentLedgers the number of ledgers whose state is kept in memory on all loops together; above this number,
+ *     idle ledgers are evicted
  * @hidden
  */
 @Internal

@@ -67,7 +67,10 @@ final class ServerLoop {
         return queues.get(other.number);
     }
 
-    /** Returns whether the byte budget admits another request. If not, {@code session} is resumed when it does. */
+    /**
+     * Returns whether the byte budget admits another request. If not, {@code session} is resumed when bytes have been
+     * released.
+     */
     boolean admits(Session session) {
         if (bytes < bytesMax) {
             return true;

@@ -35,7 +35,10 @@ final class Session implements ConnHandler {
     // An entry below this size is copied into the response, which is cheaper than sending it by reference.
     private static final int ZERO_COPY_BYTES_MIN = 1 << 10;
 
-    /** Identifies this connection to ledgers, which may keep it after the connection has closed. */
+    /**
+     * Identifies this connection to ledgers. It is a separate object because a ledger may keep the token after the
+     * connection has closed.
+     */
     final Object token = new Object();
 
     private final Conn conn;

@@ -31,7 +31,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reclaims the disk space of deleted ledgers by compacting entry logs that have little live data (R69). It selects
- * files without live entries, files that are mostly dead, and {@link SmallFiles}, to limit the number of files.
+ * files without live entries and files that are mostly dead. To limit the number of files, it also merges
+ * {@link SmallFiles}.
  *
  * <p>A file is compacted by copying its live entries into the write caches ({@link CopyForward}), from where the next
  * flush writes them to a new file. Once the index confirms that the old file has no current entries, its index rows are
@@ -39,17 +40,18 @@ import org.slf4j.LoggerFactory;
  * crash at any step. Unreadable files are skipped. Files that were lost with their disk are removed from the manifest
  * once all of their ledgers are deleted.
  *
- * <p>On a full disk, none of these updates can be written. Files that contain only deleted ledgers are then deleted
- * first, and the index and manifest are updated once there is space. A crash in between leaves a listed file missing,
- * but none of its data is needed.
+ * <p>On a full disk, the index and the manifest cannot be updated. Files that contain only deleted ledgers are then
+ * deleted first, and the index and manifest are updated once there is space. After a crash in between, the manifest
+ * lists a missing file, but none of that file's data is needed.
  *
- * <p>Thread safety: belongs to the flush loop.
+ * <p>Thread safety: confined to the flush loop.
  */
 final class Compaction {
     private static final Logger log = LoggerFactory.getLogger(Compaction.class);
 
     /**
-     * A file is compacted if at most this percentage of it is live. Copying then costs a quarter of the space freed.
+     * A file is compacted if at most this percentage of it is live. At most one byte is then copied for every four
+     * bytes freed.
      */
     private static final int LIVE_PERCENT_MAX = 20;
 
@@ -73,7 +75,7 @@ final class Compaction {
     private final StorageMetrics metrics;
     private final SmallFiles smallFiles = new SmallFiles();
     // Files for which a warning has already been logged.
-    private final TreeSet<Long> warned = new TreeSet<>();
+    private final TreeSet<Long> warnedFiles = new TreeSet<>();
 
     // The notes of files that were deleted on a full disk, but are still in the manifest.
     private final Map<Long, FileContents> deleted = new TreeMap<>();
@@ -210,7 +212,7 @@ final class Compaction {
         /** Frees space on a full disk by deleting dead files before the index and manifest are updated. */
         private void freeSpaceOnFullDisk() {
             then(findUnflushedDeletions(), ledgers -> {
-                files.addAll(dead(ledgers));
+                files.addAll(deadFiles(ledgers));
                 deleteDeadFiles(ledgers);
             });
         }
@@ -233,17 +235,17 @@ final class Compaction {
         /**
          * Returns the files whose entries all belong to deleted ledgers, including those in {@code unflushedDeletions}.
          */
-        private List<ListedFile> dead(Set<Long> unflushedDeletions) {
+        private List<ListedFile> deadFiles(Set<Long> unflushedDeletions) {
             Map<Long, Long> deletedBytes = new TreeMap<>();
             unflushedDeletions.forEach(ledgerId -> index.addUses(ledgerId, deletedBytes));
-            Set<Long> dead = new TreeSet<>();
+            Set<Long> deadFiles = new TreeSet<>();
             for (FileUse use : index.uses()) {
                 if (use.state() == FileUse.State.COMPLETE && use.live() <= deletedBytes.getOrDefault(use.file(), 0L)) {
-                    dead.add(use.file());
+                    deadFiles.add(use.file());
                 }
             }
             return entryLog.files().stream()
-                    .filter(file -> dead.contains(file.number())
+                    .filter(file -> deadFiles.contains(file.number())
                             && !deleted.containsKey(file.number())
                             && !entryLog.isMissing(file.number())
                             && !entryLog.isOnFailedDisk(file.number()))
@@ -342,9 +344,9 @@ final class Compaction {
         }
 
         /**
-         * Continues with the next file, but first pauses so that a running flush gets half of the loop's time.
-         * Alternating tasks would not be enough: a flush does one write per task and compaction a whole file, and adds
-         * wait for the flush.
+         * Continues with the next file. If a flush is running, first pauses for as long as the last file took, so that
+         * the flush gets half of the loop's time. Simply alternating tasks would starve the flush, and with it the adds
+         * that wait for it: a flush task does one write, whereas a compaction task processes a whole file.
          */
         private void next() {
             if (flusher.isRunning() && !urgent) {
@@ -386,7 +388,7 @@ final class Compaction {
         }
 
         private void warnSkipped(long file, String reason) {
-            if (warned.add(file)) {
+            if (warnedFiles.add(file)) {
                 log.warn("cannot compact entry-log file {}, so its space is not reclaimed: {}", file, reason);
             }
         }
@@ -457,7 +459,7 @@ final class Compaction {
             return written;
         }
 
-        /** Returns whether the manifest lists a file within {@code range} whose number is at most {@code last}. */
+        /** Returns whether the manifest lists a file whose number is within {@code range} and at most {@code last}. */
         private boolean isListed(long @Nullable [] range, long last) {
             if (range == null) {
                 return false;

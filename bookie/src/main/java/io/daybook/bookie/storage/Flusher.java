@@ -115,7 +115,7 @@ public final class Flusher {
 
     /**
      * Requests a flush because a write cache is half full. If the cache filled quickly, the check for deleted ledgers
-     * is skipped, because the other half would fill up before the check and the flush have finished.
+     * is skipped. At that write rate, the cache would be full before the check and the flush have finished.
      */
     void onHalfFull() {
         loop.execute(() -> {
@@ -153,7 +153,10 @@ public final class Flusher {
         }
     }
 
-    /** Speeds up the current flush because the caches are filling quickly: it then pauses only as long as it writes. */
+    /**
+     * Speeds up the current flush because the caches are filling quickly. Each pause then lasts only as long as the
+     * preceding write.
+     */
     void speedUp() {
         spedUp = true;
     }
@@ -325,7 +328,7 @@ public final class Flusher {
         private final long fillDurationNanos = startNanos - fillStartNanos;
 
         private int rotated;
-        // Repeats the current step after a full disk. Null during steps that need no disk space.
+        // Retries the current step when a full disk has space again. Null during steps that need no disk space.
         private @Nullable Runnable retryStep;
         // An upper bound for the disk space that the current step needs.
         private long bytesNeeded;
@@ -412,9 +415,9 @@ public final class Flusher {
             int piece = urgent || spedUp ? WriteRateLimiter.PIECE_BYTES_MAX : rate.pieceBytes();
             while (to.bufferedBytes() < piece) {
                 if (to.size() >= config.fileSizeMax().bytes() || from.isAtEnd()) {
-                    long finishing = loop.clock().nanos();
+                    long finishStartNanos = loop.clock().nanos();
                     then(to.finish(), finished -> {
-                        measure(metrics.sync, finishing, to);
+                        measure(metrics.sync, finishStartNanos, to);
                         metrics.written.add(finished.listing().size());
                         writer = null;
                         currentFile = 0;
@@ -452,8 +455,8 @@ public final class Flusher {
         }
 
         /**
-         * Returns how long to pause after a write. The pause is at least as long as the write, which leaves the journal
-         * at least half of the disk's time. There is no pause if the flush is urgent.
+         * Returns how long to pause after a write. The pause is at least as long as the write, so that the disk is
+         * available to the journal at least half of the time. There is no pause if the flush is urgent.
          */
         private long pause(WriteRateLimiter rate, long bytesOfFile, long writeStart) {
             long now = loop.clock().nanos();
@@ -463,15 +466,15 @@ public final class Flusher {
             } else if (spedUp) {
                 return writeNanos;
             }
-            long moved =
+            long bytesWritten =
                     bytesOfFile + files.stream().mapToLong(ListedFile::size).sum();
-            return Math.max(writeNanos, rate.pauseNanos(now, moved));
+            return Math.max(writeNanos, rate.pauseNanos(now, bytesWritten));
         }
 
         private void addToManifest() {
             retryStep = this::addToManifest;
             bytesNeeded = MANIFEST_BYTES;
-            then(entryLog.list(files), listed -> publish());
+            then(entryLog.addToManifest(files), listed -> publish());
         }
 
         /**
@@ -479,7 +482,7 @@ public final class Flusher {
          */
         private void publish() {
             retryStep = null;
-            long publishing = loop.clock().nanos();
+            long publishStartNanos = loop.clock().nanos();
             try {
                 while (!contents.isEmpty()) {
                     index.publish(contents.get(0));
@@ -493,7 +496,7 @@ public final class Flusher {
                 }
                 return;
             }
-            metrics.publish.record(loop.clock().nanos() - publishing);
+            metrics.publish.record(loop.clock().nanos() - publishStartNanos);
             releaseCachesAndJournal();
         }
 

@@ -15,7 +15,10 @@ public final class LedgerVerifier {
     private static final long READ_BYTES = 1 << 20;
     private static final long IDS_PER_PAGE = 1 << 20;
 
-    /** A read can also fail for lack of file descriptors or memory, so damage is confirmed by a second read. */
+    /**
+     * The delay before a failed read is repeated. A read can also fail for lack of file descriptors or memory, so
+     * damage is reported only if the second read fails too.
+     */
     private static final Duration RETRY_BACKOFF = Duration.ofMillis(100);
 
     /** Receives the progress of a verification, on its loop. */
@@ -75,7 +78,8 @@ public final class LedgerVerifier {
     private void onPage(long[] ids) {
         page = ids;
         position = 0;
-        // A bookie that joined a long ledger late has a large gap before its first entry, so widen an empty range.
+        // If the id range was empty, double the next one. A bookie that joined a long ledger late has a large gap
+        // before its first entry.
         pageSize = ids.length == 0 ? Math.min(pageSize, Long.MAX_VALUE / 2) * 2 : IDS_PER_PAGE;
         advance();
     }

@@ -91,8 +91,9 @@ final class Scrub {
     }
 
     /**
-     * Repeats a read that has failed, and passes the damage to {@code confirmed} if it fails again. Failed reads of the
-     * same ledger are ignored meanwhile, including the repetition itself.
+     * Repeats a read that has failed, and passes the damage to {@code confirmed} if the read fails again. While a
+     * recheck is pending, further calls for the same ledger are ignored. This also keeps a failed recheck from
+     * triggering another one.
      */
     void recheck(long ledgerId, long entry, Consumer<String> confirmed) {
         if (closed || !rechecking.add(ledgerId)) {

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Selects the small entry logs that a round of compaction merges, smallest first.
  *
- * <p>Merging continues only while it at least halves the number of small files. That is not guaranteed, because a new
- * file holds only what was copied between two flushes, which is little if the write cache or the ledgers are small.
- * Belongs to the flush loop.
+ * <p>Merging can be ineffective. A new file holds only the data that was copied between two flushes, so it is small
+ * again if the write cache or the ledgers are small. Merging therefore continues only while it replaces at least two
+ * small files with one. Confined to the flush loop.
  */
 final class SmallFiles {
     private static final long SMALL_FILE_BYTES = 16 << 20;
@@ -19,11 +19,11 @@ final class SmallFiles {
 
     private final ArrayDeque<ListedFile> candidates = new ArrayDeque<>();
     // The number of small files that remained when merging last proved ineffective.
-    private int unmergeable;
-    // The newest file number at the previous call of next, or -1 at the start of a round.
-    private long newest;
+    private int unmergeableCount;
+    // The number of the newest file when next() was last called, or -1 at the start of a round.
+    private long newestFile;
     // The number of files selected since a flush last created a small file.
-    private int selected;
+    private int selectedCount;
 
     /** Starts a round. {@code liveFiles} are the files that compaction has not selected for their dead data. */
     void begin(List<ListedFile> liveFiles) {
@@ -32,11 +32,11 @@ final class SmallFiles {
                 .sorted(Comparator.comparingLong(ListedFile::size))
                 .toList();
         stop();
-        newest = -1;
-        // Allow for one new small file, because the first flush may have been due anyway.
-        selected = 2;
-        unmergeable = Math.min(unmergeable, small.size());
-        if (small.size() >= unmergeable + MERGE_THRESHOLD_FILES) {
+        newestFile = -1;
+        // Starting at 2 tolerates one new small file, because the first flush of the round may be unrelated to merging.
+        selectedCount = 2;
+        unmergeableCount = Math.min(unmergeableCount, small.size());
+        if (small.size() >= unmergeableCount + MERGE_THRESHOLD_FILES) {
             candidates.addAll(small);
         }
     }
@@ -47,19 +47,19 @@ final class SmallFiles {
         if (candidates.isEmpty()) {
             return null;
         }
-        long created = newest < 0
+        long created = newestFile < 0
                 ? 0
                 : listed.stream()
-                        .filter(file -> file.number() > newest && isSmall(file))
+                        .filter(file -> file.number() > newestFile && isSmall(file))
                         .count();
-        if (2 * created > selected) {
+        if (2 * created > selectedCount) {
             // The next round lowers this to the actual number of small files.
-            unmergeable = Integer.MAX_VALUE;
+            unmergeableCount = Integer.MAX_VALUE;
             stop();
             return null;
         }
-        newest = listed.get(listed.size() - 1).number();
-        selected = created > 0 ? 1 : selected + 1;
+        newestFile = listed.get(listed.size() - 1).number();
+        selectedCount = created > 0 ? 1 : selectedCount + 1;
         return candidates.remove();
     }
 

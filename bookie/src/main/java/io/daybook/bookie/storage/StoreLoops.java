@@ -6,7 +6,8 @@ import io.daybook.base.exec.Loops;
 /**
  * The loops on which an entry store runs.
  *
- * @param owners the loops that own the ledgers and their caches; the store never blocks them
+ * @param owners the event loops among which the ledgers are divided; each has its own caches, and the store never
+ *     blocks them
  * @param flush the loop that writes the entry logs and the index; may block
  * @param readers the loops that query the index and read entry logs; may block
  */

@@ -198,8 +198,9 @@ public final class TieredEntryStore implements EntryStore {
     }
 
     /**
-     * Marks the store as suspect if a file is incomplete. This applies to old files too: the damage may be more recent
-     * than the last handled loss, and only the previous index knew what the file held.
+     * Marks the store as suspect if a file is incomplete. This applies even to a file from before the last handled
+     * loss. The damage may be newer than that loss, and the affected ledgers are unknown because the index is being
+     * rebuilt.
      */
     private static CompletionStage<Void> markSuspectIfIncomplete(FileContents contents, EntryLog entryLog) {
         if (contents.complete()) {
@@ -252,7 +253,8 @@ public final class TieredEntryStore implements EntryStore {
     }
 
     /**
-     * Syncs the index. If a crash removed a damaged file from the index, the next start would treat it as a new loss.
+     * Syncs the index, so that its record of damaged files survives a crash. Otherwise the next start would treat those
+     * files as a new loss.
      */
     private void syncIndex() {
         try {
@@ -397,19 +399,19 @@ public final class TieredEntryStore implements EntryStore {
      * @param damaged called on the flush loop for each ledger with unreadable entries, possibly several times
      */
     public void scrub(LongConsumer damaged) {
-        LongConsumer uncached = ledgerId -> {
+        LongConsumer evictAndReport = ledgerId -> {
             evict(ledgerId);
             damaged.accept(ledgerId);
         };
         loops.flush().execute(() -> {
-            losses = new LossSearch(loops.flush(), entryLog, readers.get(0), uncached);
+            losses = new LossSearch(loops.flush(), entryLog, readers.get(0), evictAndReport);
             entryLog.onFailedDisk(losses::checkFailedDisks);
             losses.checkFailedDisks();
-            Scrub started = new Scrub(loops.flush(), entryLog, index, readerOf, uncached, losses);
+            Scrub started = new Scrub(loops.flush(), entryLog, index, readerOf, evictAndReport, losses);
             scrub = started;
             readers.forEach(reader -> reader.onDamage((ledgerId, entryId) -> loops.flush()
                     .execute(() -> started.recheck(
-                            ledgerId, entryId, damage -> reportIfNew(ledgerId, entryId, damage, uncached)))));
+                            ledgerId, entryId, damage -> reportIfNew(ledgerId, entryId, damage, evictAndReport)))));
             started.start();
         });
     }
@@ -513,9 +515,9 @@ public final class TieredEntryStore implements EntryStore {
                     }
                 },
                 caller));
-        Promise<Void> settled = caller.promise();
-        loops.flush().execute(() -> settled.follow(entryLog.awaitManifestUpdates()));
-        steps.add(settled);
+        Promise<Void> manifestUpdated = caller.promise();
+        loops.flush().execute(() -> manifestUpdated.follow(entryLog.awaitManifestUpdates()));
+        steps.add(manifestUpdated);
         for (CacheShard shard : shards) {
             steps.add(on(shard.loop(), shard::close, caller));
         }

@@ -60,7 +60,10 @@ final class WriteCache {
             this.ledgerId = ledgerId;
         }
 
-        /** Returns whether the ledger was deleted, which voids all data from before this cache. */
+        /**
+         * Returns whether this cache records a deletion of the ledger. All data from before this cache is then
+         * obsolete.
+         */
         boolean hasDeletion() {
             return note != null && note.deleted();
         }

@@ -61,7 +61,8 @@ public final class Salvage implements AutoCloseable {
     private final TieredEntryStore store;
     private final StoreReplay replay;
 
-    // For each ledger, the last entry log with a note that discards the ledger's earlier data.
+    // For each ledger, the number of the last entry log that records its deletion. The ledger's data in earlier files
+    // is obsolete.
     private final TreeMap<Long, Long> discardedIn = new TreeMap<>();
     // For each ledger, the ids of the entries in damaged blocks.
     private final TreeMap<Long, TreeSet<Long>> damaged = new TreeMap<>();
@@ -281,12 +282,12 @@ public final class Salvage implements AutoCloseable {
      * last entry before the damage and its first entry after it.
      */
     private void findGaps(JournalConfig journal, JournalPosition damage) {
-        TreeMap<Long, long[]> around = new TreeMap<>();
+        TreeMap<Long, long[]> entriesAroundDamage = new TreeMap<>();
         from.await(() ->
                 JournalSurvey.run(journal, from.disk(), from.loop(), (group, kind, ledgerId, entryId, payload) -> {
                     payload.release();
                     if (kind == Kind.ENTRY) {
-                        long[] ends = around.computeIfAbsent(ledgerId, none -> new long[] {-1, Long.MAX_VALUE});
+                        long[] ends = entriesAroundDamage.computeIfAbsent(ledgerId, none -> new long[] {-1, Long.MAX_VALUE});
                         if (group.compareTo(damage) <= 0) {
                             // The damaged group counts as before the damage, because its first records may be intact.
                             ends[0] = Math.max(ends[0], entryId);
@@ -296,7 +297,7 @@ public final class Salvage implements AutoCloseable {
                     }
                     return null;
                 }));
-        around.forEach((ledger, ends) -> {
+        entriesAroundDamage.forEach((ledger, ends) -> {
             if (ends[0] < 0 || ends[1] == Long.MAX_VALUE) {
                 // Without an entry on both sides of the damage, the extent of the gap is unknown.
                 return;
