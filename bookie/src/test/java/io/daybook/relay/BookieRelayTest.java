@@ -65,7 +65,7 @@ final class BookieRelayTest {
 
     @ParameterizedTest
     @MethodSource("lines")
-    void theOldestHeldFrameCanBeReleasedAndTheRestDropped(Direction direction, boolean v3) throws Exception {
+    void releasesOldestHeldFrameAndDropsTheRest(Direction direction, boolean v3) throws Exception {
         try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             HoldRule held = ends.relay.hold(Match.inDirection(direction).of(Operation.ADD));
             addThree(ends);
@@ -152,7 +152,7 @@ final class BookieRelayTest {
 
     @ParameterizedTest
     @MethodSource("lines")
-    void aResetClosesBothSides(Direction direction, boolean v3) throws Exception {
+    void closesBothSidesOnReset(Direction direction, boolean v3) throws Exception {
         try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             ends.relay.reset(entryOne(direction));
             ends.send(ends.add(0, 60, false));
@@ -192,7 +192,7 @@ final class BookieRelayTest {
 
     @ParameterizedTest
     @MethodSource("lines")
-    void aSilencedDirectionDiscardsFramesSilently(Direction direction, boolean v3) throws Exception {
+    void discardsFramesInSilencedDirection(Direction direction, boolean v3) throws Exception {
         try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             addThree(ends);
             ends.arrivals(TO_BOOKIE, 3);
@@ -211,7 +211,7 @@ final class BookieRelayTest {
 
     @ParameterizedTest
     @MethodSource("lines")
-    void aSlowLinkAppliesBackPressureInsteadOfBuffering(Direction direction, boolean v3) throws Exception {
+    void appliesBackPressureOnSlowLink(Direction direction, boolean v3) throws Exception {
         try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             ends.relay.speed(direction, new LinkSpeed(1 << 20, Duration.ofMillis(50)));
             for (int i = 0; i < 400; i++) {

@@ -67,7 +67,7 @@ final class LaggardTest {
     @Test
     @Tag("benchmark")
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
-    void aBookieSlowForTenMinutesIsReplacedOrGetsRepairHints() throws Exception {
+    void replacesSlowBookieOrRecordsRepairHints() throws Exception {
         run(Duration.ofMinutes(10));
     }
 

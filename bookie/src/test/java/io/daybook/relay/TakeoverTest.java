@@ -35,7 +35,7 @@ final class TakeoverTest {
 
     @Test
     @Tag("benchmark")
-    void aFullWindowOfUnconfirmedEntriesIsTakenOverWithinASecond() throws Exception {
+    void recoversFullWindowOfUnconfirmedEntriesWithinOneSecond() throws Exception {
         var detection = ResourceLeakDetector.getLevel();
         try (RelayedCluster cluster = RelayedCluster.start(directory, 3);
                 ClientSession successor = cluster.direct(ClientConfig.DEFAULT)) {

@@ -194,7 +194,10 @@ public final class EmbeddedBookies implements AutoCloseable {
             }
             cluster.awaitStarted(starting);
             return cluster;
-        } catch (RuntimeException failure) { cluster.close(); throw failure; }
+        } catch (RuntimeException failure) {
+            cluster.close();
+            throw failure;
+        }
     }
 
     private void awaitStarted(List<CompletableFuture<BookieProcess>> starting) {
@@ -412,7 +415,8 @@ public final class EmbeddedBookies implements AutoCloseable {
     private static <T> T await(CompletableFuture<T> future, String step) {
         try {
             return future.get(STEP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-        } catch (ExecutionException failure) { Throwable cause = Futures.cause(failure);
+        } catch (ExecutionException failure) {
+            Throwable cause = Futures.cause(failure);
             throw cause instanceof DaybookException daybook
                     ? daybook
                     : new BookieException.Refused("%s failed: %s".formatted(step, cause), cause);

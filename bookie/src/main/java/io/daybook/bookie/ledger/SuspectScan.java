@@ -141,7 +141,13 @@ public final class SuspectScan {
             }
             StoredLedger state = stored == null ? StoredLedger.UNSEEN : stored;
             store.putState(id, state.asSuspect(), owner);
-            log.append(DurableLog.Kind.SUSPECT, id, -1, null, owner, appendFailure -> loop.execute(() -> marked(appendFailure)));
+            log.append(
+                    DurableLog.Kind.SUSPECT,
+                    id,
+                    -1,
+                    null,
+                    owner,
+                    appendFailure -> loop.execute(() -> marked(appendFailure)));
         });
     }
 

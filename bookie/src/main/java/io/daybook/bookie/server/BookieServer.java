@@ -233,7 +233,9 @@ public final class BookieServer {
                 .thenCompose(identity -> {
                     SameClusterStore clusterStore = Objects.requireNonNull(metadata);
                     DataLossHandler dataLoss = new DataLossHandler(
-                            identity, identityContext(clusterStore), seams.loops().serving());
+                            identity,
+                            identityContext(clusterStore),
+                            seams.loops().serving());
                     BookieRegistry registry = new BookieRegistry(clusterStore, clusterStore.cluster());
                     Promise<Void> prepared =
                             Registration.prepare(id(), serviceInfo(identity), registry, clusterStore, control);
@@ -333,7 +335,12 @@ public final class BookieServer {
         }
         LedgerLookup lookup = config.firstTouchCheck() ? LedgerLookup.in(ledgerMetadata, id()) : LedgerLookup.OFF;
         RestoreWatch restores = new RestoreWatch(
-                identity, identityContext(clusterStore), opened, seams.loops().serving(), ledgerMetadata, seams.metrics());
+                identity,
+                identityContext(clusterStore),
+                opened,
+                seams.loops().serving(),
+                ledgerMetadata,
+                seams.metrics());
         restoreWatch = restores;
         RequestDispatcher requests = new RequestDispatcher(
                 seams.loops().serving(),

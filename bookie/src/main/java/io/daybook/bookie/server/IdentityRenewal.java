@@ -66,10 +66,11 @@ final class IdentityRenewal {
         Futures.whenDone(
                 before,
                 loop,
-                (ended, ignored) -> Futures.whenDone(identity.incrementGeneration(context), loop, (renewed, failure) -> {
-                    report(failure == null ? null : String.valueOf(failure.getMessage()));
-                    done.complete(null);
-                }));
+                (ended, ignored) ->
+                        Futures.whenDone(identity.incrementGeneration(context), loop, (renewed, failure) -> {
+                            report(failure == null ? null : String.valueOf(failure.getMessage()));
+                            done.complete(null);
+                        }));
         return done;
     }
 

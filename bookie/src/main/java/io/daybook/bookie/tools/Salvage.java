@@ -287,7 +287,8 @@ public final class Salvage implements AutoCloseable {
                 JournalSurvey.run(journal, from.disk(), from.loop(), (group, kind, ledgerId, entryId, payload) -> {
                     payload.release();
                     if (kind == Kind.ENTRY) {
-                        long[] ends = entriesAroundDamage.computeIfAbsent(ledgerId, none -> new long[] {-1, Long.MAX_VALUE});
+                        long[] ends =
+                                entriesAroundDamage.computeIfAbsent(ledgerId, none -> new long[] {-1, Long.MAX_VALUE});
                         if (group.compareTo(damage) <= 0) {
                             // The damaged group counts as before the damage, because its first records may be intact.
                             ends[0] = Math.max(ends[0], entryId);

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class AccessRulesTest {
 
     @Test
-    void rolesOfMatchingLinesAreCombinedAndOtherIdentitiesHaveNone() {
+    void combinesRolesOfMatchingLinesOnly() {
         AccessRules rules = AccessRules.parse("""
                 # who may what
                 client/app     write      # its own ledgers
@@ -27,7 +27,7 @@ final class AccessRulesTest {
     }
 
     @Test
-    void aRuleCanBeLimitedToOneNamespace() {
+    void limitsRuleToOneNamespace() {
         AccessRules rules = AccessRules.parse("client/* read\nclient/billing write recover in:billing", "rules");
 
         assertThat(rules.roles("client/billing")).containsExactly(Role.READ);
@@ -38,7 +38,7 @@ final class AccessRulesTest {
     }
 
     @Test
-    void theDefaultRulesGiveEachKindOfPeerTheRolesItNeeds() {
+    void grantsDefaultRolesByKindOfPeer() {
         assertThat(AccessRules.DEFAULT.roles("client/admin")).contains(Role.ADMIN);
         assertThat(AccessRules.DEFAULT.roles("client/app")).doesNotContain(Role.ADMIN, Role.REPLICATE);
         assertThat(AccessRules.DEFAULT.roles("bookie/b1")).doesNotContain(Role.ADMIN, Role.WRITE);
@@ -54,7 +54,7 @@ final class AccessRulesTest {
                 "client/app in:a",
                 "client/app read in:a in:b"
             })
-    void anErrorNamesTheInvalidLine(String line) {
+    void reportsNumberOfInvalidLine(String line) {
         assertThatThrownBy(() -> AccessRules.parse("client/a read\n" + line, "rules.txt"))
                 .isInstanceOf(BookieException.Refused.class)
                 .hasMessageContaining("rules.txt, line 2");

@@ -42,7 +42,7 @@ class DirectoryLockTest {
     }
 
     @Test
-    void aRefusedLockHoldsNothing() {
+    void releasesAllDirectoriesWhenLockingFails() {
         try (var held = DirectoryLock.acquire(layout("j1", "shared"))) {
             assertThatThrownBy(() -> DirectoryLock.acquire(layout("j2", "shared")))
                     .isInstanceOf(BookieException.Refused.class);
@@ -61,7 +61,7 @@ class DirectoryLockTest {
     }
 
     @Test
-    void aFailedAttemptLeavesTheExistingLockIntact() throws Exception {
+    void keepsExistingLockAfterFailedAttempt() throws Exception {
         try (var held = DirectoryLock.acquire(layout("j", "d"))) {
             Files.createSymbolicLink(folder.resolve("linked"), folder.resolve("d"));
             for (String way : List.of("d", "linked")) {

@@ -161,7 +161,7 @@ class FileDiskTest {
         }
 
         @Test
-        void isDoneWhenTheCallReturns() {
+        void completesSynchronously() {
             Path file = directory.resolve("f");
 
             boolean done = ask(
@@ -183,7 +183,7 @@ class FileDiskTest {
         }
 
         @Test
-        void needsBlockingLoopsToDelegateTo() {
+        void failsWithoutBlockingLoops() {
             var alone = new FileDisk(List.of());
 
             assertThatThrownBy(() -> alone.list(directory, loop)).isInstanceOf(IllegalStateException.class);
@@ -272,7 +272,7 @@ class FileDiskTest {
     private Path directory;
 
     @Test
-    void filesAreForTheOwnerOnly() throws Exception {
+    void createsFilesWithOwnerOnlyPermissions() throws Exception {
         ThreadLoop owner = ThreadLoop.start("owner", SystemClock.INSTANCE);
         var disk = new FileDisk(List.of());
 

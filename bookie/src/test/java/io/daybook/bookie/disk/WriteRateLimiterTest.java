@@ -17,7 +17,7 @@ final class WriteRateLimiterTest {
     }
 
     @Test
-    void anUrgentWriteUsesLargePiecesWithoutPauses() {
+    void usesLargePiecesWithoutPausesForUrgentWrite() {
         WriteRateLimiter rate = new WriteRateLimiter(1_000, 0, 52 << 20);
 
         assertThat(rate.pieceBytes()).isEqualTo(WriteRateLimiter.PIECE_BYTES_MAX);
@@ -25,7 +25,7 @@ final class WriteRateLimiterTest {
     }
 
     @Test
-    void aSmallWriteFinishesEarlyDespiteALongTargetDuration() {
+    void finishesSmallWriteBeforeTargetDuration() {
         WriteRateLimiter rate = new WriteRateLimiter(1_000, 15_000_000_000L, 100_000);
 
         assertThat(rate.pieceBytes()).isEqualTo(64 << 10);

@@ -49,7 +49,7 @@ final class AbuseTest {
     }
 
     @Test
-    void garbageClosesOnlyItsOwnConnection() throws IOException {
+    void closesOnlyTheConnectionThatSentGarbage() throws IOException {
         Random random = new Random(42);
         try (RawPeer steady = new RawPeer(cluster.address(0))) {
             for (int i = 0; i < 200; i++) {
@@ -67,7 +67,7 @@ final class AbuseTest {
     }
 
     @Test
-    void aFrameLengthAllocatesNothingUntilTheBytesArrive() throws IOException {
+    void allocatesNothingForLengthPrefixAlone() throws IOException {
         long before = Buffers.POOL.pinnedDirectMemory();
         List<RawPeer> peers = new ArrayList<>();
         try (RawPeer steady = new RawPeer(cluster.address(0))) {
@@ -115,7 +115,7 @@ final class AbuseTest {
     }
 
     @Test
-    void anOversizedFrameIsRejectedByItsLengthPrefix() throws IOException {
+    void rejectsOversizedFrameByLengthPrefix() throws IOException {
         try (RawPeer peer = new RawPeer(cluster.address(0))) {
             peer.send(ByteBuffer.allocate(4).putInt(5 * 1024 * 1024 - 3).array());
 
@@ -124,7 +124,7 @@ final class AbuseTest {
     }
 
     @Test
-    void aConnectionThatClosesMidFrameLeaksNothing() throws IOException {
+    void leaksNothingWhenConnectionClosesMidFrame() throws IOException {
         for (int i = 0; i < 20; i++) {
             try (RawPeer peer = new RawPeer(cluster.address(0))) {
                 peer.send(ByteBuffer.allocate(60_000).putInt(0, 70_000).array());

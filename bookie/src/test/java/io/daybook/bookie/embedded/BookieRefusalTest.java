@@ -43,7 +43,7 @@ final class BookieRefusalTest {
     }
 
     @Test
-    void aPortThatIsInUse() {
+    void refusesAPortThatIsInUse() {
         int port = cluster.address(0).port();
 
         assertThatThrownBy(() -> start(directory.resolve("b"), cluster.uri(), port))

@@ -41,7 +41,7 @@ final class DeferredSyncTest {
     }
 
     @Test
-    void aBookieThatCrashesBeforeTheForceIsReplacedAndNoForcedEntryIsLost() throws Exception {
+    void replacesBookieThatCrashedBeforeForceWithoutLosingEntries() throws Exception {
         LedgerWriter writer =
                 get(client.create(LedgerOptions.DEFAULT.withDeferredSync(true).withExplicitIds(true)));
         append(writer, 0, 200);

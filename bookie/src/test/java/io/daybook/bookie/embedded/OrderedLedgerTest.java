@@ -55,7 +55,7 @@ final class OrderedLedgerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aFastProducerIsSlowedInsteadOfRefused(boolean deferredSync) {
+    void blocksFastProducerInsteadOfRejectingAppends(boolean deferredSync) {
         LedgerWriter writer =
                 client.create(ORDERED.withDeferredSync(deferredSync)).join();
         List<String> texts = IntStream.range(0, 200).mapToObj(i -> "entry " + i).toList();
@@ -96,7 +96,7 @@ final class OrderedLedgerTest {
     }
 
     @Test
-    void anIoThreadIsRefusedInsteadOfBlockedAndTheWriterStops() {
+    void failsWriterInsteadOfBlockingIoThread() {
         LedgerWriter writer = client.create(ORDERED).join();
         CompletableFuture<CompletableFuture<Long>> overflow = new CompletableFuture<>();
 
@@ -111,7 +111,7 @@ final class OrderedLedgerTest {
     }
 
     @Test
-    void theIoThreadOfAnotherClientIsNotBlockedEither() {
+    void neverBlocksIoThreadOfAnotherClient() {
         LedgerWriter writer = client.create(ORDERED).join();
         CompletableFuture<CompletableFuture<Long>> overflow = new CompletableFuture<>();
         try (LedgerClient other =
@@ -128,7 +128,7 @@ final class OrderedLedgerTest {
     }
 
     @Test
-    void anInterruptFailsTheBlockedAppendAndStopsTheWriter() {
+    void failsBlockedAppendAndWriterOnInterrupt() {
         LedgerWriter writer = client.create(ORDERED).join();
 
         whileLoopIsPaused(writer, () -> {
@@ -149,7 +149,7 @@ final class OrderedLedgerTest {
     }
 
     @Test
-    void aBlockedAppendFailsWhenTheWriterEnds() {
+    void failsBlockedAppendWhenWriterEnds() {
         LedgerWriter writer = client.create(ORDERED).join();
         CompletableFuture<CompletableFuture<Long>> blocked = new CompletableFuture<>();
 
@@ -169,7 +169,7 @@ final class OrderedLedgerTest {
     }
 
     @Test
-    void noAppendSucceedsAfterOneThatWasTooLarge() {
+    void failsAllAppendsAfterOversizedAppend() {
         LedgerWriter writer = client.create(ORDERED).join();
 
         CompletableFuture<Long> before = writer.append(bytes("before"));

@@ -105,7 +105,7 @@ final class SecuredBookiesTest {
     }
 
     @Test
-    void aSecondStartTlsIsRejectedWithoutEffect() throws Exception {
+    void rejectsSecondStartTls() throws Exception {
         byte[] start = RawPeer.frame(new Request.StartTls(TAG));
         try (RawPeer peer = new RawPeer(cluster.address(1))) {
             peer.send(start);
@@ -119,7 +119,7 @@ final class SecuredBookiesTest {
     }
 
     @Test
-    void aClientInEitherModeCanUseBothBookies() throws Exception {
+    void servesClientsInBothTlsModes() throws Exception {
         for (TlsMode mode : new TlsMode[] {TlsMode.COMPATIBLE, TlsMode.REQUIRED}) {
             try (LedgerClient client = client(mode, authority.peer("client/app"))) {
                 LedgerWriter writer = create(client);
@@ -136,7 +136,7 @@ final class SecuredBookiesTest {
     }
 
     @Test
-    void aClientWithoutACertificateOfTheCaCannotWrite() throws Exception {
+    void rejectsWriterWithoutTrustedCertificate() throws Exception {
         TestAuthority foreign = new TestAuthority(Files.createDirectory(directory.resolve("foreign")), "foreign");
         TlsConfig stranger = TlsConfig.of(foreign.issue("client/app", b -> b), authority.file());
         try (LedgerClient plain =
@@ -151,7 +151,7 @@ final class SecuredBookiesTest {
     }
 
     @Test
-    void aWriteRoleForOneNamespaceDoesNotApplyToOthers(@TempDir Path home) throws Exception {
+    void limitsWriteRoleToItsNamespace(@TempDir Path home) throws Exception {
         Path rules = Files.writeString(home.resolve("rules"), "client/team write read recover in:/daybook/ours");
         TlsSettings bookie = new TlsSettings(TlsMode.REQUIRED, authority.peer("bookie/alone"));
         TlsSettings team = new TlsSettings(TlsMode.REQUIRED, authority.peer("client/team"));
@@ -179,14 +179,14 @@ final class SecuredBookiesTest {
     }
 
     @Test
-    void aNewCertificateIsServedWhileOpenConnectionsContinue() throws Exception {
+    void rotatesCertificateWithoutClosingConnections() throws Exception {
         rotate(1, 0);
     }
 
     @Test
     @Tag("long")
     @Timeout(1_200)
-    void noAppendFailsDuringAHundredRotations() throws Exception {
+    void failsNoAppendDuringHundredCertificateRotations() throws Exception {
         rotate(100, 10);
     }
 
@@ -246,7 +246,7 @@ final class SecuredBookiesTest {
     // ---- plaintext
 
     @Test
-    void aNewBookieServesOtherMachinesInPlaintextOnlyIfAllowed(@TempDir Path home) throws IOException {
+    void servesRemotePlaintextClientsOnlyIfAllowed(@TempDir Path home) throws IOException {
         // A loopback address that the bookie does not recognize as one.
         String unusual = "127.1";
         EmbeddedBookies.Options open = EmbeddedBookies.Options.of(1).in(home).tuned(config -> config.withHost(unusual));

@@ -50,7 +50,7 @@ final class ServerBehaviourTest {
     private static final Duration SILENCE = Duration.ofMillis(150);
 
     // The number of the first scenario about authentication.
-    private static final int AUTHENTICATION = 54;
+    private static final int FIRST_AUTHENTICATION_SCENARIO = 54;
     private static final int TLS = 60;
     private static final int GARBAGE = 62;
 
@@ -101,7 +101,7 @@ final class ServerBehaviourTest {
             abort("garbage collection would take the ledgers of the other scenarios, which have no metadata either");
         }
         boolean readOnly = number == 52 || number == 53;
-        int bookie = number < AUTHENTICATION ? 0 : number < TLS ? 1 : 2;
+        int bookie = number < FIRST_AUTHENTICATION_SCENARIO ? 0 : number < TLS ? 1 : 2;
         cluster.bookie(0).readOnly(readOnly).get(10, TimeUnit.SECONDS);
         try (RawPeer peer = new RawPeer(cluster.address(bookie))) {
             List<Map<String, Object>> steps = (List<Map<String, Object>>) scenario.get("steps");
@@ -121,7 +121,7 @@ final class ServerBehaviourTest {
         boolean sent = peer.send(frame);
         if (name.contains("after 500 ms")) {
             assertThat(peer.receive(SILENCE).outcome()).as("%s: parked", name).isEqualTo(Outcome.NOTHING);
-            disturb(name, all);
+            repeatOnSecondConnection(name, all);
         }
         String outcome = (String) step.get("outcome");
         if (deviation == null && outcome.startsWith("no response")) {
@@ -149,14 +149,14 @@ final class ServerBehaviourTest {
             byte[] recorded = HexFormat.of().parseHex((String) step.get("responseFrameHex"));
             byte[] bare = Arrays.copyOfRange(recorded, 4, recorded.length);
             assertThat(actual).as(name).isEqualTo(meaning(bare));
-            if (number >= AUTHENTICATION) {
+            if (number >= FIRST_AUTHENTICATION_SCENARIO) {
                 assertThat(response.frame()).as(name).isEqualTo(bare);
             }
         }
     }
 
     /** Repeats the requests that the recording sent on a second connection after half a second. */
-    private static void disturb(String name, List<Map<String, Object>> all) throws IOException {
+    private static void repeatOnSecondConnection(String name, List<Map<String, Object>> all) throws IOException {
         byte[] firstAdd = HexFormat.of().parseHex((String) all.get(0).get("requestFrameHex"));
         Request.Add add = (Request.Add) WireV3.decodeRequest(bare(firstAdd));
         long ledgerId = add.ledgerId();

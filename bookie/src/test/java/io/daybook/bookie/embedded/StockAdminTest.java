@@ -25,7 +25,7 @@ final class StockAdminTest {
     Path directory;
 
     @Test
-    void theStockToolsReformatAndRemoveACluster() throws Exception {
+    void reformatsAndRemovesClusterWithStockTools() throws Exception {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(1);
                 ThreadLoop loop = ThreadLoop.start("admin", SystemClock.INSTANCE);
                 ZooKeeperMetaStore store = ZooKeeperMetaStore.open(cluster.uri(), Duration.ofSeconds(10), loop)

@@ -168,7 +168,7 @@ final class StockBookiesTest {
 
     @Test
     @Tag("long")
-    void aStockBookieThatStopsIsReplaced() throws Exception {
+    void replacesStoppedStockBookie() throws Exception {
         try (Session session = Session.open(ClientConfig.Wire.V2)) {
             LedgerWriter writer =
                     create(session, new Replication(3, 3, 2), DigestType.CRC32C, ids -> stockIds.containsAll(ids));
@@ -200,7 +200,7 @@ final class StockBookiesTest {
     @ParameterizedTest
     @CsvSource({"V2", "V3"})
     @Tag("long")
-    void deferredSyncOnStockBookiesSurvivesAChangeOfBookies(ClientConfig.Wire wire) throws Exception {
+    void survivesEnsembleChangeWithDeferredSync(ClientConfig.Wire wire) throws Exception {
         try (Session session = Session.open(wire)) {
             LedgerOptions options =
                     options(new Replication(3, 2, 2), DigestType.CRC32C).withDeferredSync(true);
@@ -224,7 +224,7 @@ final class StockBookiesTest {
     }
 
     @Test
-    void r111ALedgerWithUnforcedEntriesIsRecoveredFromStockBookies() throws Exception {
+    void recoversLedgerWithUnforcedEntries_R111() throws Exception {
         try (Session session = Session.open(ClientConfig.Wire.V2)) {
             LedgerOptions options =
                     options(new Replication(3, 3, 2), DigestType.CRC32C).withDeferredSync(true);
@@ -243,7 +243,7 @@ final class StockBookiesTest {
     @ParameterizedTest
     @CsvSource({"V2, false", "V3, true"})
     @Tag("long")
-    void idsChosenByTheCallerReadBackInTheirOrder(ClientConfig.Wire wire, boolean deferred) throws Exception {
+    void readsCallerAssignedEntryIdsInOrder(ClientConfig.Wire wire, boolean deferred) throws Exception {
         try (Session session = Session.open(wire)) {
             LedgerOptions options = options(new Replication(3, 3, 2), DigestType.CRC32)
                     .withExplicitIds(true)
@@ -279,7 +279,7 @@ final class StockBookiesTest {
 
     @ParameterizedTest
     @CsvSource({"V2", "V3"})
-    void aLedgerStripedOverBothKindsReadsBackWhole(ClientConfig.Wire wire) throws Exception {
+    void readsLedgerStripedOverStockAndDaybookBookies(ClientConfig.Wire wire) throws Exception {
         try (Session session = Session.open(wire)) {
             LedgerWriter writer = create(
                     session,

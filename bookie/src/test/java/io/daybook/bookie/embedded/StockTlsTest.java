@@ -55,7 +55,7 @@ final class StockTlsTest {
     }
 
     @Test
-    void theStockClientAppendsAndReadsOverOurTls() throws IOException {
+    void servesStockClientOverTls() throws IOException {
         Path own = authority.issueForMachine("stock");
 
         assertThat(say("client", own, authority.file(), "v3"))
@@ -67,7 +67,7 @@ final class StockTlsTest {
     }
 
     @Test
-    void theStockClientIsRejectedWithACertificateOfAnotherCa() throws IOException {
+    void rejectsStockClientWithCertificateOfAnotherCa() throws IOException {
         assertThat(say("client", foreign.issueForMachine("stock"), authority.file(), "v3"))
                 .isEqualTo("REFUSED");
         assertThat(say("client", authority.issueForMachine("stranger"), authority.file(), "v3"))
@@ -76,7 +76,7 @@ final class StockTlsTest {
     }
 
     @Test
-    void theDaybookClientUsesTlsWithAStockBookie() throws Exception {
+    void connectsToStockBookieOverTls() throws Exception {
         try (EmbeddedBookies metadata = EmbeddedBookies.start(0);
                 StockProcess other = StockProcess.start(
                         directory, "StockTls", List.of(metadata.uri().toString(), directory.toString()))) {

@@ -51,7 +51,7 @@ final class EntryLogFormatTest {
     @ParameterizedTest
     // The second size exceeds the scan's read size.
     @ValueSource(ints = {1, 100_001})
-    void anEntrySurvivesTruncationOfThePadding(int bytes) {
+    void readsEntryWhenPaddingIsTruncated(int bytes) {
         world.await(node.disk().createDirectories(FILE.getParent(), loop));
         EntryLogWriter writer = world.await(EntryLogWriter.create(node.disk(), FILE, 5, new AlignedBuffer(4096), loop));
         writer.add(7, 0, Unpooled.wrappedBuffer(new byte[bytes]), 0, bytes);
@@ -113,7 +113,7 @@ final class EntryLogFormatTest {
     }
 
     @Test
-    void theFooterAndAScanYieldTheSameContents() {
+    void readsSameContentsFromFooterAndScan() {
         EntryLogWriter.Finished finished = write();
 
         FileContents fromFooter = contents(finished.listing());
@@ -128,7 +128,7 @@ final class EntryLogFormatTest {
     }
 
     @Test
-    void isCompleteOnlyWithAllOfItsBytes() {
+    void reportsTruncatedFileAsIncomplete() {
         EntryLogWriter.Finished finished = write();
         byte[] whole = node.disk().content(FILE);
         for (int length = 0; length < whole.length; length += length < 300 ? 1 : 97) {
@@ -229,7 +229,7 @@ final class EntryLogFormatTest {
     }
 
     @Test
-    void aManifestRoundTripsAndDetectsEveryFlippedBit() {
+    void roundTripsManifestAndDetectsEveryFlippedBit() {
         Manifest manifest =
                 new Manifest(3, 9, true, 4, List.of(new ListedFile(2, 4096, 100), new ListedFile(8, 8192, 4000)));
         ByteBuf bytes = manifest.encode();

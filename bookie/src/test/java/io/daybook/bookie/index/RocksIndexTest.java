@@ -70,7 +70,7 @@ final class RocksIndexTest extends EntryIndexContract {
     }
 
     @Test
-    void aFullDiskIsNotTreatedAsDamage() throws IOException {
+    void doesNotTreatFullDiskAsDamage() throws IOException {
         Path own = directory.resolve("own");
         try (EntryIndex index = EntryIndex.rocks(own, MEMORY, 256)) {
             index.publish(contents(1, run(7, 1, 0, 0, 1)));

@@ -29,7 +29,7 @@ final class RocksLibraryTest {
     }
 
     @Test
-    void aKilledProcessLeavesNoLibraryBehind() throws Exception {
+    void leavesNoLibraryFileWhenProcessIsKilled() throws Exception {
         Path temporary = Files.createDirectories(directory.resolve("temporary"));
         Process first = start(temporary, "first");
         // The two processes run concurrently.

@@ -15,7 +15,7 @@ class JournalCrashTest {
     /**
      * Appends to two ledgers from two loops, with checkpoints in between, until the power fails after {@code steps}.
      */
-    private static void live(JournalNode bookie, int steps, CrashOutcome outcome, int firstEntry) {
+    private static void appendUntilPowerFailure(JournalNode bookie, int steps, CrashOutcome outcome, int firstEntry) {
         bookie.start();
         int entry = firstEntry;
         for (int step = 0; step < steps; step++) {
@@ -36,10 +36,10 @@ class JournalCrashTest {
     private static void crashTwice(long seed, int first, int second, CrashOutcome outcome) {
         var bookie = new JournalNode(seed, JournalNode.small());
 
-        live(bookie, first, outcome, 0);
+        appendUntilPowerFailure(bookie, first, outcome, 0);
         Replayed afterFirst = bookie.replay();
         bookie.checkReplay(bookie.records.seen);
-        live(bookie, second, outcome, 10_000);
+        appendUntilPowerFailure(bookie, second, outcome, 10_000);
         Replayed afterSecond = bookie.replay();
         bookie.checkReplay(bookie.records.seen);
         bookie.started();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 final class JournalFilesTest {
     @Test
     void pacesThePreparationOfTheNextFileUntilItIsNeeded() {
-        JournalNode node = slowly(2);
+        JournalNode node = slowlyWrittenJournal(2);
 
         long largest = largestGrowth(node, Duration.ofMillis(300));
 
@@ -26,7 +26,7 @@ final class JournalFilesTest {
 
     @Test
     void preparesTheNextFileAtFullSpeedWhenTheCurrentOneFills() {
-        JournalNode node = slowly(2);
+        JournalNode node = slowlyWrittenJournal(2);
         for (int entry = 0; entry < 1_500; entry++) {
             node.append(2, entry);
         }
@@ -37,7 +37,7 @@ final class JournalFilesTest {
 
     @Test
     void preparesAFileAtFullSpeedOnceAFullDiskHasSpaceAgain() {
-        JournalNode node = slowly(2);
+        JournalNode node = slowlyWrittenJournal(2);
         // File 3 is ready after this.
         node.world.runFor(Duration.ofSeconds(5));
         node.node.disk().budget(node.node.disk().usedBytes());
@@ -56,8 +56,8 @@ final class JournalFilesTest {
     }
 
     @Test
-    void aSpareThatRunsOutOfSpaceWhileGrowingKeepsItsSize() {
-        JournalNode small = slowly(6, DataSize.mebibytes(1));
+    void keepsOldSizeOfSpareIfGrowingRunsOutOfSpace() {
+        JournalNode small = slowlyWrittenJournal(6, DataSize.mebibytes(1));
         small.checkpoint();
         small.world.await(small.journal.close(small.caller()));
         // Two spares have been grown at full speed.
@@ -79,7 +79,7 @@ final class JournalFilesTest {
 
     @Test
     void closingDuringPreparationLeavesNoFileOpen() {
-        JournalNode node = slowly(2);
+        JournalNode node = slowlyWrittenJournal(2);
 
         node.world.await(node.journal.close(node.caller()));
         node.world.runUntilIdle();
@@ -91,11 +91,11 @@ final class JournalFilesTest {
     }
 
     /** Returns a journal with 4 MiB files that was written slowly until it started file {@code number}. */
-    private static JournalNode slowly(long number) {
-        return slowly(number, DataSize.mebibytes(4));
+    private static JournalNode slowlyWrittenJournal(long number) {
+        return slowlyWrittenJournal(number, DataSize.mebibytes(4));
     }
 
-    private static JournalNode slowly(long number, DataSize fileSize) {
+    private static JournalNode slowlyWrittenJournal(long number, DataSize fileSize) {
         var node = new JournalNode(4, config(fileSize)).started();
         appendSlowly(node, number);
         return node;
@@ -127,7 +127,7 @@ final class JournalFilesTest {
     }
 
     @Test
-    void aStartOnANearlyFullDiskCreatesASmallFile() {
+    void createsSmallFileWhenStartingOnNearlyFullDisk() {
         var node = new JournalNode(7, config(DataSize.mebibytes(4))).started();
         node.node.disk().budget(node.node.disk().usedBytes());
         for (int entry = 0; node.refused.isEmpty(); entry++) {
@@ -192,7 +192,7 @@ final class JournalFilesTest {
 
     @Test
     void keepsNoReleasedFilesWhileSpaceIsLow() {
-        JournalNode node = slowly(6, DataSize.mebibytes(1));
+        JournalNode node = slowlyWrittenJournal(6, DataSize.mebibytes(1));
         node.checkpoint();
         node.world.runFor(Duration.ofSeconds(2));
         int before = files(node);
@@ -218,7 +218,7 @@ final class JournalFilesTest {
 
     @Test
     void retriesCreatingAFileWhenTheDiskIsOutOfInodes() {
-        JournalNode node = slowly(2);
+        JournalNode node = slowlyWrittenJournal(2);
         // File 3 is ready after this.
         node.world.runFor(Duration.ofSeconds(5));
         node.node.disk().outOfInodes(true);
@@ -237,7 +237,7 @@ final class JournalFilesTest {
     }
 
     @Test
-    void aSmallQuotaLeadsToSmallerFiles() {
+    void createsSmallerFilesUnderSmallQuota() {
         var node = new JournalNode(9, config(DataSize.mebibytes(64)));
         node.node.disk().quota(100 << 20);
 
@@ -251,7 +251,7 @@ final class JournalFilesTest {
 
     @Test
     void retriesPreparationAfterTheDiskWasBrieflyFull() {
-        JournalNode node = slowly(2);
+        JournalNode node = slowlyWrittenJournal(2);
 
         // The next write is part of zero-filling file 3.
         node.node.disk().fullForNextWrite();

@@ -34,7 +34,7 @@ class JournalFormatTest {
 
     /** The example of docs/formats/journal.md. */
     @Test
-    void aGroupHasTheBytesOfTheDocument() {
+    void encodesGroupAsDocumented() {
         Loop loop = new SimWorld(1).node("b1").loop("caller");
         var buffer = new GroupBuffer(64 << 10);
         int mask = JournalFormat.mask(1, SALT);
@@ -50,7 +50,7 @@ class JournalFormatTest {
     }
 
     @Test
-    void aMarkHasTheBytesOfTheDocument() {
+    void encodesMarkAsDocumented() {
         ByteBuffer slot = ByteBuffer.allocate(4096);
 
         JournalFormat.putMark(slot, new Mark(2, new JournalPosition(3, 8192), 4, SALT));
@@ -61,7 +61,7 @@ class JournalFormatTest {
     }
 
     @Test
-    void aFileHeaderHasTheBytesOfTheDocument() {
+    void encodesFileHeaderAsDocumented() {
         ByteBuffer head = ByteBuffer.allocate(4096);
 
         JournalFormat.putFileHeader(head, JournalFormat.fileHeader(7, 1 << 20, SALT));
@@ -131,7 +131,7 @@ class JournalFormatTest {
     }
 
     @Test
-    void aRecordCannotReachBeyondItsGroup() {
+    void rejectsRecordThatExceedsItsGroup() {
         int mask = JournalFormat.mask(1, SALT);
         ByteBuffer bytes = ByteBuffer.allocate(4096);
         JournalFormat.putRecordHeader(bytes, 64, 500, Kind.ENTRY, 0, 1, 1, mask, crc);
@@ -148,7 +148,7 @@ class JournalFormatTest {
     }
 
     @Test
-    void aRecordAtTheWrongPositionIsInvalid() {
+    void rejectsRecordAtWrongPosition() {
         int mask = JournalFormat.mask(1, SALT);
         ByteBuffer bytes = ByteBuffer.allocate(4096);
         JournalFormat.putRecordHeader(bytes, 64, 0, Kind.ENTRY, 3, 1, 1, mask, crc);

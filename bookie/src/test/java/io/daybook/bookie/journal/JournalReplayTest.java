@@ -31,7 +31,7 @@ class JournalReplayTest {
     /**
      * Returns a node that has appended {@code groups} groups of one to four entries, each acknowledged before the next.
      */
-    private static JournalNode specimen(int groups) {
+    private static JournalNode journalWithGroups(int groups) {
         var config = new JournalConfig(
                 JournalNode.DIRECTORY, DataSize.bytes(FILE), DataSize.kibibytes(16), DataSize.kibibytes(512), true);
         var bookie = new JournalNode(11, config).started();
@@ -45,9 +45,9 @@ class JournalReplayTest {
         return bookie;
     }
 
-    /** Like {@link #specimen}, but waits until the idle marker has been written. */
-    private static JournalNode idleSpecimen(int groups) {
-        JournalNode bookie = specimen(groups);
+    /** Like {@link #journalWithGroups}, but waits until the idle marker has been written. */
+    private static JournalNode idleJournalWithGroups(int groups) {
+        JournalNode bookie = journalWithGroups(groups);
         bookie.world.runFor(Duration.ofMillis(200));
         return bookie;
     }
@@ -67,7 +67,7 @@ class JournalReplayTest {
     }
 
     private static void flipEveryBit(int step) {
-        JournalNode bookie = idleSpecimen(7);
+        JournalNode bookie = idleJournalWithGroups(7);
         JournalImage image = JournalImage.of(bookie);
         var written = List.copyOf(bookie.acknowledged);
         for (byte[] file : List.of(image.file(1), image.mark())) {
@@ -81,20 +81,20 @@ class JournalReplayTest {
     }
 
     @Test
-    void aFlippedBitIsHarmlessOrReported() {
+    void toleratesOrReportsSampledBitFlips() {
         // A step of 31 bits hits each bit position and each field.
         flipEveryBit(31);
     }
 
     @Tag("long")
     @Test
-    void everyFlippedBitIsHarmlessOrReported() {
+    void toleratesOrReportsEveryBitFlip() {
         flipEveryBit(1);
     }
 
     @Test
     void damageOfManyKindsIsHarmlessOrReported() {
-        JournalNode bookie = idleSpecimen(7);
+        JournalNode bookie = idleJournalWithGroups(7);
         JournalImage whole = JournalImage.of(bookie);
         var written = List.copyOf(bookie.acknowledged);
         var random = new Random(3);
@@ -125,8 +125,8 @@ class JournalReplayTest {
     }
 
     @Test
-    void aTailTornAtAnyByteYieldsAPrefix() {
-        JournalNode bookie = specimen(5);
+    void replaysPrefixWhenTailIsTornAtAnyByte() {
+        JournalNode bookie = journalWithGroups(5);
         JournalImage whole = JournalImage.of(bookie);
         var written = List.copyOf(bookie.acknowledged);
         int end = (int) bookie.journal.writtenPosition().offset();
@@ -149,9 +149,9 @@ class JournalReplayTest {
     }
 
     @Test
-    void everySectorOfTheLastGroupMayBeMissing() {
+    void toleratesAnyMissingSectorOfLastGroup() {
         // The last group has four entries.
-        JournalNode bookie = specimen(4);
+        JournalNode bookie = journalWithGroups(4);
         JournalImage whole = JournalImage.of(bookie);
         var written = List.copyOf(bookie.acknowledged);
         int end = (int) bookie.journal.writtenPosition().offset();
@@ -187,7 +187,7 @@ class JournalReplayTest {
 
     @Test
     void reportsPositionAndReasonAndStillReplaysTheRest() {
-        JournalNode bookie = idleSpecimen(3);
+        JournalNode bookie = idleJournalWithGroups(3);
         JournalImage image = JournalImage.of(bookie);
         // Damage the second group, which holds entry 1.
         image.file(1)[2 * BLOCK + 70] ^= 1;
@@ -204,8 +204,8 @@ class JournalReplayTest {
     }
 
     @Test
-    void aLostIdleMarkerIsHarmless() {
-        JournalNode bookie = idleSpecimen(3);
+    void toleratesLostIdleMarker() {
+        JournalNode bookie = idleJournalWithGroups(3);
         JournalImage image = JournalImage.of(bookie);
         int marker = (int) bookie.journal.writtenPosition().offset() - BLOCK;
         Arrays.fill(image.file(1), marker, marker + BLOCK, (byte) 0);
@@ -218,9 +218,9 @@ class JournalReplayTest {
     }
 
     @Test
-    void aMissingFileIsReported() {
+    void reportsMissingFile() {
         // This fills several files.
-        JournalNode bookie = idleSpecimen(40);
+        JournalNode bookie = idleJournalWithGroups(40);
         JournalImage whole = JournalImage.of(bookie);
         assertThat(bookie.journal.writtenPosition().file()).isGreaterThan(3);
         for (long missing = 1; missing < bookie.journal.writtenPosition().file(); missing++) {
@@ -238,8 +238,8 @@ class JournalReplayTest {
     }
 
     @Test
-    void theMarkDeterminesWhichFilesMustExist() {
-        JournalNode bookie = idleSpecimen(40);
+    void usesMarkToDetectMissingFiles() {
+        JournalNode bookie = idleJournalWithGroups(40);
         bookie.checkpoint();
         bookie.world.runUntilIdle();
         JournalImage image = JournalImage.of(bookie);
@@ -251,8 +251,8 @@ class JournalReplayTest {
     }
 
     @Test
-    void aMissingMarkIsReportedAndEverythingIsReplayed() {
-        JournalNode bookie = idleSpecimen(40);
+    void reportsMissingMarkAndReplaysEverything() {
+        JournalNode bookie = idleJournalWithGroups(40);
         JournalImage image = JournalImage.of(bookie);
         image.files.remove("journal.mark");
         var records = new JournalRecords();
@@ -267,8 +267,8 @@ class JournalReplayTest {
     }
 
     @Test
-    void oneTornSlotOfTheMarkIsHarmless() {
-        JournalNode bookie = idleSpecimen(3);
+    void toleratesOneTornMarkSlot() {
+        JournalNode bookie = idleJournalWithGroups(3);
         bookie.checkpoint();
         bookie.world.runUntilIdle();
         bookie.append(1, 100);
@@ -288,7 +288,7 @@ class JournalReplayTest {
 
     @Test
     void refusesAJournalOfANewerVersion() {
-        JournalImage image = JournalImage.of(idleSpecimen(3));
+        JournalImage image = JournalImage.of(idleJournalWithGroups(3));
         ByteBuffer file = ByteBuffer.wrap(image.file(1));
         file.putInt(8, 2);
         var crc = new CRC32C();
@@ -302,7 +302,7 @@ class JournalReplayTest {
 
     @Test
     void groupsOfAnotherJournalAreNotReplayed() {
-        JournalNode bookie = idleSpecimen(3);
+        JournalNode bookie = idleJournalWithGroups(3);
         var foreign = new JournalNode(12, bookie.config).started();
         for (int entry = 0; entry < 12; entry++) {
             foreign.append(5, entry);
@@ -320,8 +320,8 @@ class JournalReplayTest {
     }
 
     @Test
-    void aTornTailIsNotMistakenForCorruptionAfterAnotherStart() {
-        JournalNode bookie = specimen(5);
+    void doesNotReportTornTailAsCorruptionAfterRestart() {
+        JournalNode bookie = journalWithGroups(5);
         bookie.node.disk().latency(Duration.ofNanos(1_000), Duration.ofSeconds(1));
         for (int entry = 100; entry < 108; entry++) {
             bookie.append(1, entry);
@@ -345,8 +345,8 @@ class JournalReplayTest {
     }
 
     @Test
-    void corruptionIsReportedUntilItIsReleasedAndTheFileIsKept() {
-        JournalNode bookie = idleSpecimen(5);
+    void reportsCorruptionUntilReleaseAndKeepsDamagedFile() {
+        JournalNode bookie = idleJournalWithGroups(5);
         bookie.powerFailure();
         bookie.node.disk().flipBit(Layout.journalFile(JournalNode.DIRECTORY, 1), 2 * BLOCK + 70);
         Replayed first = bookie.replay();
@@ -371,7 +371,7 @@ class JournalReplayTest {
 
     @Test
     void waitsForTheVisitor() {
-        JournalNode bookie = idleSpecimen(5);
+        JournalNode bookie = idleJournalWithGroups(5);
         bookie.powerFailure();
         var waits = new ArrayList<CompletableFuture<Void>>();
         var outcome =
@@ -396,8 +396,8 @@ class JournalReplayTest {
     }
 
     @Test
-    void aReadErrorIsNotReportedAsACleanJournal() {
-        JournalNode bookie = idleSpecimen(5);
+    void doesNotReportCleanJournalAfterReadError() {
+        JournalNode bookie = idleJournalWithGroups(5);
         bookie.powerFailure();
         bookie.node.disk().failNextRead("Input/output error");
 

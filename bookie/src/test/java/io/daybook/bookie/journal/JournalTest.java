@@ -45,7 +45,7 @@ class JournalTest {
     }
 
     @Test
-    void aNewJournalIsEmptyAndClean() {
+    void replaysNewJournalAsEmptyAndClean() {
         Replayed outcome = bookie.replay();
 
         assertThat(outcome).isInstanceOf(Replayed.Clean.class);
@@ -118,7 +118,7 @@ class JournalTest {
     }
 
     @Test
-    void anIdleJournalSyncsNothing() {
+    void doesNotSyncWhileIdle() {
         var counter = new SyncCounter();
         bookie.disk = counter.around(bookie.node.disk());
         bookie.started();
@@ -132,7 +132,7 @@ class JournalTest {
     }
 
     @Test
-    void aBarrierWaitsForEarlierAppends() {
+    void completesBarrierAfterEarlierAppends() {
         bookie.started();
         var seen = new ArrayList<Integer>();
 
@@ -206,7 +206,7 @@ class JournalTest {
     }
 
     @Test
-    void failsAtEverySyncWithoutAcknowledgingAnythingAfter() {
+    void acknowledgesNothingAfterAnyFailedSync() {
         for (int n = 1; n <= 60; n++) {
             var node = new JournalNode(n, JournalNode.small());
             node.started();
@@ -239,7 +239,7 @@ class JournalTest {
     }
 
     @Test
-    void aFullQueueRejectsEntriesButAcceptsFences() {
+    void acceptsFencesButNoEntriesWhenQueueIsFull() {
         bookie.started();
         bookie.node.disk().latency(Duration.ofNanos(10_000), Duration.ofSeconds(1));
         // This is far more than 512 KiB.
@@ -259,7 +259,7 @@ class JournalTest {
     }
 
     @Test
-    void aFullDiskRejectsEntriesAcceptsFencesAndRecoversAutomatically() {
+    void acceptsFencesButNoEntriesUntilFullDiskHasSpace() {
         bookie.started();
         bookie.node.disk().budget(bookie.node.disk().usedBytes());
 
@@ -285,7 +285,7 @@ class JournalTest {
     }
 
     @Test
-    void aStartNeedsNoSpaceIfAFileIsPrepared() {
+    void startsWithoutFreeSpaceIfFileIsPrepared() {
         bookie.started();
         appendEntries(1, 0, 10);
         bookie.world.runUntilIdle();
@@ -325,7 +325,7 @@ class JournalTest {
     }
 
     @Test
-    void aFullDiskIsWritableAgainOnceFilesAreReleased() {
+    void resumesOnFullDiskOnceFilesAreReleased() {
         bookie.started();
         bookie.node.disk().budget(bookie.node.disk().usedBytes());
         appendEntries(1, 0, 600);
@@ -364,7 +364,7 @@ class JournalTest {
     }
 
     @Test
-    void aMarkNeverMovesBackwards() {
+    void neverMovesMarkBackwards() {
         bookie.started();
         JournalPosition first = bookie.journal.writtenPosition();
         appendEntries(1, 0, 100);
@@ -445,7 +445,7 @@ class JournalTest {
     }
 
     @Test
-    void closesAfterAFailureAsWell() {
+    void closesAfterFailure() {
         bookie.started();
         bookie.node.disk().failNextWrite("Input/output error");
         bookie.append(1, 0);

@@ -113,7 +113,7 @@ final class AddGroupTest {
     }
 
     @Test
-    void aFenceOrAWrongKeyRejectsTheWholeGroup() {
+    void rejectsWholeGroupAfterFenceOrWithWrongKey() {
         bench.add(5, 0, "p0");
         bench.settle();
         Group stranger = group(LedgerBench.OTHER_KEY, bench.entry(5, 1, 0, "p1"), bench.entry(5, 2, 0, "p2"));
@@ -128,7 +128,7 @@ final class AddGroupTest {
     }
 
     @Test
-    void aReadOnlyBookieRejectsTheWholeGroup() {
+    void rejectsWholeGroupWhenReadOnly() {
         bench.gate.readOnly(true);
 
         Group group = group(0, 3);
@@ -165,7 +165,7 @@ final class AddGroupTest {
     }
 
     @Test
-    void aJournalFailureFailsEveryEntry() {
+    void failsEveryEntryOnJournalFailure() {
         bench.add(5, 0, "p0");
         bench.settle();
         bench.log.failNextSync("no space left on device");
@@ -231,7 +231,7 @@ final class AddGroupTest {
     }
 
     @Test
-    void aJournalFailureFailsEveryGroupOfAFrame() {
+    void failsEveryGroupOfFrameOnJournalFailure() {
         bench.add(5, 0, "p0");
         bench.add(7, 0, "p0");
         bench.settle();

@@ -82,7 +82,7 @@ final class AddsTest {
     }
 
     @Test
-    void refusesANormalAddWhoseLastConfirmedIdIsNotBelowItsOwn() {
+    void rejectsNormalAddWhoseLacIsNotBelowItsEntryId() {
         LedgerBench.RecordedAdd normal = bench.add(bench.entry(7, 3, 3, "a"), 7, 3, LedgerBench.KEY, false);
         LedgerBench.RecordedAdd recovery = bench.add(bench.entry(7, 3, 9, "a"), 7, 3, LedgerBench.KEY, true);
         bench.settle();
@@ -117,7 +117,7 @@ final class AddsTest {
     }
 
     @Test
-    void aDuplicateIsAcknowledgedOnlyWhenTheStoredCopyIsDurable_X12() {
+    void acknowledgesDuplicateOnlyWhenStoredCopyIsDurable_X12() {
         bench.log.hold(true);
         LedgerBench.RecordedAdd first = bench.add(7, 3, "d");
         LedgerBench.RecordedAdd again = bench.add(7, 3, "d");
@@ -134,7 +134,7 @@ final class AddsTest {
     }
 
     @Test
-    void aDuplicateOfADurableEntryIsAcknowledged() {
+    void acknowledgesDuplicateOfDurableEntry() {
         for (long entryId : new long[] {2, 3}) {
             // One entry is read from the cache, and the other from disk.
             bench.add(7, entryId, "d");
@@ -150,7 +150,7 @@ final class AddsTest {
     }
 
     @Test
-    void keepsTheOldCopyWhenAnotherPayloadComesUnderItsId() {
+    void keepsStoredCopyWhenDuplicateHasDifferentPayload() {
         for (long entryId : new long[] {2, 3}) {
             bench.add(7, entryId, "old");
             bench.settle();
@@ -215,7 +215,7 @@ final class AddsTest {
     }
 
     @Test
-    void noAddOvertakesThoseWaitingForCacheSpace() {
+    void keepsOrderOfAddsWhileCacheIsFull() {
         bench.open(60);
         bench.add(7, 0, "012345678901234");
         LedgerBench.RecordedAdd waiting = bench.add(7, 1, "012345678901234");
@@ -234,7 +234,7 @@ final class AddsTest {
     }
 
     @Test
-    void aWaitingAddIsRejectedIfTheLedgerIsFencedMeanwhile() {
+    void rejectsWaitingAddIfLedgerIsFencedMeanwhile() {
         bench.open(100);
         bench.add(7, 0, "0123456789012345678901234567890123456789");
         LedgerBench.RecordedAdd late = bench.add(7, 1, "0123456789012345678901234567890123456789");
@@ -249,7 +249,7 @@ final class AddsTest {
     }
 
     @Test
-    void anAddTimesOutWaitingForCacheSpace() {
+    void timesOutAddThatWaitsForCacheSpace() {
         bench.open(60);
         bench.add(7, 0, "012345678901234");
         LedgerBench.RecordedAdd late = bench.add(7, 1, "012345678901234");
@@ -261,7 +261,7 @@ final class AddsTest {
 
     @ParameterizedTest
     @CsvSource({"false, 2", "true, 2", "false, 6", "true, 6"})
-    void anAddThatFillsAGapHasTheSameTimeout(boolean missesAtOnce, int laterEntry) {
+    void timesOutGapFillingAddThatWaitsForCacheSpace(boolean missesAtOnce, int laterEntry) {
         bench.open(60);
         bench.store.synchronousMisses(missesAtOnce);
         bench.add(7, 5, "012345678901234");
@@ -295,7 +295,7 @@ final class AddsTest {
     }
 
     @Test
-    void aReadOnlyBookieAcceptsOnlyHighPriorityRecoveryAdds() {
+    void acceptsOnlyHighPriorityRecoveryAddsWhenReadOnly() {
         bench.gate.readOnly(true);
 
         LedgerBench.RecordedAdd normal = bench.add(7, 0, "a");

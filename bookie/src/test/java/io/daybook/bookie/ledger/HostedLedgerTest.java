@@ -43,7 +43,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void anAddIsEitherSeenByTheFencingReadOrRejected_X8() {
+    void rejectsAddUnlessFencingReadSeesIt_X8() {
         for (int seed = 0; seed < 200; seed++) {
             bench = LedgerBench.withFacts(seed, LedgerBench.OPEN_HERE);
             bench.add(7, 0, "a");
@@ -73,7 +73,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void theFenceHoldsAfterTheLedgerIsEvictedAndReloaded_RG30() {
+    void keepsFenceAfterEvictionAndReload_RG30() {
         bench.add(7, 0, "a");
         bench.settle();
         LedgerBench.Fence fence = bench.fence(7, 1, LedgerBench.KEY);
@@ -91,7 +91,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void theFenceOutlivesEvictionAndRestart_RG31() {
+    void keepsFenceAfterEvictionAndRestart_RG31() {
         bench.add(7, 0, "a");
         LedgerBench.Fence fence = bench.fence(7, -1, LedgerBench.KEY);
         bench.settle();
@@ -121,7 +121,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void evenANegativeResponseWaitsForTheDurableFence_X9() {
+    void delaysNegativeResponseUntilFenceIsDurable_X9() {
         bench.add(7, 0, "a");
         bench.settle();
         bench.log.hold(true);
@@ -158,7 +158,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aFencedLedgerAcceptsRecoveryAddsButNoDuplicateFromTheWriter() {
+    void acceptsRecoveryAddsButRejectsWriterRetriesAfterFence() {
         bench.add(7, 0, "a");
         bench.settle();
         bench.fence(7, -1, LedgerBench.KEY);
@@ -215,7 +215,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aWriterNeedsAnOpenLedgerWithThisBookieInItsEnsemble() {
+    void acceptsWriterOnlyIfLedgerIsOpenAndBookieIsInEnsemble() {
         bench = LedgerBench.withFacts(SEED, SEALED);
         LedgerBench.RecordedAdd sealed = bench.add(7, 0, "a");
         bench.settle();
@@ -269,7 +269,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aFencingReadOfTheLastEntryWorksOnASuspectLedger() {
+    void servesFencingReadOfLastEntryOfSuspectLedger() {
         bench.loop.enter(() -> bench.store.putState(7, new StoredLedger(null, false, true, null, -1, -1), bench.loop));
 
         LedgerBench.Fence fence = bench.fence(7, -1, LedgerBench.KEY);
@@ -285,7 +285,7 @@ final class HostedLedgerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aDeletedLedgerRejectsAddsAndReadsEvenAfterARestart_X20(boolean asksMetadata) {
+    void rejectsRequestsForDeletedLedgerEvenAfterRestart_X20(boolean asksMetadata) {
         LedgerBench bench = asksMetadata ? this.bench : new LedgerBench(1);
         bench.add(7, 0, "a");
         bench.settle();
@@ -313,7 +313,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aReusedIdStartsANewLedger() {
+    void startsNewLedgerForReusedId() {
         bench.add(7, 0, "a");
         bench.settle();
         LedgerBench.Outcome deleted = new LedgerBench.Outcome();
@@ -331,7 +331,7 @@ final class HostedLedgerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aSurplusCopyIsRemovedUnlessEntriesWereRestored_R68(boolean restored) {
+    void removesSurplusCopyUnlessEntriesWereRestored_R68(boolean restored) {
         bench.add(7, 0, "a");
         bench.settle();
         bench.loop.enter(() -> bench.registry.ledger(7).markSurplus());
@@ -355,7 +355,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aDeletionIsAcknowledgedOnlyWhenItIsDurable() {
+    void acknowledgesDeletionOnlyWhenDurable() {
         bench.add(7, 0, "a");
         bench.settle();
         bench.log.hold(true);
@@ -373,7 +373,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void nothingIsKeptOfADeletedLedgerThatWasNeverHere() {
+    void storesNothingForDeletionOfUnknownLedger() {
         HostedLedger before = bench.current(99);
         LedgerBench.Outcome deleted = new LedgerBench.Outcome();
         bench.loop.enter(() -> bench.registry.ledger(99).markDeleted(deleted));
@@ -421,7 +421,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aPollTimesOut() {
+    void completesPollAtTimeout() {
         bench.add(7, 0, "a");
         bench.settle();
         LedgerBench.RecordedPoll wait = bench.poll(7, -1, 100, this);
@@ -435,7 +435,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aFenceCompletesPollsOnceAndLaterPollsWait_RG20() {
+    void completesWaitingPollsOnFenceButParksLaterPolls_RG20() {
         bench.add(7, 0, "a");
         bench.settle();
         LedgerBench.RecordedPoll first = bench.poll(7, -1, 5_000, this);
@@ -476,7 +476,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aPollIsNotParkedIfItsConnectionClosedDuringTheLoad() {
+    void doesNotParkPollIfConnectionClosedDuringLoad() {
         bench.add(7, 0, "a");
         bench.settle();
         bench.crashAndRestart();
@@ -490,7 +490,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void keepsTheHighestLastConfirmedIdAcrossARestart() {
+    void keepsHighestLacAcrossRestart() {
         bench.writeLac(7, 5);
         bench.settle();
         LedgerBench.Outcome lower = bench.writeLac(7, 3);
@@ -505,7 +505,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void anExplicitLacIsJournaledWithTheNextAdd() {
+    void journalsExplicitLacWithNextAdd() {
         bench.add(7, 0, "a");
         bench.settle();
         int before = bench.log.syncs();
@@ -539,7 +539,7 @@ final class HostedLedgerTest {
     }
 
     @Test
-    void aReadOfAnUnknownLedgerLeavesNothingBehind() {
+    void keepsNoStateAfterReadOfUnknownLedger() {
         HostedLedger before = bench.current(99);
         LedgerBench.RecordedRead look = bench.read(99, 0);
         bench.settle();

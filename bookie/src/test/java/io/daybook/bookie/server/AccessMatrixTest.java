@@ -85,7 +85,7 @@ final class AccessMatrixTest {
             row("room on disk", Operation.BOOKIE_INFO, id -> new Request.BookieInfo(TAG, 3), ALL.toArray(Role[]::new)));
 
     /** The operations without a row: those that establish an identity, and those that the bookie does not support. */
-    private static final Set<Operation> OTHERS =
+    private static final Set<Operation> UNTESTED_OPERATIONS =
             EnumSet.of(Operation.AUTH, Operation.START_TLS, Operation.RANGE_READ, Operation.RANGE_ADD);
 
     private static Row row(String name, Operation operation, LongFunction<Request> request, Role... roles) {
@@ -228,8 +228,8 @@ final class AccessMatrixTest {
     }
 
     @Test
-    void theMatrixCoversEveryOperation() {
-        Set<Operation> known = EnumSet.copyOf(OTHERS);
+    void coversEveryOperation() {
+        Set<Operation> known = EnumSet.copyOf(UNTESTED_OPERATIONS);
         ROWS.forEach(row -> known.add(row.operation));
 
         assertThat(known).containsExactlyInAnyOrder(Operation.values());
@@ -300,7 +300,7 @@ final class AccessMatrixTest {
     }
 
     @Test
-    void aStolenWriteRoleCannotStopOtherWriters() {
+    void preventsWriteRoleFromStoppingOtherWriters() {
         connectAs("user/write");
         assertThat(peer.ask(add(70, false))).isEqualTo(Status.OK);
         SimPeer thief = new SimPeer(world, world.node("thief"));

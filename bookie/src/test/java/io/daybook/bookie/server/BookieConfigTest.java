@@ -127,7 +127,7 @@ final class BookieConfigTest {
     }
 
     @Test
-    void requestsNeverHoldMoreThanTheJournalQueues() {
+    void limitsRequestBytesToJournalQueueSize() {
         BookieConfig config =
                 BookieConfig.from(tree(Map.of("memory", "64GiB", "bookie.journal.queue-size-max", "32MiB")));
 

@@ -186,7 +186,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void aBookieWithAReplacedDiskNeverReportsLostEntriesAsAbsent_X19() {
+    void neverReportsLostEntriesAsAbsentAfterDiskReplacement_X19() {
         ledger(1, SELF);
         ledger(2, SELF);
         ledger(3, OTHER);
@@ -210,7 +210,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void aSealedLedgerWhoseEntriesAreBackIsNotSuspectAnyMore_R82() {
+    void clearsSuspectFlagOfClosedLedgerAfterRepair_R82() {
         for (long ledger = 1; ledger <= 3; ledger++) {
             ledger(ledger, SELF);
         }
@@ -266,7 +266,7 @@ final class BookieLossTest {
 
     /** A ledger recovery adds its replacement bookie to the metadata only when it closes the ledger. */
     @Test
-    void aLedgerInRecoveryIsSuspectEvenIfItDoesNotListTheBookieYet() {
+    void marksLedgerInRecoverySuspectEvenIfBookieIsNotListed() {
         ledger(1, OTHER);
         recover(1);
         start();
@@ -317,7 +317,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void aLiveWriterGetsAnErrorThatMakesItReplaceTheBookie() {
+    void rejectsAddsSoThatWriterReplacesBookie() {
         ledger(1, SELF);
         start();
         assertThat(add(1, 0)).isEqualTo(Status.OK);
@@ -361,7 +361,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void anUnacceptedLossPreventsTheStart() {
+    void refusesToStartUnlessLossIsAccepted() {
         accepts = false;
         start();
         node.crash();
@@ -376,7 +376,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void theLossIsRememberedAfterACrashAtAnyStep() {
+    void remembersLossAfterCrashAtAnyStep() {
         ledger(1, SELF);
         start();
         assertThat(add(1, 0)).isEqualTo(Status.OK);
@@ -397,7 +397,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void aLedgerIsSuspectIfAnyFragmentListsTheBookie() {
+    void marksLedgerSuspectIfAnyFragmentListsBookie() {
         ledger(1, SELF);
         start();
         assertThat(add(1, 0)).isEqualTo(Status.OK);
@@ -418,7 +418,7 @@ final class BookieLossTest {
 
     /** The bookie's copies were moved to another bookie, and the fence was stored only in the journal. */
     @Test
-    void aFencedWriterIsStillRejectedWhenTheMetadataListsOtherBookies() {
+    void rejectsFencedWriterEvenIfMetadataListsOtherBookies() {
         ledger(1, SELF);
         start();
         assertThat(add(1, 0)).isEqualTo(Status.OK);
@@ -442,7 +442,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void aDamagedJournalCountsAsDataLoss() {
+    void treatsDamagedJournalAsDataLoss() {
         ledger(1, SELF);
         start();
         for (int i = 0; i < 20; i++) {
@@ -465,7 +465,7 @@ final class BookieLossTest {
 
     /** The index knew the contents of the damaged entry log, but it is rebuilt. */
     @Test
-    void entriesOfAnEntryLogDamagedAfterAnEarlierLossAreNotReportedAbsent() {
+    void neverReportsEntriesAsAbsentAfterSecondLoss() {
         ledger(1, SELF);
         start();
         assertThat(List.of(add(1, 0), add(1, 1))).containsOnly(Status.OK);
@@ -522,7 +522,7 @@ final class BookieLossTest {
     }
 
     @Test
-    void aDeletedLedgerIsRejectedWithinAMinuteAndPermanently() {
+    void rejectsDeletedLedgerPermanentlyWithinOneMinute() {
         ledger(1, SELF);
         start();
         assertThat(add(1, 0)).isEqualTo(Status.OK);

@@ -165,7 +165,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void aGracefulStopUnregistersAndLeavesNothingToReplay() {
+    void unregistersAndFlushesOnGracefulStop() {
         initialise();
         BookieServer server = start();
         peer.connect(server.address());
@@ -217,7 +217,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void aStalledJournalDelaysAddsButRejectsNone() {
+    void delaysAddsInsteadOfRejectingWhileJournalStalls() {
         initialise();
         JournalConfig journal = config().journal().withQueueSizeMax(DataSize.mebibytes(1));
         BookieServer server = world.await(BookieServer.start(config().withJournal(journal), seams(node)));
@@ -249,7 +249,7 @@ final class BookieServerTest {
         world.runFor(Duration.ofSeconds(1));
         world.await(server.stop());
 
-        Set<String> offered = offered();
+        Set<String> offered = writableRegistrations();
         BookieServer again = start();
         world.runFor(Duration.ofSeconds(1));
 
@@ -268,7 +268,7 @@ final class BookieServerTest {
         world.await(start().stop());
         node.disk().budget(node.disk().usedBytes() + (100 << 20));
 
-        Set<String> offered = offered();
+        Set<String> offered = writableRegistrations();
         BookieServer again = start();
 
         assertThat(offered).containsExactly("readonly");
@@ -280,14 +280,14 @@ final class BookieServerTest {
     }
 
     /** Returns a live set that collects every bookie that registers as writable from now on. */
-    private Set<String> offered() {
+    private Set<String> writableRegistrations() {
         Set<String> names = new TreeSet<>();
         world.observe(now -> names.addAll(now.metadata().children("/ledgers/available")));
         return names;
     }
 
     @Test
-    void aTombstoneDoesNotDeleteALaterLedgerWithTheSameId() {
+    void ignoresTombstoneOfEarlierLedgerWithSameId() {
         initialise();
         SimNode admin = world.node("admin");
         Loop loop = admin.loop("admin");
@@ -336,7 +336,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void startsServesReadsAndFencesOnAFullDisk() {
+    void startsAndHandlesReadsAndFencesOnFullDisk() {
         initialise();
         BookieServer server = start();
         peer.connect(server.address());
@@ -375,7 +375,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void aFailedSyncEndsTheProcess() {
+    void exitsAfterFailedSync() {
         initialise();
         BookieServer server = start();
         peer.connect(server.address());
@@ -393,7 +393,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void aFailedSyncEndsTheProcessEvenDuringAMetadataOutage() {
+    void exitsAfterFailedSyncEvenDuringMetadataOutage() {
         initialise();
         BookieServer server = start();
         peer.connect(server.address());
@@ -410,7 +410,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void aGracefulStopDoesNotWaitForAnUnavailableMetadataStore() {
+    void stopsWithoutWaitingForUnavailableMetadataStore() {
         initialise();
         BookieServer server = start();
         peer.connect(server.address());
@@ -440,7 +440,7 @@ final class BookieServerTest {
     }
 
     @Test
-    void keepsItsDirectoriesLockedWhileARenewalMayWriteThere() {
+    void keepsDirectoriesLockedDuringIdentityRenewal() {
         initialise();
         Path identity = Layout.identity(config().layout().data());
         List<byte[]> atRelease = new ArrayList<>();

@@ -27,7 +27,7 @@ final class FileDescriptorBudgetTest {
     }
 
     @Test
-    void theSharesLeaveEnoughDescriptorsForJournalAndFlushes() {
+    void leavesEnoughDescriptorsForJournalAndFlushes() {
         for (int files = 64; files < 30_000; files += 7) {
             FileDescriptorBudget shares = shares(files);
 
@@ -38,7 +38,7 @@ final class FileDescriptorBudgetTest {
     }
 
     @Test
-    void aHighLimitGivesEveryShareItsMaximum() {
+    void usesMaximumSharesUnderHighLimit() {
         for (long files : new long[] {20_000, Long.MAX_VALUE}) {
             assertThat(shares(files)).isEqualTo(new FileDescriptorBudget(256, 128, 10_000));
         }

@@ -23,20 +23,20 @@ final class FreeSpaceLimitsTest {
     }
 
     @Test
-    void aLargeDiskKeepsHalfAGibibyte() {
+    void reserves512MibOnLargeDisk() {
         assertThat(limits(JOURNAL, 100_000, 4000)).isEqualTo(mebibytes(512, 1024));
         assertThat(limits(DATA, 100_000, 100)).isEqualTo(mebibytes(512, 1024));
     }
 
     @Test
-    void aStorageDiskReservesSpaceForAFlush() {
+    void reservesSpaceForFlushOnStorageDisk() {
         assertThat(limits(DATA, 100_000, 4000)).isEqualTo(mebibytes(6000, 12_000));
         assertThat(limits(DATA, 2000, 400)).isEqualTo(mebibytes(600, 1000));
     }
 
     /** The current and the next journal file may each use a quarter of the space that was free. */
     @Test
-    void anEmptyJournalNeverKeepsABookieReadOnly() {
+    void allowsWritesWhenDiskHoldsOnlyEmptyJournal() {
         for (int total = 16; total < 10_000; total += 7) {
             long left = DataSize.mebibytes(total).bytes() * 9 / 16;
 

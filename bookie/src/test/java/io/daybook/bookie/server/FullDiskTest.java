@@ -173,7 +173,7 @@ final class FullDiskTest {
     }
 
     @Test
-    void aSmallJournalDiskAcceptsEntriesAgainAfterABurst() {
+    void acceptsEntriesAgainAfterBurstFillsSmallJournalDisk() {
         settings.put("bookie.journal.file-size-max", "512MiB");
         settings.put("bookie.storage.flush-interval", "60s");
         settings.put("bookie.storage.write-cache", "400MiB");

@@ -114,7 +114,7 @@ final class GarbageCollectionTest {
     }
 
     @Test
-    void theSpaceOfADeletedLedgerIsFreedAndOtherLedgersStay() {
+    void freesSpaceOfDeletedLedgerAndKeepsOthers() {
         ledgerWithAnEntry(1);
         ledgerWithAnEntry(2);
         world.runFor(Duration.ofMinutes(2));
@@ -137,7 +137,7 @@ final class GarbageCollectionTest {
     }
 
     @Test
-    void aLedgerDeletedBeforeTheFlushIsNeverWrittenToAnEntryLog() {
+    void doesNotFlushDeletedLedger() {
         for (long id = 1; id < 12; id++) {
             ledgerWithAnEntry(id);
             world.runFor(Duration.ofSeconds(5));
@@ -150,7 +150,7 @@ final class GarbageCollectionTest {
 
     /** BookKeeper clients delete a ledger without leaving a tombstone. */
     @Test
-    void aLedgerWithoutMetadataOrTombstoneIsDeletedAfterAnHour() {
+    void deletesLedgerWithoutMetadataOrTombstoneAfterOneHour() {
         ledgerWithAnEntry(1);
         world.runFor(Duration.ofMinutes(2));
         world.await(admin.metaStore().delete("/ledgers/00/0000/L0001", -1, admin.loop("admin")));
@@ -165,7 +165,7 @@ final class GarbageCollectionTest {
 
     /** A disk may stay nearly full for years, and listing the ledgers of a large cluster takes thousands of reads. */
     @Test
-    void aNearlyFullDiskDoesNotCauseMoreListings() {
+    void doesNotListLedgersMoreOftenOnNearlyFullDisk() {
         ledgerWithAnEntry(1);
         world.runFor(Duration.ofMinutes(2));
         node.disk().budget(node.disk().usedBytes() + (100 << 20));

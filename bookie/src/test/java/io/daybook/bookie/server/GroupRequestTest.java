@@ -52,10 +52,10 @@ final class GroupRequestTest {
     private final SimWorld world = new SimWorld(3);
     private final SimNode node = world.node("b1");
     private final Loops loops = node.loops("loop", 2);
-    private final MemoryDurableLog.DurableRecords platter = new MemoryDurableLog.DurableRecords();
-    private final MemoryDurableLog log = new MemoryDurableLog(platter, node.loop("journal"), 100_000);
+    private final MemoryDurableLog.DurableRecords durableRecords = new MemoryDurableLog.DurableRecords();
+    private final MemoryDurableLog log = new MemoryDurableLog(durableRecords, node.loop("journal"), 100_000);
     // The metadata lookups that the test has not completed yet.
-    private final Map<Long, Promise<LedgerLookup.@Nullable Facts>> asked = new LinkedHashMap<>();
+    private final Map<Long, Promise<LedgerLookup.@Nullable Facts>> pendingLookups = new LinkedHashMap<>();
     // The ledger whose metadata lookup the test completes by hand.
     private long slow = -1;
     private final RequestDispatcher dispatcher = new RequestDispatcher(
@@ -76,11 +76,11 @@ final class GroupRequestTest {
         if (ledgerId != slow) {
             return LedgerLookup.OFF.read(ledgerId, owner);
         }
-        return asked.computeIfAbsent(ledgerId, id -> owner.promise());
+        return pendingLookups.computeIfAbsent(ledgerId, id -> owner.promise());
     }
 
-    private void answerTouch() {
-        Promise<LedgerLookup.@Nullable Facts> promise = asked.get(slow);
+    private void completeLookup() {
+        Promise<LedgerLookup.@Nullable Facts> promise = pendingLookups.get(slow);
         ((SimLoop) loops.of(slow))
                 .enter(() -> promise.complete(new LedgerLookup.Facts(true, true, KEY, DigestType.CRC32C)));
     }
@@ -157,8 +157,8 @@ final class GroupRequestTest {
 
         assertThat(awaitAll(40)).isEqualTo(all(40, Status.OK));
         for (long ledger = 1; ledger <= 20; ledger++) {
-            assertThat(platter.holds(ledger, 0)).isTrue();
-            assertThat(platter.holds(ledger, 1)).isTrue();
+            assertThat(durableRecords.holds(ledger, 0)).isTrue();
+            assertThat(durableRecords.holds(ledger, 1)).isTrue();
         }
         assertThat(entries).allMatch(entry -> entry.refCnt() == 0);
     }
@@ -168,7 +168,7 @@ final class GroupRequestTest {
         send(KEY, entry(1, 0), entry(2, 0), entry(1, 1), entry(2, 1), entry(1, 2));
 
         assertThat(awaitAll(5)).isEqualTo(all(5, Status.OK));
-        List<Long> order = platter.records().stream()
+        List<Long> order = durableRecords.records().stream()
                 .filter(record -> record.ledgerId() == 1 && record.payload() != null && record.entryId() >= 0)
                 .map(MemoryDurableLog.Record::entryId)
                 .toList();
@@ -176,7 +176,7 @@ final class GroupRequestTest {
     }
 
     @Test
-    void aLedgerThatIsFencedOrHasAnotherKeyRefusesItsOwnEntriesOnly() {
+    void rejectsOnlyEntriesOfFencedOrUnauthorizedLedgers() {
         send(KEY, entry(1, 0), entry(2, 0), entry(3, 0));
         awaitAll(3);
         peer.release();
@@ -194,14 +194,14 @@ final class GroupRequestTest {
     }
 
     @Test
-    void anInvalidLedgerIdFailsOnlyItsOwnEntry() {
+    void failsOnlyEntryWithInvalidLedgerId() {
         send(KEY, entry(1, 0), entry(-4, 0), entry(3, 0));
 
         assertThat(awaitAll(3)).containsExactly(Status.OK, Status.BAD_REQUEST, Status.OK);
     }
 
     @Test
-    void aWaitingLedgerDoesNotDelayOthers() {
+    void respondsForOtherLedgersWhileOneAwaitsLookup() {
         slow = 2;
         send(KEY, entry(1, 0), entry(2, 0), entry(2, 1), entry(3, 0));
         world.runFor(Duration.ofSeconds(1));
@@ -212,12 +212,12 @@ final class GroupRequestTest {
         // The whole request was charged 1,256 bytes.
         assertThat(underWay).isBetween(1L, 700L);
 
-        answerTouch();
+        completeLookup();
         assertThat(awaitAll(4)).isEqualTo(all(4, Status.OK));
     }
 
     @Test
-    void aGroupWhoseLengthsDoNotAddUpIsRefusedAsAWhole() {
+    void rejectsWholeGroupWithInconsistentLengths() {
         ByteBuf whole = Unpooled.buffer();
         ByteBuf entry = entry(1, 0);
         whole.writeInt(entry.readableBytes()).writeBytes(entry).writeInt(99).writeLong(1);
@@ -225,21 +225,21 @@ final class GroupRequestTest {
         peer.send(new Request.GroupAdd(TAG, KEY, 2, whole));
 
         assertThat(awaitAll(2)).isEqualTo(all(2, Status.BAD_REQUEST));
-        assertThat(platter.records()).isEmpty();
+        assertThat(durableRecords.records()).isEmpty();
     }
 
     @Test
-    void aClosedConnectionLeaksNothing() {
+    void leaksNothingWhenConnectionCloses() {
         slow = 2;
         send(KEY, entry(1, 0), entry(2, 0), entry(3, 0));
         world.runFor(Duration.ofMillis(100));
         peer.disconnect();
         world.runFor(Duration.ofMillis(100));
 
-        answerTouch();
+        completeLookup();
         world.runFor(Duration.ofSeconds(1));
 
         // The entry had arrived, so it may be stored although no response is sent.
-        assertThat(platter.holds(2, 0)).isTrue();
+        assertThat(durableRecords.holds(2, 0)).isTrue();
     }
 }

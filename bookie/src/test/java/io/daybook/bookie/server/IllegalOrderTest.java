@@ -54,7 +54,7 @@ final class IllegalOrderTest {
     private static final byte[] OTHER_KEY = LedgerKeys.masterKey(Password.of("q"));
 
     @Test
-    void aBookieRespondsOrDisconnectsAndKeepsServing() {
+    void respondsOrDisconnectsAndKeepsServing() {
         for (int seed = 0; seed < 50; seed++) {
             new Sequence(seed).run();
         }
@@ -62,7 +62,7 @@ final class IllegalOrderTest {
 
     @Test
     @org.junit.jupiter.api.Tag("long")
-    void aBookieRespondsOrDisconnectsAndKeepsServingInLongRuns() {
+    void respondsOrDisconnectsAndKeepsServingInLongRuns() {
         for (int seed = 0; seed < 5_000; seed++) {
             new Sequence(seed).run();
         }

@@ -103,7 +103,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void aClientThatDoesNotReadCannotPileUpResponses() {
+    void boundsResponsesForClientThatDoesNotRead() {
         listen();
         peer.send(add(1, 0, 100_000));
         peer.await(1);
@@ -123,7 +123,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void addsBeyondTheBudgetWaitInTheConnectionUntilTheJournalHasSynced() {
+    void delaysAddsBeyondBudgetUntilJournalSyncs() {
         listen();
         log.hold(true);
         for (int i = 0; i < 100; i++) {
@@ -163,7 +163,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void aMalformedFrameClosesOnlyItsOwnConnection() {
+    void closesOnlyTheConnectionWithMalformedFrame() {
         listen();
         SimPeer other = new SimPeer(world, world.node("other"));
         other.connect(ADDRESS);
@@ -185,7 +185,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void aNewConnectionEvictsOnlyAnIdleOne() {
+    void evictsOnlyIdleConnections() {
         listen();
         peer.send(add(1, 0, 10));
         peer.await(1);
@@ -245,7 +245,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void pollsOfAClosedConnectionAreForgotten() {
+    void cancelsPollsOfClosedConnection() {
         listen();
         peer.send(add(1, 0, 10));
         peer.await(1);
@@ -272,7 +272,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void aStridedReadReturnsStoredEntriesWithinItsLimits() {
+    void servesStridedReadWithinItsLimits() {
         listen();
         for (int i = 0; i < 30; i++) {
             if (i != 21) {
@@ -297,7 +297,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void stridedReadsOfEverythingStayWithinTheBudgetOfTheirConnection() {
+    void keepsUnboundedStridedReadsWithinConnectionBudget() {
         listen();
         for (int i = 0; i < 200; i++) {
             peer.send(add(1, i, 40_000));
@@ -348,7 +348,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void aListOfEntriesFitsIntoOneResponse() {
+    void fitsEntryListIntoOneResponse() {
         HostPort there = new HostPort("b1", 3182);
         RequestDispatcher narrow = dispatcher(
                 new ServerLimits(DataSize.mebibytes(1), DataSize.mebibytes(4), DataSize.kibibytes(1), 8, 1_000, 1_000));
@@ -383,7 +383,7 @@ final class RequestDispatcherTest {
     }
 
     @Test
-    void aPartOfTheEntriesIsListedOnRequest() {
+    void listsRequestedRangeOfEntries() {
         listen();
         for (int i = 0; i < 20; i++) {
             peer.send(add(1, i, 10));

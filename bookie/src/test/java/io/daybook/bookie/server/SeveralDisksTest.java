@@ -258,7 +258,7 @@ final class SeveralDisksTest {
     }
 
     @Test
-    void aDeadDiskMayBeTakenOutOfTheConfiguration() {
+    void allowsRemovingDeadDiskFromConfiguration() {
         start(DISKS);
         fill();
         restart();
@@ -280,7 +280,7 @@ final class SeveralDisksTest {
     }
 
     @Test
-    void aTemporarilyFailedDiskIsIntactAfterARestart() {
+    void usesTemporarilyFailedDiskAgainAfterRestart() {
         start(DISKS);
         fill();
         node.disk().fail(DISKS.get(2), false);
@@ -294,7 +294,7 @@ final class SeveralDisksTest {
     }
 
     @Test
-    void aRecoveredFirstDiskServesAllItsEntriesAgain() {
+    void servesAllEntriesAfterFirstDiskRecovers() {
         start(DISKS);
         fill();
         accepts = true;
@@ -327,7 +327,7 @@ final class SeveralDisksTest {
     }
 
     @Test
-    void aFailedJournalAffectsOnlyItsOwnLedgers() {
+    void rejectsAddsOnlyForLedgersOfFailedJournal() {
         useTwoJournals();
         start(DISKS);
         for (long id = 1; id <= LEDGERS; id++) {
@@ -361,7 +361,7 @@ final class SeveralDisksTest {
     }
 
     @Test
-    void theLastJournalToFailEndsTheBookie() {
+    void exitsWhenLastJournalFails() {
         useTwoJournals();
         start(DISKS);
         for (long id = 1; id <= LEDGERS; id++) {

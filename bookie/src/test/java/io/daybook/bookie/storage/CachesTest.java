@@ -23,7 +23,7 @@ final class CachesTest {
     private static final UnpooledByteBufAllocator BUFFERS = new UnpooledByteBufAllocator(false);
 
     @Property(tries = 100)
-    void aTableAgreesWithATreeMap(@ForAll @Size(max = 3000) List<@LongRange(min = 0, max = 2000) Long> ids) {
+    void entryTableAgreesWithTreeMap(@ForAll @Size(max = 3000) List<@LongRange(min = 0, max = 2000) Long> ids) {
         EntryTable table = new EntryTable();
         TreeMap<Long, Long> model = new TreeMap<>();
         long place = 0;
@@ -49,7 +49,7 @@ final class CachesTest {
     }
 
     @Test
-    void aTableAcceptsAnyOrderInBoundedTime() {
+    void entryTableAcceptsAnyOrderInBoundedTime() {
         for (int way = 0; way < 2; way++) {
             EntryTable table = new EntryTable();
             for (int i = 0; i < 200_000; i++) {
@@ -61,7 +61,7 @@ final class CachesTest {
     }
 
     @Test
-    void aWriteCacheStaysWithinItsBudgetAndReturnsAllMemory() {
+    void writeCacheStaysWithinBudgetAndReturnsAllMemory() {
         ChunkPool pool = new ChunkPool(256 << 10);
         for (int round = 0; round < 20; round++) {
             WriteCache cache = new WriteCache(pool);
@@ -79,7 +79,7 @@ final class CachesTest {
     }
 
     @Property(tries = 50)
-    void aWriteCacheKeepsEntriesOfAnySize(@ForAll @Size(max = 60) List<@IntRange(max = 70_000) Integer> sizes) {
+    void writeCacheKeepsEntriesOfAnySize(@ForAll @Size(max = 60) List<@IntRange(max = 70_000) Integer> sizes) {
         // Chunks have 16 KiB, so some entries span several.
         WriteCache cache = new WriteCache(new ChunkPool(256 << 10));
         List<byte[]> kept = new ArrayList<>();
@@ -117,7 +117,7 @@ final class CachesTest {
     }
 
     @Test
-    void anEntryLargerThanTheBudgetIsAcceptedIfTheCacheHasOnlyNotes() {
+    void writeCacheAcceptsOversizedEntryIfItHoldsOnlyNotes() {
         WriteCache cache = new WriteCache(new ChunkPool(64 << 10));
         cache.note(LedgerNote.fence(8));
 
@@ -127,7 +127,7 @@ final class CachesTest {
     }
 
     @Test
-    void aReadCacheEvictsTheOldestUnlessUsedAndReleasesEachOnce() {
+    void readCacheEvictsOldestUnusedBlockAndReleasesItOnce() {
         ReadCache cache = new ReadCache(4000);
         List<ByteBuf> all = new ArrayList<>();
         for (int i = 0; i < 10; i++) {

@@ -79,7 +79,7 @@ final class CompactionTest {
     }
 
     @Test
-    void aLedgerDeletedBeforeAFlushIsNeverWritten() {
+    void doesNotFlushDeletedLedger() {
         StoreFixture fixture = fixture(2);
         for (long ledger = 1; ledger < 8; ledger++) {
             fixture.mustPut(ledger, 0, body(ledger, 0, 1, 20_000));
@@ -91,7 +91,7 @@ final class CompactionTest {
     }
 
     @Test
-    void manySmallFilesBecomeOne() {
+    void mergesManySmallFiles() {
         StoreFixture fixture = fixture(3);
         for (long entry = 0; entry < 20; entry++) {
             fixture.mustPut(1, entry, body(1, entry, 1, 100));
@@ -143,7 +143,7 @@ final class CompactionTest {
     }
 
     @Test
-    void anUnreadableFileIsKeptAndDoesNotBlockOthers() {
+    void keepsUnreadableFileAndCompactsOthers() {
         StoreFixture fixture = filled(4);
         for (long ledger = 2; ledger < 10; ledger++) {
             fixture.remove(ledger);
@@ -161,7 +161,7 @@ final class CompactionTest {
     }
 
     @Test
-    void aLedgerThatSpansTwoFilesIsMovedFromBoth() {
+    void copiesLedgerThatSpansTwoFiles() {
         StoreFixture fixture = new StoreFixture(
                         new SimWorld(5), StoreFixture.config(DataSize.kibibytes(900), DataSize.kibibytes(100)))
                 .start();
@@ -186,7 +186,7 @@ final class CompactionTest {
     }
 
     @Test
-    void aMissingFileIsDamageAlsoAfterARestart() {
+    void reportsMissingFileAsDamageEvenAfterRestart() {
         StoreFixture fixture = filled(6);
         fixture.flush();
         fixture.crash();
@@ -198,7 +198,7 @@ final class CompactionTest {
     }
 
     @Test
-    void aStoreCanBeClosedAtEveryStep() {
+    void closesAtEveryStep() {
         boolean ended = false;
         for (int step = 0; !ended; step += 7) {
             StoreFixture fixture = filled(step);

@@ -84,7 +84,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aDiskFailureAtAnyStepOfAFlushLosesNoneOfItsEntries() {
+    void losesNoCachedEntryWhenDiskFailsAtAnyFlushStep() {
         boolean ended = false;
         int failures = 0;
         for (int step = 0; !ended; step++) {
@@ -165,7 +165,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aFailedDiskThatIsStillReadableKeepsServingReads() {
+    void servesReadsFromFailedButReadableDisk() {
         StoreFixture fixture = fixture(3);
         putAndFlush(fixture);
         TreeSet<Long> reported = new TreeSet<>();
@@ -181,7 +181,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aBadSectorDoesNotFailTheDisk() {
+    void keepsUsingDiskWithBadSector() {
         StoreFixture fixture = fixture(4);
         putAndFlush(fixture);
         fixture.node.disk().failNextRead("a sector cannot be read");
@@ -194,7 +194,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aFileIsNotTreatedAsLostWhenDescriptorsRunOut() {
+    void doesNotTreatFileAsLostWhenDescriptorsRunOut() {
         StoreFixture fixture = fixture(7);
         putAndFlush(fixture);
         TreeSet<Long> reported = new TreeSet<>();
@@ -225,7 +225,7 @@ final class DiskFailureTest {
     }
 
     @Test
-    void aFullDiskIsNotTreatedAsFailed() {
+    void doesNotTreatFullDiskAsFailed() {
         StoreFixture fixture = fixture(6);
         putAndFlush(fixture);
         fixture.node.disk().budget(fixture.node.disk().usedBytes());

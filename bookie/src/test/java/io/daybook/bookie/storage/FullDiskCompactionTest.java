@@ -93,7 +93,7 @@ final class FullDiskCompactionTest {
     }
 
     @Test
-    void aCrashBeforeTheManifestUpdateLosesNothing() {
+    void losesNothingInCrashBeforeManifestUpdate() {
         fixture.mustPut(1, 1, body(1, 1, 1, 2000));
         fillDisk();
         fixture.store.flush(fixture.node.loop("main"));
@@ -112,7 +112,7 @@ final class FullDiskCompactionTest {
     }
 
     @Test
-    void aFileWithALiveLedgerIsKept() {
+    void keepsFileWithLiveLedger() {
         remove();
         fixture.flush();
         fixture.fence(1);

@@ -18,7 +18,7 @@ final class LateDamageTest {
      * Writes ledgers 7 and 8 to the first file, which is the only one with the fence, and completes the handling of a
      * loss.
      */
-    private void settle() {
+    private void writeAndHandleLoss() {
         fixture.world.await(fixture.store.markSuspect(fixture.node.loop("main")));
         fixture.mustPut(7, 0, body(7, 0, 1, 100));
         fixture.fence(8);
@@ -41,7 +41,7 @@ final class LateDamageTest {
 
     @Test
     void rebuildingTheIndexDoesNotSilentlyLoseAFence() {
-        settle();
+        writeAndHandleLoss();
         fixture.crash();
         damage();
         fixture.loseIndex();
@@ -55,7 +55,7 @@ final class LateDamageTest {
 
     @Test
     void lateDamageIsHandledLikeAnyOtherLoss() {
-        settle();
+        writeAndHandleLoss();
         fixture.crash();
         damage();
         fixture.loseIndex();

@@ -19,7 +19,7 @@ final class PacedFlushTest {
     private int newsAsked;
 
     @Test
-    void aCacheThatFilledSlowlyIsFlushedInSmallPiecesWithPauses() {
+    void flushesSlowlyFilledCacheInSmallPiecesWithPauses() {
         fillSlowly();
         long begun = fixture.world.now();
         long before = fixture.node.disk().usedBytes();
@@ -37,7 +37,7 @@ final class PacedFlushTest {
     }
 
     @Test
-    void aFlushSpeedsUpWhenTheNextCacheFillsFaster() {
+    void speedsUpWhenNextCacheFillsFaster() {
         fillSlowly();
         long begun = fixture.world.now();
         // Quickly add more than a quarter of the amount that is being flushed.

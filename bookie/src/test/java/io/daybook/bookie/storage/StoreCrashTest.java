@@ -33,7 +33,7 @@ final class StoreCrashTest {
     private static final Path ENTRIES = Path.of("/data/entries");
 
     /** The possible states of the index after a crash, given that it is never synced. */
-    private enum IndexLeft {
+    private enum IndexAfterCrash {
         ALL,
         NOTHING,
         FIRST_FILES
@@ -108,7 +108,7 @@ final class StoreCrashTest {
                 ended = flushed.isDone();
                 fixture.node.disk().nextCrash(outcome);
                 fixture.crash();
-                leaveOfIndex(fixture, IndexLeft.values()[step % 3]);
+                applyIndexState(fixture, IndexAfterCrash.values()[step % 3]);
                 fixture.start();
                 verify(fixture);
                 crashes++;
@@ -130,14 +130,14 @@ final class StoreCrashTest {
             ended = started.isDone();
             fixture.node.disk().nextCrash(CrashOutcome.values()[step % CrashOutcome.values().length]);
             fixture.crash();
-            leaveOfIndex(fixture, IndexLeft.values()[step / 7 % 3]);
+            applyIndexState(fixture, IndexAfterCrash.values()[step / 7 % 3]);
             fixture.start();
             verify(fixture);
         }
     }
 
     @Test
-    void aRebuiltIndexIsEqualToTheOneThatWasLost() {
+    void rebuildsIdenticalIndex() {
         StoreFixture fixture = prepared(3);
         fixture.flush();
         List<Object> before = contentsOf(fixture.index);
@@ -149,7 +149,7 @@ final class StoreCrashTest {
     }
 
     @Test
-    void aRebuiltIndexIsTheSameWhenEveryFooterIsGone() {
+    void rebuildsIdenticalIndexWithoutFooters() {
         StoreFixture fixture = prepared(4);
         fixture.flush();
         List<Object> before = contentsOf(fixture.index);
@@ -231,7 +231,7 @@ final class StoreCrashTest {
 
     /** Simulates the loss of two disks, followed by the return of a third disk with a stale manifest. */
     @Test
-    void aStaleManifestDoesNotCauseNewerFilesToBeDeleted() {
+    void keepsNewerFilesWhenManifestIsStale() {
         StoreFixture fixture = prepared(6);
         Path kept = ENTRIES.resolve("kept");
         Path second = ENTRIES.resolve("entries.manifest-1");
@@ -334,11 +334,11 @@ final class StoreCrashTest {
         return all;
     }
 
-    private void leaveOfIndex(StoreFixture fixture, IndexLeft left) {
+    private void applyIndexState(StoreFixture fixture, IndexAfterCrash left) {
         EntryIndex kept = fixture.index;
-        if (left == IndexLeft.NOTHING) {
+        if (left == IndexAfterCrash.NOTHING) {
             fixture.loseIndex();
-        } else if (left == IndexLeft.FIRST_FILES) {
+        } else if (left == IndexAfterCrash.FIRST_FILES) {
             fixture.index = firstFiles(kept);
         }
     }

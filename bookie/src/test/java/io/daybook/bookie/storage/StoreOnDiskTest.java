@@ -221,7 +221,7 @@ final class StoreOnDiskTest {
     }
 
     @Test
-    void refusesToStartWhereTheNumberOfAFileIsLost() throws Exception {
+    void refusesToStartIfFileNumberIsUnparsable() throws Exception {
         putAll();
         stop();
         Path file = entries().resolve(entryLogs().get(0));
@@ -263,7 +263,7 @@ final class StoreOnDiskTest {
     }
 
     @Test
-    void aFullDiskIsFreedOfThousandsOfFilesThoughOneCannotBeOpened() throws Exception {
+    void deletesThousandsOfFilesOnFullDiskDespiteOneUnopenableFile() throws Exception {
         AtomicBoolean full = new AtomicBoolean();
         writeFiles(2000);
         indexes = () -> ScarceIndex.open(full);

@@ -79,7 +79,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void derivesTheHighestLastConfirmedFromEntriesAlsoWhenTheIndexIsLost() {
+    void derivesHighestLacFromEntriesEvenAfterIndexLoss() {
         for (int i = 0; i < 10; i++) {
             fixture.mustPut(7, i, body(7, i, 1, 10));
         }
@@ -208,7 +208,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void aFlushWaitsWhileTheIndexDiskIsFull() {
+    void delaysFlushWhileIndexDiskIsFull() {
         AtomicBoolean full = new AtomicBoolean();
         StoreFixture store = new StoreFixture(2);
         store.index = ScarceIndex.open(full);
@@ -284,7 +284,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void recordsComeFromCachesAndFilesAlike() {
+    void readsRecordsFromCachesAndFiles() {
         for (int i = 0; i < 300; i++) {
             if (i % 3 != 2) {
                 // Leave gaps, as a bookie has for a striped ledger.
@@ -319,7 +319,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void aResponseSurvivesTheEvictionOfItsBlock() {
+    void keepsResponseValidAfterItsBlockIsEvicted() {
         for (int i = 0; i < 1000; i++) {
             fixture.mustPut(7, i, body(7, i, 1, 1000));
             if (i % 50 == 49) {
@@ -341,7 +341,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void aResponseSharesABlockOnlyIfItUsesMuchOfIt() {
+    void sharesBlockOnlyWithLargeResponses() {
         StoreFixture large = new StoreFixture(
                         new SimWorld(5), StoreFixture.config(DataSize.mebibytes(8), DataSize.mebibytes(8)))
                 .start();
@@ -374,7 +374,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void aReadEndsBeforeADamagedBlockAndFailsIfItStartsThere() {
+    void endsReadBeforeDamagedBlockAndFailsReadInsideIt() {
         StoreFixture large = new StoreFixture(
                         new SimWorld(5), StoreFixture.config(DataSize.mebibytes(8), DataSize.mebibytes(8)))
                 .start();
@@ -437,7 +437,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void aDiskFullErrorIsRetriedEvenIfSpaceWasFreedMeanwhile() {
+    void retriesAfterDiskFullErrorEvenIfSpaceWasFreedMeanwhile() {
         fixture.mustPut(7, 0, body(7, 0, 1, 10));
         fixture.node.disk().fullForNextWrite();
 
@@ -450,7 +450,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void aStartDeletesTheLeftoversOfARestartedFlush() {
+    void deletesLeftoversOfRestartedFlushAtStartup() {
         fixture.mustPut(7, 0, body(7, 0, 1, 10));
         fixture.node.disk().fullForNextWrite();
         assertThatThrownBy(fixture::flush).isInstanceOf(BookieException.Overloaded.class);
@@ -514,7 +514,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void theSuspectFlagSurvivesRestarts() {
+    void keepsSuspectFlagAcrossRestarts() {
         fixture.mustPut(7, 0, body(7, 0, 1, 10));
         fixture.world.await(fixture.store.markSuspect(fixture.node.loop("main")));
         fixture.flush();
@@ -527,7 +527,7 @@ final class TieredEntryStoreTest {
     }
 
     @Test
-    void isAbandonedInTheMiddleOfAFlush() {
+    void closesWithoutFinishingRunningFlush() {
         for (int steps = 0; steps < 60; steps += 3) {
             StoreFixture one = new StoreFixture(steps + 100).start();
             one.mustPut(7, 0, body(7, 0, 1, 10));

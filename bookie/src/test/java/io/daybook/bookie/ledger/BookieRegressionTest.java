@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
  * Regression tests for known kinds of bookie incidents. Each scenario must pass with the real code, and fail when the
  * original mistake is reintroduced.
  */
-final class BookieLessonsTest {
+final class BookieRegressionTest {
     private static final long SEED = 17;
 
     private static LedgerBench bench(long seed) {
@@ -25,7 +25,7 @@ final class BookieLessonsTest {
      * bug reports an unreadable entry as absent (R27).
      */
     @Test
-    void rg16ADamagedEntryIsNeverReportedAsAbsent() {
+    void rg16NeverReportsDamagedEntryAsAbsent() {
         RegressionCheck.<String>of(planted -> PlantedProgram.play(planted, DamagedEntry.class))
                 .passesWith("")
                 .failsWith("R27 is violated", "DAMAGED_IS_ABSENT", "responses for a damaged entry");
@@ -59,7 +59,7 @@ final class BookieLessonsTest {
      * one task and applies the add in a later one (R15).
      */
     @Test
-    void rg30AnAddThatAFenceMissedIsNeverAcknowledgedEvenIfTheLedgerIsEvicted() {
+    void rg30NeverAcknowledgesAddThatFencingReadMissed() {
         RegressionCheck.<String>of(planted -> PlantedProgram.play(planted, RacingFence.class))
                 .passesWith("")
                 .failsWith("R15 is violated", "EFFECT_AFTER_CHECK", "the fencing read of an acknowledged entry");
@@ -102,7 +102,7 @@ final class BookieLessonsTest {
      * only in memory (R24).
      */
     @Test
-    void rg31AFenceOutlivesEvictionAndRestart() {
+    void rg31KeepsFenceAfterEvictionAndRestart() {
         RegressionCheck.<String>of(planted -> PlantedProgram.play(planted, RestartedFence.class))
                 .passesWith("")
                 .failsWith("R24 is violated", "FENCE_IN_MEMORY", "a late add in life 1");
@@ -131,7 +131,7 @@ final class BookieLessonsTest {
      * bookie accepts the first key it sees, as Apache BookKeeper's bookies do (R65a).
      */
     @Test
-    void rg32AFenceWithAWrongKeyIsRefusedOnKnownAndOnUnknownLedgers() {
+    void rg32RejectsFenceWithWrongKeyForKnownAndUnknownLedgers() {
         RegressionCheck.<Boolean>of(checked -> {
                     LedgerBench bench =
                             checked ? LedgerBench.withFacts(SEED, LedgerBench.OPEN_HERE) : new LedgerBench(SEED);
@@ -165,7 +165,7 @@ final class BookieLessonsTest {
      * tombstone (R65). Metadata lookups are disabled, to show that the tombstone alone is sufficient.
      */
     @Test
-    void rg33AFencedLedgerThatWasDeletedIsNeverWritableAgain() {
+    void rg33RejectsAddsToFencedAndDeletedLedger() {
         RegressionCheck.<Deletion>of(deletion -> {
                     LedgerBench bench = new LedgerBench(SEED);
                     bench.add(7, 0, "a");

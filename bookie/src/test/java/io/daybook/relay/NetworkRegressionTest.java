@@ -63,7 +63,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 // Initialized in @BeforeAll.
 @SuppressWarnings("NullAway.Init")
 @Tag("long")
-final class NetworkLessonsTest {
+final class NetworkRegressionTest {
     private static final int BOOKIES = 4;
     private static final int PAYLOAD = 256;
     private static final Replication THREE = new Replication(3, 3, 2);
@@ -94,13 +94,13 @@ final class NetworkLessonsTest {
     // ---- RG-01: If recovery reads do not fence, the old writer can still reach an ack quorum.
 
     @Test
-    void rg01_anEntryAcknowledgedDuringFencingIsInTheClosedLedger() {
+    void rg01_keepsEntryAcknowledgedDuringFencing() {
         keepsAcknowledgedEntries();
     }
 
     /** Negative control, with a planted bug: recovery reads do not fence the ledger (R50). */
     @Test
-    void rg01_aRecoveryWhoseReadsDoNotFenceLosesAnAcknowledgedEntry() {
+    void rg01_losesAcknowledgedEntryIfRecoveryReadsDoNotFence() {
         assertThatThrownBy(() -> PlantedProgram.play("READS_DO_NOT_FENCE", FencedLate.class))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("acknowledged");
@@ -213,8 +213,8 @@ final class NetworkLessonsTest {
     /** Negative control: the relay clears the recovery flag of adds. */
     @ParameterizedTest
     @EnumSource
-    void rg12_withoutItsFlagRecoveryCannotWriteToFencedBookies(Wire wire) {
-        assertThatThrownBy(() -> replicatesTheLastEntry(wire, NetworkLessonsTest::withoutRecoveryFlag))
+    void rg12_failsRecoveryIfRecoveryFlagIsLost(Wire wire) {
+        assertThatThrownBy(() -> replicatesTheLastEntry(wire, NetworkRegressionTest::withoutRecoveryFlag))
                 .isInstanceOf(LedgerException.RecoveryUndecided.class)
                 .hasMessageContaining("FENCED");
     }
@@ -318,14 +318,14 @@ final class NetworkLessonsTest {
 
     @ParameterizedTest
     @EnumSource
-    void rg17_aBatchReadSucceedsDespiteOneBookiesMalformedResponses(BatchCorruption corruption) {
+    void rg17_completesBatchReadDespiteMalformedResponsesFromOneBookie(BatchCorruption corruption) {
         readsInBatches(corruption, 1);
     }
 
     /** Negative control: all bookies corrupt their batch responses, and responses to single-entry reads are dropped. */
     @ParameterizedTest
     @EnumSource
-    void rg17_aReadFailsInsteadOfHangingIfEveryResponseIsMalformed(BatchCorruption corruption) {
+    void rg17_failsReadInsteadOfHangingIfEveryResponseIsMalformed(BatchCorruption corruption) {
         assertThatThrownBy(() -> readsInBatches(corruption, 3)).hasMessageContaining("read");
     }
 
@@ -367,13 +367,13 @@ final class NetworkLessonsTest {
     // ---- RG-19: A lost response must not be treated as "no such entry", or an existing entry is reported missing.
 
     @Test
-    void rg19_underLossAndResetsNothingIsReportedMissing() {
+    void rg19_reportsNoEntryMissingDespiteLostResponsesAndResets() {
         readsThroughLoss(false);
     }
 
     /** Negative control: the relay replaces some responses with "no such entry". */
     @Test
-    void rg19_lossThatCountsAsAbsenceLosesEntries() {
+    void rg19_losesEntriesIfLostResponsesCountAsAbsence() {
         assertThatThrownBy(() -> readsThroughLoss(true)).isInstanceOf(LedgerException.DataLost.class);
     }
 
@@ -392,7 +392,7 @@ final class NetworkLessonsTest {
                 Match responses = Match.responses().ledger(writer.ledger());
                 if (asAbsence) {
                     faults.add(member.change(
-                            responses.and(info -> info.entry() % 50 == 0), NetworkLessonsTest::noSuchEntry));
+                            responses.and(info -> info.entry() % 50 == 0), NetworkRegressionTest::noSuchEntry));
                 }
                 faults.add(member.dropRandomly(Match.requests().ledger(writer.ledger()), 0.2, seed++));
                 faults.add(member.dropRandomly(responses, 0.2, seed++));
@@ -439,7 +439,7 @@ final class NetworkLessonsTest {
     // ---- RG-20: Long polls on a fenced ledger must not return immediately and make the reader spin.
 
     @Test
-    void rg20_aTailOfAFencedLedgerThatIsNotClosedWaitsInsteadOfSpinning() {
+    void rg20_doesNotSpinWhenTailingFencedUnclosedLedger() {
         pollsAFencedLedger(false);
     }
 
@@ -467,7 +467,7 @@ final class NetworkLessonsTest {
                     fences.add(member.hold(
                             responses(writer, Operation.READ).fencing().entries(0, Long.MAX_VALUE)));
                     if (respondImmediately) {
-                        member.change(poll, NetworkLessonsTest::withZeroTimeout);
+                        member.change(poll, NetworkRegressionTest::withZeroTimeout);
                     }
                 }
                 CompletableFuture<LedgerReader> recovery =
@@ -499,7 +499,7 @@ final class NetworkLessonsTest {
     // ---- RG-22: A half-open connection must be detected in seconds, not after the TCP timeout of 15 minutes.
 
     @Test
-    void rg22_aHalfOpenConnectionIsDetectedWithinTenSeconds() {
+    void rg22_detectsHalfOpenConnectionWithinTenSeconds() {
         readsResumeAfter(BookieRelay::freeze);
     }
 
