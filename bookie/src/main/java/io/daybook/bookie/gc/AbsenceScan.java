@@ -15,7 +15,8 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * Deletes the ledgers of this bookie that were deleted from the metadata without a tombstone, as BookKeeper clients do.
+ * Deletes this bookie's copies of ledgers whose metadata was deleted without a tombstone. BookKeeper clients delete
+ * ledgers in this way.
  *
  * <p>A ledger is deleted only if all of these conditions hold (R66):
  *

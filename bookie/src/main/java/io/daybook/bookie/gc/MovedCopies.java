@@ -67,7 +67,7 @@ public final class MovedCopies {
     /**
      * Creates an instance that does nothing until it is started.
      *
-     * @param confirmation how long a copy must have been unlisted before it is dropped
+     * @param confirmation how long a ledger's metadata must have omitted this bookie before the copy is dropped
      */
     public MovedCopies(
             TieredEntryStore store,
@@ -174,7 +174,7 @@ public final class MovedCopies {
 
     private Promise<Void> check(long id) {
         if (candidates.containsKey(id)) {
-            // Marking the ledger again would hide that entries were written since it was first marked.
+            // Do not mark the ledger again: a new mark would erase the evidence of any write since the first mark.
             return loop.completed(null);
         }
         return metadataStore.read(new LedgerId(id), loop).thenAccept(metadata -> {

@@ -31,7 +31,7 @@ final class RestoreDetector {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreDetector.class);
 
     private final Identity identity;
-    private final Identity.Context places;
+    private final Identity.Context context;
     private final Heartbeats heartbeats;
     private final HeartbeatFiles files;
     private final RestoreReports reports;
@@ -44,41 +44,44 @@ final class RestoreDetector {
     /** The heartbeat node, with its version, as this process last wrote it. */
     private @Nullable Versioned<Heartbeat> lastWrittenNode;
 
-    /** Whether a restore was detected and the reaction is not known to be complete. */
+    /**
+     * True from the detection of a restore until all steps of {@link #handleRestore} are known to have taken effect.
+     */
     private boolean handlingRestore;
 
     private boolean detected;
 
     /**
-     * The highest ledger id in the heartbeat before the last one. The last heartbeat is not reliable for this purpose:
-     * it may have been sent before a restore and applied after it.
+     * The highest ledger id that the second-to-last heartbeat contained. The last heartbeat cannot show which ledgers
+     * the metadata covers, because it may have been sent before a restore and applied after the restore.
      */
-    private long highestBeforeLast = Long.MAX_VALUE;
+    private long previousHighestLedgerId = Long.MAX_VALUE;
 
     RestoreDetector(
             Identity identity,
-            Identity.Context places,
+            Identity.Context context,
             RestoreReports reports,
             RestoreSurvey survey,
             LedgerGuard guard) {
         this.identity = identity;
-        this.places = places;
-        this.heartbeats = new Heartbeats(places.store(), places.cluster());
-        this.files = new HeartbeatFiles(identity.directories(), places.disk(), places.loop());
+        this.context = context;
+        this.heartbeats = new Heartbeats(context.store(), context.cluster());
+        this.files = new HeartbeatFiles(identity.directories(), context.disk(), context.loop());
         this.reports = reports;
         this.survey = survey;
         this.guard = guard;
-        this.loop = places.loop();
+        this.loop = context.loop();
     }
 
     /**
-     * Reads the heartbeat that is saved on disk. Completes with true if garbage collection was stopped at that time.
+     * Reads the heartbeat that is saved on disk. Completes with true if garbage collection was stopped when that
+     * heartbeat was saved.
      */
     Promise<Boolean> load() {
         return files.read().thenCompose(saved -> {
             if (saved != null) {
                 lastHeartbeat = saved.heartbeat();
-                highestBeforeLast = lastHeartbeat.highestLedger();
+                previousHighestLedgerId = lastHeartbeat.highestLedger();
                 guard.noteLedger(saved.heartbeat().highestLedger());
             }
             return survey.findHighestAfter(guard.highestLedger())
@@ -94,18 +97,19 @@ final class RestoreDetector {
         return lastWrittenNode == null || handlingRestore ? loop.completed(false) : write(lastWrittenNode, -1);
     }
 
-    /** Compares the metadata with what this bookie knows, reacts to a restore, and writes the next heartbeat. */
+    /** Checks whether the metadata was restored, handles the restore if so, and writes the next heartbeat. */
     Promise<Void> verify() {
-        long session = places.store().sessionId();
+        long session = context.store().sessionId();
         return heartbeats
                 .read(identity.bookie(), loop)
                 .thenCompose(stored -> wasRestored(stored == null ? null : stored.value())
                         .thenCompose(restored -> restored ? handleRestore() : loop.completed(-1L))
                         .thenCompose(firstFreeId -> write(stored, firstFreeId)))
                 .thenCompose(applied -> {
-                    // A second restore may have undone the reaction.
+                    // Start again if the write failed, or if the session changed while a restore was being handled. A
+                    // second restore may have undone the steps of handleRestore().
                     if (!applied
-                            || (handlingRestore && session != places.store().sessionId())) {
+                            || (handlingRestore && session != context.store().sessionId())) {
                         return verify();
                     }
                     handlingRestore = false;
@@ -131,16 +135,16 @@ final class RestoreDetector {
             return loop.completed(true);
         }
         long highest = guard.highestLedger();
-        boolean covered = stored == null || highest <= Math.min(stored.highestLedger(), highestBeforeLast);
-        return covered ? loop.completed(false) : creationLost(highest);
+        boolean covered = stored == null || highest <= Math.min(stored.highestLedger(), previousHighestLedgerId);
+        return covered ? loop.completed(false) : wasCreationLost(highest);
     }
 
     /**
-     * Completes with whether the metadata has lost the creation of a ledger that this bookie received after its last
-     * heartbeat. Missing metadata alone does not prove that, because BookKeeper clients delete ledgers without a
-     * tombstone.
+     * Completes with true if a restore has undone the creation of {@code ledger}, which this bookie received after its
+     * last heartbeat. Missing metadata alone does not prove a restore, because BookKeeper clients delete ledgers
+     * without a tombstone.
      */
-    private Promise<Boolean> creationLost(long ledger) {
+    private Promise<Boolean> wasCreationLost(long ledger) {
         return survey.creationToken(ledger)
                 .thenCompose(token -> token == 0 ? loop.<@Nullable Reason>completed(null) : survey.classify(ledger))
                 .thenCompose(reason -> reason == Reason.MISSING
@@ -162,22 +166,23 @@ final class RestoreDetector {
         return generator()
                 .advancePast(guard.highestLedger(), loop)
                 .thenCompose(firstFreeId -> reports.stopCollection(identity.bookie(), loop)
-                        .thenCompose(stopped -> identity.restore(places))
+                        .thenCompose(stopped -> identity.restore(context))
                         .thenApply(restored -> firstFreeId));
     }
 
     private Promise<Boolean> write(@Nullable Versioned<Heartbeat> stored, long firstFreeId) {
         Heartbeat before = stored != null ? stored.value() : lastHeartbeat;
         Heartbeat next = new Heartbeat(
-                before != null ? before.lineage() : places.entropy().nextLong(),
+                before != null ? before.lineage() : context.entropy().nextLong(),
                 Math.max(before == null ? 0 : before.sequence(), lastHeartbeat == null ? 0 : lastHeartbeat.sequence())
                         + 1,
-                // The skipped ids count as used, so that the next restore skips the ids after them as well.
+                // Count the ids that handleRestore() skipped as used. After another restore, the id generator then
+                // advances past them again.
                 Math.max(Math.max(guard.highestLedger(), firstFreeId), before == null ? -1 : before.highestLedger()));
         return heartbeats.write(identity.bookie(), next, stored, loop).thenApply(node -> {
             lastWrittenNode = node;
             if (node != null) {
-                highestBeforeLast = before == null ? -1 : before.highestLedger();
+                previousHighestLedgerId = before == null ? -1 : before.highestLedger();
                 lastHeartbeat = next;
                 guard.noteLedger(next.highestLedger());
             }
@@ -186,6 +191,6 @@ final class RestoreDetector {
     }
 
     private LedgerIdGenerator generator() {
-        return new LedgerIdGenerator(places.store(), places.cluster());
+        return new LedgerIdGenerator(context.store(), context.cluster());
     }
 }

@@ -38,7 +38,7 @@ final class RestoreSurvey {
 
     private final BookieId self;
     private final TieredEntryStore store;
-    private final Loops owners;
+    private final Loops ledgerLoops;
     private final LedgerMetadataStore metadataStore;
     private final LedgerGuard guard;
     private final Loop loop;
@@ -46,19 +46,19 @@ final class RestoreSurvey {
     RestoreSurvey(
             BookieId self,
             TieredEntryStore store,
-            Loops owners,
+            Loops ledgerLoops,
             LedgerMetadataStore metadataStore,
             LedgerGuard guard,
             Loop loop) {
         this.self = self;
         this.store = store;
-        this.owners = owners;
+        this.ledgerLoops = ledgerLoops;
         this.metadataStore = metadataStore;
         this.guard = guard;
         this.loop = loop;
     }
 
-    /** Compares all ledgers in the store's files. Fails if one cannot be compared. */
+    /** Compares every ledger in the store's files with its metadata. Fails if any comparison fails. */
     Promise<RestoreReport> run() {
         SortedMap<Reason, SortedSet<Long>> found = new TreeMap<>();
         return surveyAfter(-1, found).thenApply(done -> {
@@ -139,7 +139,7 @@ final class RestoreSurvey {
     }
 
     private Promise<@Nullable StoredLedger> load(long id) {
-        Loop owner = owners.of(id);
+        Loop owner = ledgerLoops.of(id);
         return loop.adopt(Async.on(owner, () -> store.load(id, owner)));
     }
 }

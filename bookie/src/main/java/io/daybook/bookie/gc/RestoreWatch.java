@@ -67,7 +67,7 @@ public final class RestoreWatch {
     private Promise<Void> saving;
     private Runnable onStopOrResume = () -> {};
 
-    /** Counts the events, such as a session change, that invalidate the last verification of the metadata. */
+    /** Counts the events that invalidate the last verification of the metadata, such as a session change. */
     private long invalidations;
 
     private long verifiedInvalidations = -1;
@@ -77,10 +77,10 @@ public final class RestoreWatch {
     private volatile boolean stopped;
 
     /**
-     * True from the time that garbage collection stops until it has resumed and the old ledgers of reused ids have been
-     * deleted.
+     * True while a restore is not fully resolved. It is set when garbage collection stops. It is cleared when garbage
+     * collection has resumed, and the old ledgers whose ids were reused have been deleted.
      */
-    private boolean unresolved;
+    private boolean restoreUnresolved;
 
     private boolean surveyDue;
     private volatile long unaccountedLedgers;
@@ -88,21 +88,21 @@ public final class RestoreWatch {
     /**
      * Creates a watch that does nothing until it is started.
      *
-     * @param serving the loops that own the ledgers
+     * @param ledgerLoops the loops that own the ledgers
      */
     public RestoreWatch(
             Identity identity,
-            Identity.Context places,
+            Identity.Context context,
             TieredEntryStore store,
-            Loops serving,
+            Loops ledgerLoops,
             LedgerMetadataStore metadataStore,
             Metrics metrics) {
         this.self = identity.bookie();
-        this.metadata = places.store();
+        this.metadata = context.store();
         this.store = store;
-        this.loop = places.loop();
+        this.loop = context.loop();
         this.saving = loop.completed(null);
-        this.reports = new RestoreReports(metadata, places.cluster());
+        this.reports = new RestoreReports(metadata, context.cluster());
         this.checks = new PeriodicTask(loop, "the metadata heartbeat", this::checkInterval, this::check);
         this.surveys = new PeriodicTask(
                 loop,
@@ -110,8 +110,8 @@ public final class RestoreWatch {
                 () -> surveyDue ? SURVEY_RETRY : SURVEY_INTERVAL,
                 this::resolve);
         this.guard = new LedgerGuard(this::onActivity, surveys::trigger);
-        this.survey = new RestoreSurvey(self, store, serving, metadataStore, guard, loop);
-        this.detector = new RestoreDetector(identity, places, reports, survey, guard);
+        this.survey = new RestoreSurvey(self, store, ledgerLoops, metadataStore, guard, loop);
+        this.detector = new RestoreDetector(identity, context, reports, survey, guard);
         metrics.gauge("daybook.gc.stopped", () -> stopped ? 1 : 0);
         metrics.gauge("daybook.gc.unaccounted.ledgers", () -> unaccountedLedgers);
     }
@@ -127,12 +127,12 @@ public final class RestoreWatch {
         lastActivityNanos = loop.clock().nanos();
         return detector.load()
                 .thenCompose(wasStopped -> {
-                    unresolved = wasStopped;
+                    restoreUnresolved = wasStopped;
                     watches.add(metadata.watchSession(state -> invalidate(), loop));
                     watches.add(reports.watch(this::invalidate, loop));
                     return verified();
                 })
-                .thenCompose(done -> unresolved ? surveys.runNow() : loop.completed(null));
+                .thenCompose(done -> restoreUnresolved ? surveys.runNow() : loop.completed(null));
     }
 
     /** Completes when the metadata has been verified in the current session, and ledger ids are safe to issue. */
@@ -140,9 +140,9 @@ public final class RestoreWatch {
         return isVerified() ? loop.completed(null) : checks.runNow().thenCompose(done -> verified());
     }
 
-    /** Returns whether a ledger may be deleted because of metadata that was read before this call. */
+    /** Returns whether the caller may delete a ledger, based on metadata that it read before this call. */
     public boolean permitsDeletion() {
-        return isVerified() && !unresolved;
+        return isVerified() && !restoreUnresolved;
     }
 
     /** Sets a callback that runs whenever garbage collection stops or resumes. */
@@ -156,7 +156,7 @@ public final class RestoreWatch {
         checks.trigger();
     }
 
-    /** Writes and saves a last heartbeat, so that every backup from before the shutdown is detected. */
+    /** Writes and saves a last heartbeat, so that a restore of any backup taken before the shutdown is detected. */
     public Promise<Void> finish() {
         lastActivityNanos = loop.clock().nanos();
         return checks.runNow();
@@ -215,8 +215,9 @@ public final class RestoreWatch {
         long session = metadata.sessionId();
         return detector.verify()
                 .thenCompose(done -> reports.collectionStopped(loop))
-                // A restore can remove the stop node, which would look like a resume. Such a restore also removes the
-                // heartbeat that verify() has just written, so this second heartbeat would fail.
+                // A restore can remove the node that stops garbage collection, as if an operator had resumed it. The
+                // second heartbeat tells the two cases apart: a restore also removes the heartbeat that verify() has
+                // just written, so the write fails.
                 .thenCompose(stoppedNow -> detector.writeHeartbeat().thenCompose(written -> {
                     if (!written) {
                         return verify();
@@ -241,7 +242,7 @@ public final class RestoreWatch {
         boolean detected = detector.takeDetected();
         boolean changed = detected || stoppedNow != stopped;
         stopped = stoppedNow;
-        unresolved |= stoppedNow;
+        restoreUnresolved |= stoppedNow;
         if (changed) {
             surveys.trigger();
         }
@@ -250,7 +251,7 @@ public final class RestoreWatch {
     private Promise<Void> save() {
         if (!checks.isClosed()) {
             lastSaveNanos = loop.clock().nanos();
-            saving = detector.save(unresolved);
+            saving = detector.save(restoreUnresolved);
         }
         return saving;
     }
@@ -260,7 +261,7 @@ public final class RestoreWatch {
      * reused.
      */
     private Promise<Void> resolve() {
-        if (!unresolved && guard.reusedIds().isEmpty()) {
+        if (!restoreUnresolved && guard.reusedIds().isEmpty()) {
             surveyDue = false;
             return loop.completed(null);
         }
@@ -268,7 +269,7 @@ public final class RestoreWatch {
         // A reused id may be the first sign of a restore, so the heartbeat is checked first.
         return checks.runNow()
                 .thenCompose(checked -> verified())
-                .thenCompose(done -> unresolved ? surveyAll() : deleteReused())
+                .thenCompose(done -> restoreUnresolved ? surveyAll() : deleteReused())
                 .thenRun(() -> surveyDue = false);
     }
 
@@ -281,7 +282,7 @@ public final class RestoreWatch {
             return stoppedBefore
                     ? surveyAll()
                     : deleteReused().thenRun(() -> {
-                        unresolved = stopped;
+                        restoreUnresolved = stopped;
                         unaccountedLedgers = 0;
                     });
         });

@@ -107,8 +107,8 @@ final class TombstoneSweep {
     }
 
     /**
-     * Checks the metadata first, because a newer ledger may have the id of the deleted one. Ids restart when a cluster
-     * is initialized again, and BookKeeper clients can choose their own ids.
+     * Deletes a ledger only if it has no metadata, because a newer ledger may have reused the id of the deleted one.
+     * Ids restart when a cluster is initialized again, and BookKeeper clients can choose their own ids.
      */
     private Promise<Boolean> deleteUnlessRecreated(long id) {
         return metadataStore

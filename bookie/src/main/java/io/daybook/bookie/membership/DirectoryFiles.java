@@ -66,8 +66,8 @@ final class DirectoryFiles {
          */
         @Nullable
         BookieIdentity reserved() {
-            BookieIdentity own = identity == null ? null : read(identity, BookieIdentity::decode);
-            return own == null || own.formatted() ? null : own;
+            BookieIdentity storedIdentity = identity == null ? null : read(identity, BookieIdentity::decode);
+            return storedIdentity == null || storedIdentity.formatted() ? null : storedIdentity;
         }
 
         /**
@@ -76,12 +76,12 @@ final class DirectoryFiles {
          */
         @Nullable
         BookieId owner() {
-            BookieIdentity own = identity == null ? null : read(identity, BookieIdentity::decode);
-            if (own != null && own.formatted()) {
-                return own.bookie();
+            BookieIdentity storedIdentity = identity == null ? null : read(identity, BookieIdentity::decode);
+            if (storedIdentity != null && storedIdentity.formatted()) {
+                return storedIdentity.bookie();
             }
-            Cookie known = cookie == null ? null : read(cookie, Cookie::decode);
-            return known == null ? null : known.bookie();
+            Cookie storedCookie = cookie == null ? null : read(cookie, Cookie::decode);
+            return storedCookie == null ? null : storedCookie.bookie();
         }
 
         private static <T> @Nullable T read(byte[] content, Function<byte[], T> decode) {
@@ -100,9 +100,9 @@ final class DirectoryFiles {
     }
 
     /** Returns one instance for each directory of {@code layout}. */
-    static List<DirectoryFiles> of(Layout layout, Identity.Context places) {
+    static List<DirectoryFiles> of(Layout layout, Identity.Context context) {
         return layout.all().stream()
-                .map(directory -> new DirectoryFiles(places.disk(), directory, places.loop()))
+                .map(directory -> new DirectoryFiles(context.disk(), directory, context.loop()))
                 .toList();
     }
 
@@ -153,7 +153,8 @@ final class DirectoryFiles {
     }
 
     /**
-     * Durably replaces both files. It creates no directory, so it fails on the empty mount point of an unmounted disk.
+     * Durably replaces both files. This method creates no directory, so it fails if the disk is unmounted and only the
+     * empty mount point remains.
      */
     Promise<Void> rewrite(byte[] cookie, byte[] identity) {
         return replace(Layout.identity(directory), identity)

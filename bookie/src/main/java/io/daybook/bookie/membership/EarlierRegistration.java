@@ -50,8 +50,8 @@ final class EarlierRegistration {
     }
 
     /**
-     * Completes with true when no other session has this bookie registered, or with false if such a session's process
-     * is alive.
+     * Completes with true once no other session holds a registration of this bookie. Completes with false if a live
+     * process holds one.
      */
     Promise<Boolean> remove() {
         return remove(false).thenCompose(removed -> removed ? remove(true) : loop.completed(false));

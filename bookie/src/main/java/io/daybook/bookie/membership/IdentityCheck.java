@@ -100,7 +100,7 @@ final class IdentityCheck {
     }
 
     /**
-     * Accepts a loss of data if an operator has run {@code daybook bookie rejoin} since the bookie last changed its
+     * Accepts a loss of data if an operator has run {@code daybook bookie rejoin} after the last change of the bookie's
      * identity.
      */
     private Promise<Void> readRejoinRequest(Stored known) {
@@ -230,8 +230,8 @@ final class IdentityCheck {
     }
 
     /**
-     * Creates an identity with new directory ids. The directory that holds the reservation keeps its id, which proves
-     * after a crash that the bookie id in the metadata belongs to these directories.
+     * Creates an identity with new directory ids. Only the directory that holds the reservation keeps its directory id.
+     * After a crash, that id proves that the bookie in the metadata store was created from these directories.
      */
     private BookieIdentity newIdentity() {
         TreeMap<String, String> ids = new TreeMap<>();
@@ -295,13 +295,13 @@ final class IdentityCheck {
                             .formatted(directoryContents.directory(), bookie),
                     List.of("rejoin", bookie.value()));
         }
-        BookieIdentity own = identity(directoryContents);
-        boolean known = identity.directories().containsValue(own.directoryId());
-        if (known && own.incarnation() > identity.incarnation()) {
+        BookieIdentity onDisk = identity(directoryContents);
+        boolean known = identity.directories().containsValue(onDisk.directoryId());
+        if (known && onDisk.incarnation() > identity.incarnation()) {
             // An earlier start detected a loss, and stopped before it had recorded the loss in the metadata store.
             return true;
         }
-        if (isLatest(own, identity)) {
+        if (isLatest(onDisk, identity)) {
             return false;
         }
         if (lossAccepted) {
@@ -312,9 +312,9 @@ final class IdentityCheck {
                         .formatted(
                                 directoryContents.directory(),
                                 bookie,
-                                own.incarnation(),
-                                own.generation(),
-                                own.directoryId(),
+                                onDisk.incarnation(),
+                                onDisk.generation(),
+                                onDisk.directoryId(),
                                 identity.incarnation(),
                                 identity.generation(),
                                 identity.directories().values()),
@@ -329,31 +329,33 @@ final class IdentityCheck {
         if (directoryContents.isUnused() || directoryContents.data() != null || directoryContents.identity() == null) {
             return directoryContents.isUnused();
         }
-        BookieIdentity own = identity(directoryContents);
-        return !identity.directories().containsValue(own.directoryId())
-                && own.incarnation() == identity.incarnation()
-                && own.generation() > identity.generation();
+        BookieIdentity onDisk = identity(directoryContents);
+        return !identity.directories().containsValue(onDisk.directoryId())
+                && onDisk.incarnation() == identity.incarnation()
+                && onDisk.generation() > identity.generation();
     }
 
     /**
-     * Returns whether a directory with the identity {@code own} is the one that the bookie used last. Its generation
-     * may be ahead of the metadata if the last update was interrupted, or if the metadata was restored from a backup.
+     * Returns whether a directory with the identity {@code onDisk} is the one that the bookie used last. The
+     * directory's generation may be ahead of the metadata if the last update was interrupted, or if the metadata was
+     * restored from a backup.
      */
-    static boolean isLatest(BookieIdentity own, BookieIdentity identity) {
-        return identity.directories().containsValue(own.directoryId())
-                && own.incarnation() == identity.incarnation()
-                && own.generation() >= identity.generation();
+    static boolean isLatest(BookieIdentity onDisk, BookieIdentity identity) {
+        return identity.directories().containsValue(onDisk.directoryId())
+                && onDisk.incarnation() == identity.incarnation()
+                && onDisk.generation() >= identity.generation();
     }
 
     private void checkCookie(Contents directoryContents) {
         if (directoryContents.cookie() == null) {
             return;
         }
-        Cookie own = read(directoryContents, () -> Cookie.decode(Objects.requireNonNull(directoryContents.cookie())));
-        List<String> differences = cookie.differences(own);
+        Cookie onDisk =
+                read(directoryContents, () -> Cookie.decode(Objects.requireNonNull(directoryContents.cookie())));
+        List<String> differences = cookie.differences(onDisk);
         if (!differences.isEmpty()) {
-            boolean wrongId =
-                    configured && found.stream().allMatch(each -> own.bookie().equals(each.owner()));
+            boolean wrongId = configured
+                    && found.stream().allMatch(each -> onDisk.bookie().equals(each.owner()));
             throw refused(
                     "directory %s belongs to another bookie: %s; %s"
                             .formatted(
@@ -367,7 +369,7 @@ final class IdentityCheck {
     }
 
     /**
-     * Matches the configured directories to the roles that they had before, and returns them in that order. A journal
+     * Returns the configured directories in the roles and the order that they had before. Both matter: a journal
      * directory must remain a journal directory, and the location of an entry log depends on the order of the storage
      * directories.
      *
@@ -492,7 +494,7 @@ final class IdentityCheck {
     /**
      * Creates a refusal that lists the identities that were compared.
      *
-     * @param command the arguments of the {@code daybook bookie} command that performs the last suggestion in
+     * @param command the arguments of a {@code daybook bookie} command that carries out the last remedy suggested in
      *     {@code message}
      */
     private Refused refused(String message, List<String> command) {

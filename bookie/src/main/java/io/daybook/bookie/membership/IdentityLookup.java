@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class IdentityLookup {
     private static final String PREFIX = "b";
-    // An attempt fails only if another new bookie has taken the chosen id, so this limits the number of concurrent
-    // creations.
+    // An attempt fails only if another new bookie has taken the chosen id. This limit is therefore also the number of
+    // bookies that can be created concurrently.
     private static final int MAX_ATTEMPTS = 1000;
 
     private final Layout layout;
@@ -112,8 +112,8 @@ final class IdentityLookup {
     }
 
     /**
-     * Returns whether a reserved id is still free, or is in the metadata store with the directory that holds the
-     * reservation.
+     * Returns whether a reservation still holds. It holds if the reserved id is still free, or if the metadata store
+     * lists the reserving directory under that id.
      */
     static boolean isReservationValid(BookieIdentity reserved, Stored known) {
         return known.identity() == null

@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  * Writes a bookie's cookie and identity back to metadata that was restored from a backup. This is needed if the bookie
  * joined, rejoined or got another directory after the backup was taken.
  *
- * <p>It acts only if the heartbeat proves a restore. The identity is rebuilt from the newest directories, so the
- * {@link IdentityCheck} that follows still detects an empty directory or an old copy.
+ * <p>Nothing is written unless the heartbeat proves a restore. The identity is rebuilt only from the directories with
+ * the newest generation, so the {@link IdentityCheck} that follows still detects an empty directory or an old copy.
  *
  * <p>Thread safety: confined to its loop.
  */
@@ -74,20 +74,22 @@ final class IdentityRestore {
     }
 
     /**
-     * Writes the identity back if the metadata lacks it or is outdated.
+     * Writes the identity back if it is missing or outdated in the metadata store.
      *
-     * @param incarnation the last incarnation that the metadata store had. The one in the directories cannot be used,
-     *     because it is ahead while a loss is being handled.
+     * @param incarnation the incarnation that the metadata store had before the restore. The incarnation in the
+     *     directories cannot be used, because it is higher while a loss of data is being handled.
      */
     Promise<Void> restore(long incarnation) {
         return DirectoryFiles.readContents(DirectoryFiles.of(layout, context), loop)
                 .thenCompose(found -> {
-                    List<Directory> own = ownDirectories(found);
-                    return own.isEmpty()
+                    List<Directory> ownDirectories = ownDirectories(found);
+                    return ownDirectories.isEmpty()
                             ? loop.completed(null)
                             : nodes.read()
-                                    .thenCompose(
-                                            known -> write(known, own.get(0).cookie(), rebuild(own, incarnation)));
+                                    .thenCompose(known -> write(
+                                            known,
+                                            ownDirectories.get(0).cookie(),
+                                            rebuild(ownDirectories, incarnation)));
                 });
     }
 
@@ -117,20 +119,20 @@ final class IdentityRestore {
 
     /** Returns the directories that belong to this bookie and cluster, the newest first. */
     private List<Directory> ownDirectories(List<Contents> found) {
-        List<Directory> own = new ArrayList<>();
+        List<Directory> ownDirectories = new ArrayList<>();
         for (Contents contents : found) {
             byte[] cookie = contents.cookie();
             byte[] identity = contents.identity();
             try {
                 if (cookie != null && identity != null) {
-                    own.add(new Directory(Cookie.decode(cookie), BookieIdentity.decode(identity)));
+                    ownDirectories.add(new Directory(Cookie.decode(cookie), BookieIdentity.decode(identity)));
                 }
             } catch (MalformedMetadataException unreadable) {
                 LOG.warn("cannot read the identity of directory {}: {}", contents.directory(), unreadable.getMessage());
             }
         }
         String instance = context.cluster().instanceId();
-        return own.stream()
+        return ownDirectories.stream()
                 .filter(directory -> directory.identity().bookie().equals(bookie)
                         && instance != null
                         && instance.equals(directory.identity().instanceId()))
@@ -139,12 +141,12 @@ final class IdentityRestore {
                 .toList();
     }
 
-    private BookieIdentity rebuild(List<Directory> own, long incarnation) {
-        Cookie cookie = own.get(0).cookie();
-        long newest = own.get(0).identity().generation();
+    private BookieIdentity rebuild(List<Directory> ownDirectories, long incarnation) {
+        Cookie cookie = ownDirectories.get(0).cookie();
+        long newest = ownDirectories.get(0).identity().generation();
         long generation = newest;
         SortedMap<String, String> ids = new TreeMap<>();
-        for (Directory directory : own) {
+        for (Directory directory : ownDirectories) {
             // An interrupted update leaves some directories one generation behind. Directories that are further behind
             // are old copies.
             if (directory.identity().generation() >= newest - 1) {

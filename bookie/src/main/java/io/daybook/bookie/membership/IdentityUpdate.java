@@ -64,15 +64,15 @@ final class IdentityUpdate {
 
     private void logLostDirectories(BookieIdentity last) {
         for (DirectoryFiles files : directories) {
-            BookieIdentity own = identities.get(files.name());
-            if (own == null) {
+            BookieIdentity onDisk = identities.get(files.name());
+            if (onDisk == null) {
                 LOG.error("directory {} of bookie {} is empty: its data is lost", files.name(), bookie);
-            } else if (!IdentityCheck.isLatest(own, last) && own.incarnation() <= last.incarnation()) {
+            } else if (!IdentityCheck.isLatest(onDisk, last) && onDisk.incarnation() <= last.incarnation()) {
                 LOG.error(
                         "directory {} of bookie {} is an old copy from incarnation {}: all newer data is lost",
                         files.name(),
                         bookie,
-                        own.incarnation());
+                        onDisk.incarnation());
             }
         }
     }
@@ -112,12 +112,12 @@ final class IdentityUpdate {
         return DirectoryFiles.readContents(directories, loop).thenCompose(contents -> {
             for (DirectoryFiles.Contents content : contents) {
                 String name = DirectoryFiles.name(content.directory());
-                BookieIdentity own = decodeOrNull(content.identity());
-                if (own != null) {
-                    identities.put(name, own);
-                    generation = Math.max(generation, own.generation());
+                BookieIdentity onDisk = decodeOrNull(content.identity());
+                if (onDisk != null) {
+                    identities.put(name, onDisk);
+                    generation = Math.max(generation, onDisk.generation());
                 }
-                ids.put(name, own == null ? ClusterLayout.randomId(entropy) : own.directoryId());
+                ids.put(name, onDisk == null ? ClusterLayout.randomId(entropy) : onDisk.directoryId());
             }
             return nodes.read();
         });
@@ -129,8 +129,8 @@ final class IdentityUpdate {
      */
     private void checkInUse(BookieIdentity last) {
         for (DirectoryFiles files : directories) {
-            BookieIdentity own = identities.get(files.name());
-            if (own == null || !IdentityCheck.isLatest(own, last)) {
+            BookieIdentity onDisk = identities.get(files.name());
+            if (onDisk == null || !IdentityCheck.isLatest(onDisk, last)) {
                 throw new Refused(
                         "directory %s is not the one that bookie %s was using last: its disk may have been unmounted; mount the right disk, and restart the bookie"
                                 .formatted(files.name(), bookie));

@@ -52,7 +52,7 @@ public final class Registration {
     private final BookieServiceInfo info;
     private final BookieRegistry registry;
     private final MetaStore store;
-    private final EarlierRegistration earlier;
+    private final EarlierRegistration earlierRegistration;
     private final Supplier<Promise<Void>> precondition;
     private final Loop loop;
     private final Deadline startDeadline;
@@ -61,7 +61,9 @@ public final class Registration {
     private final PeriodicTask task;
     private final List<MetaStore.Watch> watches = new ArrayList<>();
 
-    /** The callers of {@link #readOnly(boolean)} that wait for the next successful registration. */
+    /**
+     * The promises that {@link #readOnly(boolean)} has returned, which complete at the next successful registration.
+     */
     private List<Promise<Void>> waiters = new ArrayList<>();
 
     /** The state that the registry should show. */
@@ -88,7 +90,7 @@ public final class Registration {
         this.readOnly = readOnly;
         this.registry = registry;
         this.store = store;
-        this.earlier = new EarlierRegistration(bookie, info, registry, store, loop);
+        this.earlierRegistration = new EarlierRegistration(bookie, info, registry, store, loop);
         this.loop = loop;
         this.startDeadline = Deadline.after(loop.clock(), sessionTimeout.plus(EXPIRY_MARGIN));
         this.started = loop.promise();
@@ -259,12 +261,12 @@ public final class Registration {
     }
 
     private Promise<Void> removeOtherSession() {
-        return earlier.remove().thenCompose(removed -> {
+        return earlierRegistration.remove().thenCompose(removed -> {
             if (removed) {
                 requestWrite();
                 return loop.completed(null);
             }
-            // The address only improves the message, so the lookup may fail.
+            // The address is needed only for the error message, so a failed lookup is ignored.
             return registry.find(bookie, loop)
                     .handle((other, failure) ->
                             other == null || other.address() == null ? "" : " at " + other.address())

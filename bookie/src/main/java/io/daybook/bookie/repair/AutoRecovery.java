@@ -19,12 +19,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs auto-recovery on one bookie: a {@link Replicator}, which repairs the ledgers that are marked as
- * under-replicated, and an {@link Auditor}, which marks them, while this bookie is elected. It uses only the id of the
- * bookie that hosts it, and the bookie does not depend on it.
+ * Runs auto-recovery on one bookie. A {@link Replicator} repairs the ledgers that are marked as under-replicated. While
+ * this bookie is the elected auditor, an {@link Auditor} also finds and marks such ledgers. Auto-recovery needs nothing
+ * from the hosting bookie except its id, and the bookie does not depend on auto-recovery.
  *
  * <p>Thread safety: {@link #progress} and {@link #close} may be called from any thread. All other state is confined to
- * the loop, which must be one on which the transport can open connections.
+ * the loop. The transport must be able to open connections on that loop.
  */
 public final class AutoRecovery implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AutoRecovery.class);
@@ -66,7 +66,8 @@ public final class AutoRecovery implements AutoCloseable {
         this.loop = loop;
         this.entropy = entropy;
         this.startup = new PeriodicTask(loop, "the start of auto-recovery", RETRY_BACKOFF, this::open);
-        // A bookie that does not repair exports none of these metrics, because zeros would claim that all is well.
+        // If repair is disabled, the metrics are not exported. Their zero values would suggest that no ledger needs
+        // repair.
         this.metrics = new RepairMetrics(config.enabled() ? metrics : new Metrics());
     }
 

@@ -49,7 +49,10 @@ final class BookieAudit {
     private static final Logger LOG = LoggerFactory.getLogger(BookieAudit.class);
     private static final int PARALLELISM = 64;
 
-    /** How often the downtime of a bookie is stored. A change of auditor loses at most this much of it. */
+    /**
+     * How often the downtime of a bookie is stored. When the auditor changes, at most this much downtime goes
+     * uncounted.
+     */
     private static final Duration DOWNTIME_SAVE_INTERVAL = Duration.ofSeconds(10);
 
     /**
@@ -151,8 +154,8 @@ final class BookieAudit {
         Promise<Void> auditDown(BookieId bookie, AuditState state) {
             long now = loop.clock().nanos();
             Long counted = countedNanos.put(bookie, now);
-            // When an operator sets lost-after, the version of its node changes. All bookies that are down at that time
-            // count as lost immediately.
+            // Setting lost-after changes the version of its node. If that happens while a bookie is down, the bookie
+            // counts as lost immediately.
             int firstVersion = state.delayVersion() >= 0
                     ? state.delayVersion()
                     : lastDelayVersion >= 0 ? lastDelayVersion : lostAfter.version();
@@ -249,8 +252,8 @@ final class BookieAudit {
     }
 
     /**
-     * Returns whether the ledger has entries with only one copy. It cannot be repaired, which is logged once instead of
-     * being retried forever (R77).
+     * Returns whether the ledger has entries with only one copy. Such a ledger cannot be repaired, so it is logged once
+     * and is not marked for repair (R77).
      */
     private static boolean hasSingleCopies(LedgerMetadata metadata) {
         return metadata.replication().writeQuorum() == 1 && !(metadata.closed() && metadata.lastEntry() < 0);
@@ -314,8 +317,8 @@ final class BookieAudit {
     }
 
     /**
-     * Stores a bookie's audit state. Does nothing once the election is lost, because the preceding action may then be
-     * incomplete.
+     * Stores a bookie's audit state. Does nothing if this bookie is no longer the auditor, because the action that
+     * precedes the save may then have stopped halfway.
      */
     private Promise<Void> save(BookieId bookie, AuditState current, AuditState next) {
         if (next.equals(current) || !elected.getAsBoolean()) {

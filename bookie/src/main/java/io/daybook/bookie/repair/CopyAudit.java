@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
  * {@link RepairAccess}.
  */
 public final class CopyAudit {
-    /** The maximum number of checks of a ledger that has problems and whose metadata changes during each check. */
+    /**
+     * How often a ledger is checked at most. A check is repeated if it finds problems and the metadata has changed
+     * meanwhile.
+     */
     private static final int MAX_ATTEMPTS = 3;
 
     private final ClientLoop client;
@@ -117,8 +120,8 @@ public final class CopyAudit {
     }
 
     /**
-     * Finds the entries of {@code bookie} that no other bookie returns with a correct checksum. The bookie itself is not
-     * asked. Entries that are already known to be lost are left out.
+     * Finds the entries that {@code bookie} should store and that no other bookie returns with a correct checksum.
+     * {@code bookie} itself is not queried. Entries that are already known to be lost are left out.
      */
     public Promise<List<OnlyCopies>> onlyOn(BookieId bookie, LedgerId ledger) {
         return search(ledger, bookie);

@@ -64,7 +64,10 @@ final class CopyPatrol {
         checks.trigger();
     }
 
-    /** Queues a ledger whose metadata was just read, unless it is open, has known losses, or was found complete. */
+    /**
+     * Queues a ledger whose metadata was just read. Skips a ledger that is open or empty, that has entries recorded as
+     * lost, or that was already found complete in this round.
+     */
     void add(LedgerId ledger, LedgerMetadata metadata) {
         if (!metadata.closed()
                 || metadata.lastEntry() < 0

@@ -41,7 +41,7 @@ final class CopySearch {
     /** The bookies that get no further requests, each with the reason. */
     private final Map<BookieId, String> unavailable = new TreeMap<>();
 
-    /** Bookies of the open fragment that may have acknowledged entries which the search cannot see. */
+    /** The bookies of the open fragment that may hold acknowledged entries which the search cannot read. */
     private final Set<BookieId> uncertain = new TreeSet<>();
 
     private final Map<String, EntryRanges> unreadableByReason = new TreeMap<>();
@@ -89,7 +89,8 @@ final class CopySearch {
                 uncertain.add(bookie);
                 return loop.<Void>completed(null);
             }
-            // A suspect bookie returns its last entry too, but refuses to list entries.
+            // The last entry does not reveal whether the bookie may have lost entries. Request its entry list as well,
+            // which such a bookie refuses.
             return EntryList.fetch(client, ledger, bookie, last.entry() + 1, false)
                     .thenAccept(list -> {
                         if (list.problem() != null) {
@@ -178,8 +179,9 @@ final class CopySearch {
     }
 
     /**
-     * Returns whether the search has seen every acknowledged entry of the open fragment. Such an entry is on an ack
-     * quorum of bookies, so it was seen if fewer bookies than that are excluded or uncertain in each write set.
+     * Returns whether the search has seen every acknowledged entry of the open fragment. An acknowledged entry is
+     * stored on an ack quorum of bookies. The search has therefore seen it if, in each write set, the excluded and
+     * uncertain bookies are fewer than the ack quorum.
      */
     private boolean hasSeenAllAcknowledged() {
         List<BookieId> ensemble = metadata.lastFragment().bookies();

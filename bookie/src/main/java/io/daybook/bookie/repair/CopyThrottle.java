@@ -19,12 +19,13 @@ final class CopyThrottle {
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long MAX_BYTES_IN_FLIGHT = 4 << 20;
     private static final int MAX_ENTRIES_IN_FLIGHT = 256;
-    // The number of copies that the window allows to queue. Without this margin it could not grow when capacity becomes
-    // free.
+    // The window allows this many copies to wait in queues. Without this margin, the window could not grow when
+    // capacity becomes free.
     private static final int QUEUE_MARGIN = 4;
     // Copying may run this far ahead of the configured rate. Otherwise every entry would need a timer.
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-    // The length of a period in which the minimum latency is measured. The current and the previous period count.
+    // The minimum latency is measured in periods of this length. The throttle uses the minimum of the current and the
+    // previous period.
     private static final long LATENCY_PERIOD_NANOS = 10 * SECOND_NANOS;
 
     private final Loop loop;

@@ -17,7 +17,10 @@ import java.time.Duration;
  * <p>Thread safety: confined to its loop.
  */
 final class DownBookiesGauge implements AutoCloseable {
-    /** The registry does not report that a bookie was decommissioned, so the gauge polls while one is down. */
+    /**
+     * The poll interval while a bookie is down. Polling is needed because the registry does not report that a bookie
+     * was decommissioned.
+     */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(30);
 
     private static final Duration IDLE_INTERVAL = Duration.ofHours(1);

@@ -109,7 +109,7 @@ final class EntryList {
     }
 
     /**
-     * Counts how many of the wanted entries from {@code first} to before {@code end} the bookie stores; see
+     * Counts the wanted entries that the bookie stores, from {@code first} (inclusive) to {@code end} (exclusive); see
      * {@link AvailabilityOfEntries#count}.
      */
     long count(long first, long end, LongBinaryOperator wanted) {

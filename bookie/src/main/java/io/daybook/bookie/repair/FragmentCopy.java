@@ -78,12 +78,12 @@ final class FragmentCopy {
     private boolean continuationQueued;
 
     /**
-     * The bookie that receives the copies of one slot of the ensemble.
+     * The bookie that receives the copies of one slot (position) of the ensemble.
      *
      * @param bookie the bookie that has the slot, or will have it after the repair
      * @param lacks tests whether the bookie needs a copy of an entry of the slot
-     * @param certain whether the bookie is known not to have the entries that it needs. This is false for a bookie that
-     *     may have lost entries, so that bookie is also tried as a source.
+     * @param certain whether the bookie certainly lacks the entries that {@code lacks} selects. False for a bookie that
+     *     only may have lost entries; such a bookie is also tried as a source.
      */
     record Destination(BookieId bookie, LongPredicate lacks, boolean certain) {}
 
@@ -240,7 +240,8 @@ final class FragmentCopy {
         // Whether a source failed in a way that a retry may fix.
         private boolean retryable;
         private int retries;
-        // Why a source that did not return the entry may still have it. Null if all sources certainly lack it.
+        // If a source failed to return the entry but may still have it, describes that failure. Null if all sources
+        // certainly lack the entry.
         private @Nullable String uncertainty;
         // Whether a source has confirmed that it cannot return the entry.
         private boolean failureConfirmed;
@@ -412,8 +413,8 @@ final class FragmentCopy {
         }
 
         /**
-         * Skips an entry that cannot be read. Stops the whole copy instead if a source may be back soon, if no source
-         * responded about the entry, or if the fragment must not be split.
+         * Skips an entry that cannot be read. The whole copy stops instead in three cases: a source may be back soon,
+         * no source has confirmed that it cannot return the entry, or the fragment must not be split.
          */
         private void onUnreadable(String reason) {
             if (result.isDone()) {

@@ -48,8 +48,11 @@ final class FragmentRepair {
     private final RepairPlan.Request request;
     private final RepairPlan.Bookies bookies;
 
+    /** The first entry ids of the fragments that have all their copies. */
     private final Set<Long> complete = new TreeSet<>();
+    /** For each fragment that cannot be completed now, the reason. The key is the fragment's first entry id. */
     private final SortedMap<Long, String> obstacles = new TreeMap<>();
+
     private final Set<BookieId> suspects = new TreeSet<>();
 
     private boolean openFragmentChecked;
@@ -62,7 +65,8 @@ final class FragmentRepair {
     /**
      * The description of one {@link FragmentCopy}.
      *
-     * @param replacements the bookies that take over slots after the copy; empty for a refill
+     * @param replacements the bookies that take over slots after the copy; empty for a refill, which copies missing
+     *     entries to the fragment's current bookies
      * @param completes whether the fragment has all its copies afterwards
      */
     private record Job(
@@ -147,8 +151,8 @@ final class FragmentRepair {
     }
 
     /**
-     * Refills the bookies of the open fragment that have lost data. The metadata does not change. An entry that no
-     * bookie has is not reported as lost, because it may never have been acknowledged.
+     * Copies entries of the open fragment to those of its bookies that have lost data. The metadata does not change. An
+     * entry that no bookie has is not reported as lost, because it may never have been acknowledged.
      *
      * @param refilledUpTo the last entry that an earlier attempt has copied
      */
@@ -189,12 +193,18 @@ final class FragmentRepair {
                 });
     }
 
-    /** Clears the obstacle of the fragment that was open, so that it is now repaired as a sealed fragment. */
+    /**
+     * Called after the ledger was closed. Clears the obstacle of the formerly open fragment, so that it is now repaired
+     * as a sealed fragment.
+     */
     void onClosed(Fragment wasOpen) {
         obstacles.remove(wasOpen.firstEntry());
     }
 
-    /** Returns whether the bookie needs every entry, because its list does not say which ones it can read. */
+    /**
+     * Returns whether the bookie's entry list cannot be trusted to show which entries are readable. Every entry is then
+     * copied to the bookie.
+     */
     private boolean isUnreliable(BookieId bookie, EntryList list) {
         return list.suspect()
                 || (list.problem() == null && RepairPlan.hasReason(request, bookie, RepairReason.DAMAGED));

@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns repair hints into repair marks. Writers, readers and bookies store a hint when they notice missing copies; the
- * ledger is marked once the hint's fragment is sealed (R45). Obsolete hints are removed here, and the others by the
- * repair.
+ * Turns repair hints into repair marks. Writers, readers and bookies store a hint when they notice missing copies. The
+ * ledger is marked once the hint's fragment is sealed (R45). This class removes obsolete hints; the repair removes the
+ * hints that it has handled.
  *
  * <p>Thread safety: confined to its loop.
  */
@@ -84,8 +84,8 @@ final class HintAudit {
                 incomplete.add(hint.bookie());
             }
         }
-        Promise<Void> forgotten = obsolete.isEmpty() ? loop.completed(null) : hints.removeHints(ledger, obsolete, loop);
-        return forgotten.thenCompose(done -> incomplete.isEmpty()
+        Promise<Void> removed = obsolete.isEmpty() ? loop.completed(null) : hints.removeHints(ledger, obsolete, loop);
+        return removed.thenCompose(done -> incomplete.isEmpty()
                 ? loop.<Void>completed(null)
                 : marks.add(
                         ledger,

@@ -79,9 +79,9 @@ final class LedgerRepair {
     }
 
     /**
-     * Runs one attempt. The promise never fails: a failure is a {@link RepairOutcome.Blocked}.
+     * Runs one attempt. The promise never fails; a failure is reported as {@link RepairOutcome.Blocked}.
      *
-     * @param previous the outcome of the previous attempt, if that waited for the writer
+     * @param previous the outcome of the previous attempt if that attempt waited for the writer, otherwise null
      */
     static Promise<RepairOutcome> run(Context context, LedgerId ledger, RepairOutcome.@Nullable Open previous) {
         Loop loop = context.client().loop();
@@ -131,8 +131,9 @@ final class LedgerRepair {
     }
 
     /**
-     * Reads the ledger's hints, and finds the bookies whose drain was cancelled. That a bookie is writable does not
-     * prove the cancellation, because a bookie that has just started may not have read its operator commands yet.
+     * Reads the ledger's hints, and finds the bookies whose drain was cancelled. The operator commands decide whether a
+     * drain was cancelled. A writable registration is not enough, because a bookie that has just started may not have
+     * read its commands yet.
      */
     private static Promise<RepairPlan.Request> readRequest(Context context, RepairMark mark) {
         ClientLoop client = context.client();
@@ -245,7 +246,7 @@ final class LedgerRepair {
         });
     }
 
-    /** Removes the hints about sealed fragments, all of which have their copies now. */
+    /** Removes the hints about sealed fragments. Called when all sealed fragments have their copies. */
     private Promise<Void> forgetHints(LedgerMetadata metadata) {
         List<RepairHint> handled = request.hints().stream()
                 .filter(hint -> metadata.closed()

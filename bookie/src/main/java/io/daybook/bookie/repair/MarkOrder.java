@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
  * Chooses which marked ledgers to repair next: those with the fewest remaining copies (R76).
  *
  * <p>It reads the metadata of each marked ledger once, and caches the number of copies in a few bits per ledger. A
- * large cache is rebuilt only after the bookie registry has changed, and rebuilding takes at most about a tenth of the
- * time.
+ * large cache is rebuilt only after the bookie registry has changed. Rebuilds are spaced so that they take up at most
+ * about 10% of the elapsed time.
  *
  * <p>Thread safety: confined to its loop.
  */
@@ -60,7 +60,8 @@ final class MarkOrder {
     /** Returns the next batch from {@code due}, with the most urgent ledger first. */
     Promise<List<LedgerId>> next(List<LedgerId> due) {
         long startNanos = loop.clock().nanos();
-        // A small number of ledgers is read again every time, because their metadata can change too.
+        // If only a few ledgers are due, read them again every time, because a change of their metadata also changes
+        // the number of copies.
         if (due.size() <= BATCH_SIZE || outdated && startNanos - freshUntilNanos >= 0) {
             byCopiesLeft.clear();
             outdated = false;

@@ -13,8 +13,8 @@ import java.time.Duration;
  * @param lostAfter how long a bookie may be down before its ledgers are re-replicated. The first auditor stores its
  *     value in the cluster's metadata, and the stored value applies from then on.
  * @param copyRate the maximum number of bytes that this bookie copies per second
- * @param spread whether this bookie, as the auditor, has copies moved that share a zone or rack although others are
- *     available. The old bookie drops a moved copy during garbage collection.
+ * @param spread whether copies that share a zone or rack are moved to other zones or racks, if any are available. It
+ *     takes effect while this bookie is the auditor. The old bookie drops a moved copy during garbage collection.
  */
 public record RepairConfig(boolean enabled, Duration lostAfter, DataSize copyRate, boolean spread) {
 

@@ -18,9 +18,10 @@ sealed interface RepairOutcome {
      *
      * @param markVersion the version of the mark that this attempt worked on
      * @param metadataVersion the version of the ledger's metadata
-     * @param lastEntry the highest entry on any bookie; bookies that may have lost entries have been refilled up to it
-     * @param inGracePeriod whether the next attempt fences and recovers the ledger if neither metadata nor entries have
-     *     changed
+     * @param lastEntry the highest entry on any bookie. The entries up to this one have been copied to the bookies that
+     *     may have lost entries.
+     * @param inGracePeriod whether the writer's grace period is running. If so, the next attempt fences and recovers
+     *     the ledger, unless its metadata or entries have changed.
      */
     record Open(int markVersion, int metadataVersion, long lastEntry, boolean inGracePeriod) implements RepairOutcome {}
 

@@ -34,7 +34,7 @@ final class RepairPlan {
     interface Bookies {
         boolean registered(BookieId bookie);
 
-        /** Chooses a bookie for each of {@code slots}. */
+        /** Chooses a new bookie for each of {@code slots}, which are positions in the ensemble. */
         Choice replacements(Replication replication, List<BookieId> ensemble, List<Integer> slots);
 
         /** Returns a move that spreads the fragment over more failure domains, or null if there is none. */
@@ -189,7 +189,7 @@ final class RepairPlan {
                     ? spread(fragment, lastEntry)
                     : new Refill(fragment, lastEntry, incomplete, null);
         }
-        // Replacing comes first, because an incomplete bookie may be down as well.
+        // Replace bookies before refilling others, because a bookie that needs a refill may be down as well.
         SortedMap<Integer, BookieId> replacements = new TreeMap<>();
         Choice choice = chooseReplacements(fragment, vacant, replacements);
         if (!replacements.isEmpty()) {
@@ -218,8 +218,8 @@ final class RepairPlan {
         if (!lost.isEmpty()) {
             Choice choice = chooseReplacements(fragment, lost, new TreeMap<>());
             if (!choice.complete()) {
-                // The writer continues without the lost bookie. If it were fenced, it would find too few bookies for a
-                // new ledger.
+                // Do not fence the writer. It can continue without the lost bookie, but after a fence it would find too
+                // few bookies for a new ledger.
                 obstacles.add("no bookie can replace the lost one in the open fragment: " + choice.explained());
                 return null;
             }

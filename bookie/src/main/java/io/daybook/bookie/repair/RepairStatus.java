@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param on whether repair is switched on
  * @param auditor the bookie that is elected as the auditor, or null if there is none
  * @param marked the number of ledgers that are marked as under-replicated
- * @param marks the marks of the first of those ledgers
+ * @param marks the marks of the first marked ledgers, up to the limit passed to {@code read}
  */
 public record RepairStatus(boolean on, @Nullable BookieId auditor, int marked, List<RepairMark> marks) {
     private static final int PARALLELISM = 64;

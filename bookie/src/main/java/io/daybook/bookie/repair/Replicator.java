@@ -39,10 +39,13 @@ import org.slf4j.LoggerFactory;
 final class Replicator {
     private static final Logger LOG = LoggerFactory.getLogger(Replicator.class);
 
-    /** Concurrency hides the round trips of small ledgers. The load from large ones is limited by {@link CopyThrottle}. */
+    /**
+     * The maximum number of concurrent repairs. Concurrency hides the round trips for small ledgers.
+     * {@link CopyThrottle} limits the load from large ledgers.
+     */
     private static final int MAX_REPAIRS = 16;
 
-    /** The poll interval while there are marks, which may be in backoff or locked by other bookies. */
+    /** The poll interval while marks exist. Their ledgers may be in backoff, or locked by other bookies. */
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(10);
 
     /**
@@ -54,7 +57,9 @@ final class Replicator {
     /** After this time the rest of a batch is dropped, because other ledgers may have become more urgent. */
     private static final Duration BATCH_TIMEOUT = Duration.ofMinutes(1);
 
-    /** The time that a writer gets to replace a lost bookie. Daybook's writers need half of it (R72, R46e). */
+    /**
+     * The time that a writer gets to replace a lost bookie. Daybook's writers need only half of this time (R72, R46e).
+     */
     private static final long WRITER_GRACE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private static final long MIN_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -73,7 +78,7 @@ final class Replicator {
     private final LoggedReasons loggedReasons = new LoggedReasons();
     private volatile RepairProgress progress = RepairProgress.NONE;
 
-    /** Is complete while fewer than {@link #MAX_REPAIRS} repairs are running. */
+    /** A promise that is completed while fewer than {@link #MAX_REPAIRS} repairs are running, and pending otherwise. */
     private Promise<Void> capacity;
 
     /** The number of consecutive polls that found no marks, or found repair switched off. */
@@ -122,7 +127,10 @@ final class Replicator {
         watches.forEach(MetaStore.Watch::close);
     }
 
-    /** The watch fires for the parent nodes of a mark, so this poll may miss the mark. The next must follow soon. */
+    /**
+     * Triggers a poll, and returns to the short poll interval. The watch fires when a mark's parent nodes are created,
+     * so this poll may run before the mark itself exists.
+     */
     private void onMarksChanged() {
         emptyPolls = 0;
         polls.trigger();
@@ -184,7 +192,8 @@ final class Replicator {
                         outcome -> {
                             active.remove(ledger);
                             onOutcome(ledger, scheduled, outcome);
-                            // Restarts the poll interval, so that a poll follows when the backoff has just ended.
+                            // Restart the poll interval, so that the next poll runs just after this ledger's backoff
+                            // has ended.
                             polls.postpone();
                             capacity.complete(null);
                         },
@@ -198,7 +207,10 @@ final class Replicator {
         metrics.bytes.add(bytes);
     }
 
-    /** {@link RepairOutcome.Busy} changes nothing, so that the grace period of a writer does not restart. */
+    /**
+     * Schedules the next attempt for a ledger. {@link RepairOutcome.Busy} leaves the schedule unchanged, so that the
+     * writer's grace period does not restart.
+     */
     private void onOutcome(LedgerId ledger, @Nullable NextAttempt scheduled, RepairOutcome outcome) {
         if (outcome instanceof RepairOutcome.Open open) {
             backOff(ledger, open.inGracePeriod() || scheduled != null ? WRITER_GRACE_NANOS : MIN_BACKOFF_NANOS, open);

@@ -41,7 +41,7 @@ final class UnassignedSearch {
     private final CopyReader reader;
     private final List<BookieId> holders;
     private final Set<BookieId> unavailable = new TreeSet<>();
-    private final Set<BookieId> endUnknown = new TreeSet<>();
+    private final Set<BookieId> holdersWithUnknownEnd = new TreeSet<>();
     private final Map<String, EntryRanges> foundByReason = new TreeMap<>();
     private long lastHeld = -1;
 
@@ -97,7 +97,7 @@ final class UnassignedSearch {
                     if (last.state() == State.ABSENT) {
                         holders.remove(bookie);
                     } else if (last.state() != State.VALID) {
-                        endUnknown.add(bookie);
+                        holdersWithUnknownEnd.add(bookie);
                     }
                 }));
     }
@@ -112,16 +112,16 @@ final class UnassignedSearch {
     }
 
     private void recordHolderCopies(long entry, boolean pastEnd, List<Copy> copies) {
-        List<String> having = IntStream.range(0, holders.size())
+        List<String> holderStates = IntStream.range(0, holders.size())
                 .filter(i -> copies.get(i).state() != State.ABSENT)
                 .mapToObj(i -> copies.get(i).state() == State.VALID
                         ? "bookie %s has them".formatted(holders.get(i))
                         : "bookie %s %s".formatted(holders.get(i), copies.get(i).problem()))
                 .toList();
-        if (!having.isEmpty()) {
+        if (!holderStates.isEmpty()) {
             String problem = pastEnd ? "the ledger was closed before them" : "the ledger's bookies do not return them";
             foundByReason
-                    .computeIfAbsent(problem + "; " + String.join(", ", having), first -> new EntryRanges(1))
+                    .computeIfAbsent(problem + "; " + String.join(", ", holderStates), first -> new EntryRanges(1))
                     .add(entry);
         }
     }
@@ -131,12 +131,13 @@ final class UnassignedSearch {
         foundByReason.forEach((reason, ranges) ->
                 ranges.lastByFirst().forEach((first, last) -> found.add(new OnlyCopies(ledger, first, last, reason))));
         found.sort(Comparator.comparingLong(OnlyCopies::first));
-        if (!metadata.closed() && !endUnknown.isEmpty()) {
+        if (!metadata.closed() && !holdersWithUnknownEnd.isEmpty()) {
             found.add(new OnlyCopies(
                     ledger,
                     metadata.lastFragment().firstEntry(),
                     -1,
-                    "the ledger is open, and the last entry on bookies %s is unknown".formatted(endUnknown)));
+                    "the ledger is open, and the last entry on bookies %s is unknown"
+                            .formatted(holdersWithUnknownEnd)));
         }
         return found;
     }
@@ -186,9 +187,10 @@ final class UnassignedSearch {
      */
     private Promise<@Nullable LedgerMetadata> withoutFoundEntries(LedgerMetadata next) {
         EntryRanges stillLost = new EntryRanges(1);
-        LongPredicate noted = DamagedEntries.lostIn(next);
-        Iterable<Long> entries = () ->
-                LongStream.range(0, EntrySpan.sealedEntries(next)).filter(noted).iterator();
+        LongPredicate recordedAsLost = DamagedEntries.lostIn(next);
+        Iterable<Long> entries = () -> LongStream.range(0, EntrySpan.sealedEntries(next))
+                .filter(recordedAsLost)
+                .iterator();
         return Async.forEach(
                         loop,
                         entries,

@@ -27,7 +27,8 @@ final class UnreadableEntries {
     private static final int MAX_RANGES = 8;
     // The copy stops at this many unreadable entries, because a whole bookie is then probably unreadable.
     private static final int MAX_ENTRIES = 1_000;
-    // If the rest of the fragment keeps the old ensemble, a split is made only after at least this many entries.
+    // A split that leaves the rest of the fragment on the old ensemble is made only if at least this many entries
+    // precede it.
     private static final int MIN_ENTRIES_BEFORE_SPLIT = 1_000;
 
     private final Replication replication;
@@ -81,11 +82,11 @@ final class UnreadableEntries {
     /**
      * Returns whether so many entries are unreadable that this attempt should copy no further entries.
      *
-     * @param known the lowest entry id whose outcome is still unknown
+     * @param firstPending the lowest entry id whose outcome is still unknown
      */
-    boolean tooMany(long known) {
+    boolean tooMany(long firstPending) {
         return count >= MAX_ENTRIES
-                || count > 0 && ranges.lastByFirst().headMap(known).size() >= maxRanges;
+                || count > 0 && ranges.lastByFirst().headMap(firstPending).size() >= maxRanges;
     }
 
     /** Records that the copy stopped early, so the entries after the last unreadable one were not all checked. */

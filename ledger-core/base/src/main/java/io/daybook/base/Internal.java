@@ -10,9 +10,9 @@ import java.lang.annotation.Target;
  * Marks a type or member that is public for technical reasons and that applications should not use. On a type, the
  * annotation also applies to its nested types.
  *
- * <p>Some annotated types are <em>frozen</em>: earlier releases exposed them, so the members they had then keep
- * working. Anything else that is annotated, including later members of a frozen type, may change or be removed in any
- * release.
+ * <p>Some annotated types are <em>frozen</em>: earlier releases exposed them, so the members that they had in those
+ * releases keep working. Anything else that is annotated, including later members of a frozen type, may change or be
+ * removed in any release.
  *
  * <p>A type without this annotation is not necessarily API. The API is defined in docs/compatibility.md.
  */

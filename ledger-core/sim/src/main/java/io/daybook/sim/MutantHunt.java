@@ -41,12 +41,12 @@ final class MutantHunt {
             SeedSweep.run(seed -> scenario.run(seed, WITHOUT_TRACE), firstSeed, runs, threads, search::add);
             boolean caught = !search.invariant.isEmpty();
             found += caught ? 1 : 0;
-            foundEarly += caught && search.schedules <= EARLY_RUNS ? 1 : 0;
+            foundEarly += caught && search.runCount <= EARLY_RUNS ? 1 : 0;
             out.printf(
                     "%-16s %-58s %12s %-20s %7.1f s%n",
                     bug.rules(),
                     bug.description(),
-                    caught ? String.format(Locale.ROOT, "%,d", search.schedules) : "never",
+                    caught ? String.format(Locale.ROOT, "%,d", search.runCount) : "never",
                     search.invariant,
                     (clock.nanos() - started) / 1e9);
             out.flush();
@@ -58,11 +58,11 @@ final class MutantHunt {
 
     /** Counts the runs up to and including the first one that failed. */
     private static final class Search {
-        private long schedules;
+        private long runCount;
         private String invariant = "";
 
         boolean add(ScenarioResult result) {
-            schedules++;
+            runCount++;
             invariant = result.invariant();
             return result.passed();
         }

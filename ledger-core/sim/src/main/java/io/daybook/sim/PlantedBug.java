@@ -24,7 +24,7 @@ import java.util.Objects;
  * <p>Each group of {@code -} lines must occur exactly once in the named class, ignoring white space and comments. The
  * {@code +} lines that follow replace the group.
  *
- * @param scenario the scenario that must find the bug, or another name, such as {@code unit}, if only tests plant it
+ * @param scenario the scenario that must find the bug, or a placeholder such as {@code unit} if only tests use the bug
  * @param name the bug's identifier, such as {@code FENCE_IN_MEMORY}
  * @param rules the numbers of the rules in docs/protocol.md that the bug violates
  * @param description a short description of the bug

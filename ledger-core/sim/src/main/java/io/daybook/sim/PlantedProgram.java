@@ -50,7 +50,7 @@ public final class PlantedProgram extends ClassLoader {
     private static final Pattern LITERAL_OR_COMMENT =
             Pattern.compile("(\"(?:\\\\.|[^\"\\\\\\n]++)*+\"|'\\\\?.')|//.*|(?s:/\\*.*?\\*/)");
 
-    /** The changed classes of each bug, because several tests of a JVM plant the same one. */
+    /** Caches the compiled classes of each bug, because several tests in one JVM plant the same bug. */
     private static final Map<PlantedBug, Map<String, byte[]>> COMPILED = new ConcurrentHashMap<>();
 
     private final Map<String, byte[]> changed;
@@ -91,16 +91,19 @@ public final class PlantedProgram extends ClassLoader {
         }
     }
 
-    /** Instantiates this loader's copy of {@code type}, and returns it as the shared type {@code known}. */
-    public <T> T create(Class<? extends T> type, Class<T> known) {
-        return create(type.getName(), known, this);
+    /**
+     * Instantiates this loader's copy of {@code type}, and returns it as {@code sharedType}, which both loaders must
+     * share.
+     */
+    public <T> T create(Class<? extends T> type, Class<T> sharedType) {
+        return create(type.getName(), sharedType, this);
     }
 
-    private static <T> T create(String type, Class<T> known, ClassLoader loader) {
+    private static <T> T create(String type, Class<T> sharedType, ClassLoader loader) {
         try {
             var constructor = Class.forName(type, true, loader).getDeclaredConstructor();
             constructor.setAccessible(true);
-            return known.cast(constructor.newInstance());
+            return sharedType.cast(constructor.newInstance());
         } catch (ReflectiveOperationException unsuitable) {
             throw new IllegalArgumentException(type + " cannot be instantiated without arguments", unsuitable);
         }

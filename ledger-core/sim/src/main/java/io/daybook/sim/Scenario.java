@@ -39,7 +39,8 @@ public interface Scenario {
      *
      * @param traceLines how many events per actor a failed run shows, taken from the last 65,536 events
      * @param diskFaults whether disk operations may fail as well
-     * @param kept the only fault decisions that may take effect, or null for all
+     * @param kept the fault decisions that may take effect, or null for all. The others are suppressed, to shrink a
+     *     failed run.
      */
     record Options(
             int traceLines, boolean diskFaults, @Nullable Set<SimDecisions.Decision> kept) {

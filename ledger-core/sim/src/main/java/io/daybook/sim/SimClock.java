@@ -61,7 +61,10 @@ public final class SimClock implements Clock {
         driftPpm = ppm;
     }
 
-    /** Returns the virtual time after which this clock has advanced by at least {@code nanos}. */
+    /**
+     * Converts a duration on this clock to virtual time. After the returned time, this clock has advanced by at least
+     * {@code nanos}.
+     */
     long virtual(long nanos) {
         if (driftPpm == 0) {
             return nanos;

@@ -9,11 +9,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the decisions of a run. A decision is a random draw that injects a fault or an unusual delay. Decisions are
- * numbered within named streams, and a replay can suppress all but a subset of them.
+ * Records the decisions of a run. A decision is a random draw that injects a fault or an unusual delay. Each kind of
+ * decision has its own named sequence, called a stream, in which the decisions are numbered. A replay can suppress all
+ * decisions except a chosen subset.
  *
- * <p>Suppressed decisions are still drawn and numbered. A number therefore refers to the same decision in a reduced
- * run, for as long as that run follows the same path.
+ * <p>Suppressed decisions are still drawn and numbered. A number therefore refers to the same decision in a shrunk run,
+ * for as long as that run follows the same path as the original run.
  */
 final class SimDecisions {
     private final Map<String, int[]> counts = new LinkedHashMap<>();

@@ -149,9 +149,10 @@ public final class SimDisk implements Disk {
 
     /**
      * Fails the device mounted at {@code directory}. The failure survives restarts. It ends when the device is replaced
-     * ({@link #wipe}), or when the world heals, in which case the old content is accessible again.
+     * with {@link #wipe}, or when {@link SimWorld#heal} is called. After {@code heal}, the old content is accessible
+     * again.
      *
-     * @param readable whether only writes fail
+     * @param readable true if reads still succeed and only writes fail
      */
     public void fail(Path directory, boolean readable) {
         world.note(node, "disk fails", readable ? 1 : 0, 0);

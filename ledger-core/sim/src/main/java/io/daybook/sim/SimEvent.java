@@ -8,7 +8,7 @@ abstract class SimEvent {
     long tieBreaker;
     // The index in the event queue's heap, or -1 if the event is not scheduled.
     int heapIndex = -1;
-    // True for timers and timeouts. A world that has only such events counts as idle.
+    // True for timers and timeouts. The simulation counts as idle when only such events are scheduled.
     boolean background;
 
     /** Runs the action. The virtual time equals {@link #at} during the call. */

@@ -3,8 +3,9 @@ package io.daybook.sim;
 /**
  * The rates of random faults, in occurrences per million opportunities. All rates are 0 by default.
  *
- * <p>Each exploring run draws new rates, and turns about half of the faults off (swarm testing: Groce et al., ISSTA
- * 2012). A fault that occurs in every run would hide the bugs that only appear without it.
+ * <p>Each run in a {@link SimWorld#exploring} world draws new rates, and turns about half of the faults off (swarm
+ * testing: Groce et al., ISSTA 2012). If a fault occurred in every run, it would hide the bugs that appear only in its
+ * absence.
  */
 public final class SimFaults {
     /** A connection breaks. The rate is per frame sent. */

@@ -140,10 +140,10 @@ final class SimInode {
                 });
             case SECTORS -> pending.forEach(change -> tear(change, random, false));
             case TORN -> {
-                int whole = random.below(n + 1);
-                apply(whole);
-                if (whole < n) {
-                    tear(pending.get(whole), random, true);
+                int completeWrites = random.below(n + 1);
+                apply(completeWrites);
+                if (completeWrites < n) {
+                    tear(pending.get(completeWrites), random, true);
                 }
             }
         }
@@ -152,8 +152,8 @@ final class SimInode {
         live = durable.copy();
     }
 
-    private void apply(int first) {
-        for (int i = 0; i < first; i++) {
+    private void apply(int count) {
+        for (int i = 0; i < count; i++) {
             pending.get(i).apply(durable);
         }
     }

@@ -27,7 +27,7 @@ public final class SimLoop implements Loop {
     private final Pass pass = new Pass();
     private List<Runnable> afterPass = new ArrayList<>();
     private boolean closed;
-    // The maximum delay before a pass. It is redrawn from time to time in the PRIORITY mode.
+    // The maximum delay before a pass. In SimMode.PRIORITY, it is drawn again from time to time.
     private long lagMaxNanos;
 
     SimLoop(SimWorld world, SimNode node, SimProcess process, String name) {

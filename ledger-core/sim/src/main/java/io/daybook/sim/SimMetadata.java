@@ -65,7 +65,8 @@ public final class SimMetadata {
     /**
      * Deletes all nodes and expires all sessions, as if the servers had restarted with empty disks.
      *
-     * @return an action that replaces the tree with the persistent nodes that were deleted
+     * @return an action that undoes the loss: it replaces the whole tree with the persistent nodes that this call
+     *     deleted
      */
     public Runnable lose() {
         Map<String, Node> lost = new LinkedHashMap<>();
@@ -96,7 +97,7 @@ public final class SimMetadata {
     /**
      * Restores a backup. Nodes, versions and sequence counters are rolled back, and no read returns a later state
      * again. All sessions end. As in ZooKeeper, the ephemeral nodes of the backup reappear and stay for one session
-     * timeout. {@link #changes} keeps growing, because it serves observers and no client sees it.
+     * timeout. {@link #changes} is not rolled back, because only the simulator's checks use it and no client sees it.
      */
     public void restore(Backup backup) {
         world.note(SimWorld.METADATA, "restored", backup.nodes.size(), 0);
@@ -206,8 +207,8 @@ public final class SimMetadata {
     }
 
     /**
-     * Decides the fate of one write's response. Returns null if the response is delivered. Otherwise the response is
-     * lost, and the result says whether the write is applied.
+     * Decides whether the response to a write is lost. Returns null if the response is delivered, true if it is lost
+     * and the write is applied, and false if it is lost and the write is not applied.
      */
     @Nullable
     Boolean loseReply() {

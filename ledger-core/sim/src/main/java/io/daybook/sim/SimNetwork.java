@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * metadata service is called {@link SimWorld#METADATA}.
  *
  * <p>Connections behave like TCP. Data sent over a cut link waits, and is delivered in order once the link is healed.
- * After 15 to 60 s of virtual time the sender's end times out instead; the peer notices that only when it next sends.
+ * If the link stays cut for 15 to 60 s of virtual time, the sender's end of the connection times out. The peer notices
+ * the timeout only when it next sends.
  */
 public final class SimNetwork {
     private final SimWorld world;
@@ -200,7 +201,7 @@ public final class SimNetwork {
         conns.removeIf(conn -> conn.node() == node);
     }
 
-    /** Resumes the traffic to a restarted node, which responds to frames of old connections with a reset. */
+    /** Resumes the traffic to a restarted node. The node responds with a reset to frames of its old connections. */
     void nodeRestarted(SimNode node) {
         String end = ">" + node.name();
         for (SimLink link : List.copyOf(links.values())) {

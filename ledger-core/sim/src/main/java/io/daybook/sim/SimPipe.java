@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * unread, and keeps them in order.
  */
 final class SimPipe extends SimEvent {
-    // The connection becomes unwritable above the high watermark of queued bytes, and writable again below the low one.
+    // The connection becomes unwritable when the queued bytes exceed the high watermark, and writable again when they
+    // fall below the low watermark.
     private static final int HIGH_WATERMARK_BYTES = 64 << 10;
     private static final int LOW_WATERMARK_BYTES = 32 << 10;
 

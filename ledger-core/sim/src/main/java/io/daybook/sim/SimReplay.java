@@ -12,9 +12,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies one run by a replay string of the form {@code scenario/seed}. A shrunk run also lists the decisions that
- * it keeps, as in {@code /stream:0,3+stream:1}, or {@code /-} for none. The name of a planted bug follows the scenario
- * after an exclamation mark: {@code takeover!FENCE_IN_MEMORY/42/strike:1}.
+ * Identifies one run by a replay string of the form {@code scenario/seed}.
+ *
+ * <p>For a run that {@link SimShrinker} has shrunk, a third part lists the fault decisions that still take effect, such
+ * as {@code /strike:0,3+frame-delay:1}, or {@code /-} for none. A planted bug is named after the scenario, with an
+ * exclamation mark: {@code takeover!FENCE_IN_MEMORY/42/strike:1}.
  *
  * @param kept the only decisions that take effect, or null for all
  */

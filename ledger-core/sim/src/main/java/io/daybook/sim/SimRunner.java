@@ -59,8 +59,8 @@ public final class SimRunner {
 
     /** Returns the scenario that must find {@code bug}, loaded in a program that contains the bug. */
     static Scenario scenario(PlantedBug bug) {
-        Scenario product = scenario(bug.scenario());
-        Scenario planted = PlantedProgram.with(bug).create(product.getClass(), Scenario.class);
+        Scenario original = scenario(bug.scenario());
+        Scenario planted = PlantedProgram.with(bug).create(original.getClass(), Scenario.class);
         return new Scenario() {
             @Override
             public String name() {

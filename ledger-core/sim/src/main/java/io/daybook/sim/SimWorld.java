@@ -40,8 +40,8 @@ public final class SimWorld {
     private final SimFaults faults;
     private final boolean exploring;
     private final SimRandom schedule;
-    // Draws the details of faults. It is separate from schedule, so that adding or removing a fault does not shift the
-    // scheduling draws.
+    // Draws the parameters of faults. It is separate from the "schedule" generator, so that adding or removing a fault
+    // does not change the random numbers used for scheduling.
     private final SimRandom chaos;
     // One generator per kind of fault, so that one kind does not shift the draws of another.
     private final SimRandom[] faultRandoms = new SimRandom[SimFault.values().length];
@@ -58,7 +58,7 @@ public final class SimWorld {
 
     private long now;
     private long steps;
-    private long nextRankChange;
+    private long nextPriorityChange;
     private @Nullable SimLoop current;
     private @Nullable Object plan;
     // The fault rates before heal() cleared them, for the failure report.
@@ -87,7 +87,7 @@ public final class SimWorld {
         }
         this.network = new SimNetwork(this);
         this.metadata = new SimMetadata(this);
-        this.nextRankChange = schedule.between(50, 2_000);
+        this.nextPriorityChange = schedule.between(50, 2_000);
     }
 
     /**
@@ -159,8 +159,8 @@ public final class SimWorld {
         queue.remove(event);
         now = event.at;
         steps++;
-        if (mode == SimMode.PRIORITY && steps == nextRankChange) {
-            nextRankChange += schedule.between(50, 5_000);
+        if (mode == SimMode.PRIORITY && steps == nextPriorityChange) {
+            nextPriorityChange += schedule.between(50, 5_000);
             nodes.values().forEach(node -> {
                 if (schedule.flip()) {
                     node.redrawLags();
@@ -324,12 +324,13 @@ public final class SimWorld {
     }
 
     /**
-     * Returns whether a fault that the scenario has drawn may take effect. A shrunk run suppresses most faults.
+     * Returns whether a fault that the scenario has drawn may take effect. When a failed run is shrunk, most faults are
+     * suppressed.
      *
-     * <p>Draw all parameters of the fault before this call, or from a separate generator, so that suppressing the fault
-     * does not shift other draws.
+     * <p>Draw all parameters of the fault before this call, or from a separate generator. Otherwise, suppressing the
+     * fault would change the random numbers of all later draws.
      *
-     * @param stream the name of the decision stream: a constant that consists of letters and hyphens
+     * @param stream the name of this kind of decision: a constant that consists of letters and hyphens
      */
     public boolean happens(String stream) {
         return decisions.happens(stream);

@@ -21,7 +21,7 @@ final class SimZnode {
     private boolean trimmed;
     private int sequence;
 
-    /** The node as of {@code change}, or null if it did not exist. */
+    /** The state of the node as of the given change number. {@code node} is null if the node did not exist then. */
     private record State(long change, @Nullable Node node) {}
 
     SimZnode(String path, @Nullable SimZnode parent) {

@@ -59,8 +59,8 @@ public final class BookieRegistry implements AutoCloseable {
     }
 
     /**
-     * Returns the failure of the last read if {@link #members} is empty because a different cluster has replaced this one,
-     * and otherwise null.
+     * Returns the failure of the last read if a different cluster has replaced this one at the same address.
+     * {@link #members} is then empty. Otherwise returns null.
      */
     public @Nullable Exception replacement() {
         LiveMembership tracker = liveMembership;
@@ -129,8 +129,7 @@ public final class BookieRegistry implements AutoCloseable {
     /**
      * Registers a bookie with an ephemeral node of the current session, or updates that node.
      *
-     * @return a promise of true if the bookie is registered, and of false if the node of another session must expire
-     *     first
+     * @return a promise of true if the bookie is registered, or of false if another session still owns the node
      */
     public Promise<Boolean> register(BookieId bookie, BookieServiceInfo info, boolean readOnly, Loop loop) {
         byte[] data = info.encode();
@@ -156,8 +155,8 @@ public final class BookieRegistry implements AutoCloseable {
      * Registers a bookie as writable or read-only, and then removes it from the other list. Because of this order, the
      * bookie is always on at least one list.
      *
-     * @return a promise of true if the bookie is only on the requested list, and of false if the node of another
-     *     session on either list must expire first
+     * @return a promise of true if the bookie is only on the requested list, or of false if another session still owns
+     *     its node on either list
      */
     public Promise<Boolean> move(BookieId bookie, BookieServiceInfo info, boolean readOnly, Loop loop) {
         return register(bookie, info, readOnly, loop)

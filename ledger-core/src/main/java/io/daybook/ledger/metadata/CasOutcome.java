@@ -2,7 +2,10 @@ package io.daybook.ledger.metadata;
 
 import io.daybook.ledger.LedgerMetadata;
 
-/** The result of a compare-and-set of a ledger's metadata. A lost response has already been resolved (R7). */
+/**
+ * The result of a compare-and-set of a ledger's metadata. If the response was lost, the result was determined by
+ * reading the metadata back (R7).
+ */
 public sealed interface CasOutcome {
 
     /** The write was applied, and the metadata is now {@code written}. */

@@ -31,8 +31,9 @@ import org.slf4j.LoggerFactory;
  * wall clock has no effect on {@link #millis}.
  *
  * <p>If the local clock and the store's clock disagree, a majority vote decides which is right. The votes are the times
- * that bookies publish, and the result of the previous check. After a tie, {@link #millis} follows the earlier clock:
- * timestamps never decrease, so one timestamp in the future would pin all later ones to its value.
+ * that bookies publish, and the result of the previous check. After a tie, {@link #millis} follows the earlier clock.
+ * The earlier clock is the safer choice because record timestamps never decrease: after one timestamp in the future,
+ * all later records would get that same timestamp.
  *
  * <p>Thread safety: all methods may be called from any thread.
  */
@@ -260,7 +261,10 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
         return sample(SAMPLES_MAX);
     }
 
-    /** Repeats a sample whose request was slow, because its duration would become an error of the estimate. */
+    /**
+     * Takes a sample, and repeats it if the request was slow. The duration of the request limits the accuracy of the
+     * estimate.
+     */
     private Promise<Sample> sample(int samplesLeft) {
         return sampleOnce()
                 .thenCompose(sample ->
@@ -299,7 +303,10 @@ public final class ClusterClock implements CheckedClock, AutoCloseable {
                         loop));
     }
 
-    /** Reads a node's creation time. A voter reads linearizably, or it could see the node of its previous check. */
+    /**
+     * Reads a node's creation time. A voter reuses the same path, so it reads linearizably to avoid seeing the node of
+     * its previous check.
+     */
     private Promise<Long> creationTime(String path) {
         Promise<@Nullable Node> read = voter == null ? store.get(path, loop) : loop.completed(null);
         return read.thenCompose(node -> node == null ? store.getLinearizable(path, loop) : read)

@@ -192,8 +192,8 @@ public final class ConditionalWrites {
         /**
          * Returns whether {@code node} was created by this call.
          *
-         * @param responseLost whether an attempt of this call has lost its response. If none has, only unique content
-         *     such as a random token proves that the node is this call's.
+         * @param responseLost whether the response to any attempt of this call was lost. If no response was lost, only
+         *     unique content, such as a random token, proves that this call created the node.
          */
         boolean isOwnWrite(Node node, boolean responseLost);
 
@@ -258,7 +258,8 @@ public final class ConditionalWrites {
                     return readBack(() -> Async.delay(loop, MetaFailures.BACKOFF.delay(++failures, failure))
                             .thenCompose(elapsed -> attempt()));
                 }
-                // A transaction may have been rejected because an earlier attempt has arrived late.
+                // A transaction may have been rejected only because an earlier attempt of the same transaction was
+                // applied late. Read the node back to find out.
                 return responseLost && conflict == null ? readBack(() -> loop.failed(failure)) : fail(failure);
             });
         }

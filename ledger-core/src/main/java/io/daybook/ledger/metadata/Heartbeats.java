@@ -84,8 +84,8 @@ public final class Heartbeats {
     }
 
     /**
-     * Waits until each writable bookie that has a heartbeat has written another one. If the metadata was restored,
-     * those bookies have by then advanced the ledger id generator. Stops waiting after {@link #WAIT_MAX}, because a
+     * Waits until each writable bookie that has a heartbeat has written another one. After a restore, a bookie advances
+     * the ledger id generator before it writes its next heartbeat. Stops waiting after {@link #WAIT_MAX}, because a
      * bookie may be down.
      */
     Promise<Void> awaitNext(Loop loop) {

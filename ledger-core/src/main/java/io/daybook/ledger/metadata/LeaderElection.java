@@ -51,7 +51,10 @@ public final class LeaderElection {
 
     private volatile boolean leader;
     private @Nullable MetaException lastFailure;
-    /** The name of this candidate's node at the last check. It saves reading the nodes of all other candidates. */
+    /**
+     * The name of this candidate's node at the last check. It is cached so that a check need not read the nodes of all
+     * other candidates.
+     */
     private @Nullable String ownNode;
 
     private MetaStore.@Nullable Watch sessionWatch;
@@ -76,8 +79,8 @@ public final class LeaderElection {
     }
 
     /**
-     * Creates a candidate that queues with a sequential node in {@code directory}. It does nothing until it is started
-     * or checked, and cannot become the leader before the directory exists.
+     * Creates a candidate that queues with a sequential node in {@code directory}. The candidate does nothing until
+     * {@link #start} or {@link #check} is called, and cannot become the leader before the directory exists.
      *
      * @param prefix the start of the names of all candidate nodes
      * @param data the content of this candidate's node
@@ -90,8 +93,8 @@ public final class LeaderElection {
     }
 
     /**
-     * Creates a candidate that competes for the ephemeral node at {@code path}. It does nothing until it is started or
-     * checked, and cannot become the leader before the parent of that node exists.
+     * Creates a candidate that competes for the ephemeral node at {@code path}. The candidate does nothing until
+     * {@link #start} or {@link #check} is called, and cannot become the leader before the parent of that node exists.
      *
      * @param data the content of the node while this candidate owns it
      * @param onChange called with true when this candidate becomes the leader, and with false when it steps down; not
@@ -139,8 +142,8 @@ public final class LeaderElection {
     /**
      * Leaves the election.
      *
-     * @return a promise that completes when this candidate's node is deleted; if it fails, the node expires with the
-     *     session
+     * @return a promise that completes when this candidate's node is deleted. If the deletion fails, the node expires
+     *     with the session.
      */
     public Promise<Void> close() {
         checks.close();
@@ -174,7 +177,10 @@ public final class LeaderElection {
                 });
     }
 
-    /** Creates this candidate's node if that is necessary and possible, and completes with whether it is the oldest. */
+    /**
+     * Creates this candidate's node if it is missing and can be created. Completes with true if this candidate is the
+     * leader.
+     */
     private Promise<Boolean> campaign(long session) {
         return listCandidates().thenCompose(candidates -> {
             if (candidates == null) {
@@ -211,7 +217,10 @@ public final class LeaderElection {
                 });
     }
 
-    /** Identifies the node by its owner, which also finds a node whose creation lost its response. */
+    /**
+     * Finds the candidate node that {@code session} owns, or null. Searching by owner also finds the node if the
+     * response to its creation was lost.
+     */
     private Promise<@Nullable String> findOwnNode(List<String> candidates, long session) {
         List<String> names = ownNode != null && candidates.contains(ownNode) ? List.of(ownNode) : candidates;
         return Async.map(
@@ -230,7 +239,10 @@ public final class LeaderElection {
         return MetaFailures.recover(created, Kind.NODE_EXISTS, () -> loop.completed(null));
     }
 
-    /** Deletes within {@code session} only, because afterwards the same path may belong to another candidate. */
+    /**
+     * Deletes this candidate's node. The request is bound to {@code session}, because after that session has ended the
+     * same path may belong to another candidate.
+     */
     private Promise<Void> resign(long session) {
         Promise<Void> deleted = listCandidates()
                 .thenCompose(candidates -> findOwnNode(candidates == null ? List.of() : candidates, session))

@@ -19,12 +19,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Generates ledger ids that have never been used before (R3), from the numbers of sequential nodes.
  *
- * <p>A <em>short</em> id, below 2^31 − 1, is the number of a sequential node in {@code idgen}. When those are
+ * <p>A <em>short</em> id, below 2^31 − 1, is the number of a sequential node in {@code idgen}. When the short ids are
  * exhausted, <em>long</em> ids come from {@code idgen-long}: the number of a {@code HOB-} node gives the high 32 bits,
- * and a sequential node below it the low 32 bits. If a response is lost, that id is skipped.
+ * and a sequential node below it gives the low 32 bits. If a response is lost, that id is skipped.
  *
- * <p>A restore from a backup resets the sequence numbers. Bookies then call {@link #advancePast}, and so does a
- * generator that draws a lower id than it has already returned.
+ * <p>A restore from a backup resets the sequence numbers. Bookies that detect the restore call {@link #advancePast}. A
+ * generator also calls it if it draws an id that is not higher than one that it has already returned.
  *
  * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
  * {@link MetaException}.
@@ -52,7 +52,10 @@ public final class LedgerIdGenerator {
     private volatile long trustedSession;
     private volatile boolean usesLongIds;
 
-    /** The first short id drawn after the last check that found no {@code idgen-long}; -1 before the first check. */
+    /**
+     * The short id that was drawn when this generator last checked for {@code idgen-long} and found none; -1 before the
+     * first check.
+     */
     private volatile long shortCheckedAt = -1;
 
     public LedgerIdGenerator(MetaStore store, ClusterLayout layout) {
@@ -78,7 +81,7 @@ public final class LedgerIdGenerator {
 
     /**
      * Makes all generators of the cluster, including BookKeeper's, skip {@code highest} and the ids that may have been
-     * issued after it. Where the layout has long ids, they continue in the next block of 2^32 ids.
+     * issued after it. If the layout supports long ids, the generators continue in the next block of 2^32 ids.
      *
      * @param highest the highest id that the caller knows to be used, or -1
      * @return a promise of the lowest id that may be issued from now on
@@ -88,16 +91,18 @@ public final class LedgerIdGenerator {
             return skipShort(highest, SKIPPED_WITHOUT_LONG_IDS, loop);
         }
         long high = (Math.max(0, highest) >> 32) + 1;
-        // Clients that have already found idgen-long missing continue with short ids, so those are skipped as well.
+        // A client that checked for idgen-long before it existed continues with short ids, so short ids are skipped as
+        // well.
         return writes.ensure(blockPath(high), loop)
                 .thenCompose(created -> skipShort(highest, SKIPPED_BESIDE_LONG_IDS, loop))
                 .thenApply(skipped -> high << 32);
     }
 
     /**
-     * Draws an id, but in a new session first gives the bookies time to advance the generator. A new session may mean
-     * that the metadata was restored, because a restore ends every session. The backup still lists the bookies as
-     * registered, so their heartbeats can be awaited.
+     * Draws an id. A new session may mean that the metadata was restored, because a restore ends every session. In a
+     * new session, this method therefore first waits for the next heartbeats of the bookies, which advance the
+     * generator if they detect a restore. The bookies to wait for are known because the backup still lists them as
+     * registered.
      */
     private Promise<LedgerId> drawInTrustedSession(Loop loop) {
         long session = store.sessionId();
@@ -116,7 +121,10 @@ public final class LedgerIdGenerator {
         });
     }
 
-    /** Advances ZooKeeper's counter, which cannot be set but counts every child that is created. */
+    /**
+     * Advances ZooKeeper's sequence counter to {@code target}. The counter cannot be set, but it counts every child
+     * that is created, so this method creates and deletes dummy children.
+     */
     private Promise<Long> skipShortTo(long target, long current, Loop loop) {
         if (current < 0 || current >= target) {
             return loop.completed(target);
@@ -142,7 +150,8 @@ public final class LedgerIdGenerator {
         if (checkedAt < 0) {
             return drawUncached(loop);
         }
-        // Skipped ids appear as a jump in the sequence, so advancePast always causes a new check for long ids.
+        // Check for idgen-long again every SHORT_IDS_PER_CHECK ids. advancePast() skips more ids than that, so it
+        // always causes a new check.
         return nextShort(loop)
                 .thenCompose(id -> usesLongIds || id.value() - checkedAt < SHORT_IDS_PER_CHECK
                         ? loop.completed(id)

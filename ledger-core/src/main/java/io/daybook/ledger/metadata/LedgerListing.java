@@ -26,7 +26,11 @@ final class LedgerListing {
     private final LongStream.Builder ids = LongStream.builder();
     private final List<Directory> nextLevel = new ArrayList<>();
 
-    /** @param levels the number of digits in the node names of each level below this directory */
+    /**
+     * A directory that has not been listed yet.
+     *
+     * @param levels the number of digits in the node names of each level below this directory
+     */
     private record Directory(String path, List<Integer> levels) {}
 
     LedgerListing(MetaStore store, ClusterLayout layout, Loop loop) {

@@ -107,9 +107,10 @@ public final class LedgerMetadataStore {
     /**
      * Replaces the metadata if its node still has {@code expectedVersion}.
      *
-     * <p>After a restore from a backup, the same version can belong to other content, and the same id to another
-     * ledger. Once the session has changed, the metadata is therefore read first, and {@code next} must be a valid
-     * successor of it. Another ledger with the same id is reported as {@link CasOutcome.Gone}.
+     * <p>After a restore from a backup, the version number is not enough: the node may have the same version but
+     * different content, or may belong to a different ledger with the same id. If the session has changed since this
+     * store was created, the current metadata is therefore read first, and {@code next} must be a valid successor of
+     * that metadata. A different ledger with the same id is reported as {@link CasOutcome.Gone}.
      */
     public Promise<CasOutcome> compareAndSet(LedgerId id, LedgerMetadata next, int expectedVersion, Loop loop) {
         Promise<CasOutcome> write = store.sessionId() == firstSession
@@ -161,8 +162,8 @@ public final class LedgerMetadataStore {
      * Deletes the metadata if its node still has {@code expectedVersion}, and creates a tombstone in the same
      * transaction (R65). Then deletes the parents that have become empty.
      *
-     * @return a promise of {@link CasOutcome.Gone} if this call or another one has deleted the ledger, and otherwise of
-     *     {@link CasOutcome.Conflict}
+     * @return a promise of {@link CasOutcome.Gone} if this call or another one has deleted the ledger, or of
+     *     {@link CasOutcome.Conflict} if the metadata has changed
      */
     public Promise<CasOutcome> delete(LedgerId id, int expectedVersion, Loop loop) {
         return Async.on(

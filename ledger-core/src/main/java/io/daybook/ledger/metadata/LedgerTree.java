@@ -29,7 +29,7 @@ public enum LedgerTree {
         }
 
         @Override
-        List<Integer> levelsBelow(String isTopDirectory) {
+        List<Integer> levelsBelow(String topDirectory) {
             return List.of();
         }
     },
@@ -47,7 +47,7 @@ public enum LedgerTree {
         }
 
         @Override
-        List<Integer> levelsBelow(String isTopDirectory) {
+        List<Integer> levelsBelow(String topDirectory) {
             return SHORT_LEVELS;
         }
     },
@@ -67,8 +67,8 @@ public enum LedgerTree {
         }
 
         @Override
-        List<Integer> levelsBelow(String isTopDirectory) {
-            return isTopDirectory.length() == 2 ? SHORT_LEVELS : LONG_LEVELS;
+        List<Integer> levelsBelow(String topDirectory) {
+            return topDirectory.length() == 2 ? SHORT_LEVELS : LONG_LEVELS;
         }
     },
 
@@ -85,7 +85,7 @@ public enum LedgerTree {
         }
 
         @Override
-        List<Integer> levelsBelow(String isTopDirectory) {
+        List<Integer> levelsBelow(String topDirectory) {
             return LONG_LEVELS;
         }
     };
@@ -150,7 +150,7 @@ public enum LedgerTree {
     abstract boolean isTopDirectory(String name);
 
     /** Returns the number of digits at each level below the given child of the root. The last level holds ledgers. */
-    abstract List<Integer> levelsBelow(String isTopDirectory);
+    abstract List<Integer> levelsBelow(String topDirectory);
 
     /** Returns whether {@code text} consists of exactly {@code count} ASCII digits. */
     public static boolean digits(CharSequence text, int count) {

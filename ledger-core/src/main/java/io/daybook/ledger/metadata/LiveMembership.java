@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the list of registered bookies up to date. Whenever a watch fires, the whole list is read again.
  *
- * <p>If a read fails, the last list stays in use, marked as not current, and the read is retried. An outage of the
- * metadata store therefore does not remove bookies from writers.
+ * <p>If a read fails, the last list stays in use, marked as not current, and the read is retried. Writers therefore
+ * keep their bookies during an outage of the metadata store.
  *
  * <p>A bookie is removed only after two consecutive reads have missed it. The writable and the read-only bookies are
  * listed separately, so one read can miss a bookie that is moving between the two lists.
@@ -41,7 +41,7 @@ final class LiveMembership {
     private final String root;
     private final String readOnlyRoot;
     private final Loop loop;
-    private final Promise<Membership> first;
+    private final Promise<Membership> firstRead;
     private final PeriodicTask refreshes;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final SortedMap<String, MetaStore.Watch> watchesByPath = new TreeMap<>();
@@ -57,7 +57,7 @@ final class LiveMembership {
         this.root = root;
         this.readOnlyRoot = root + "/readonly";
         this.loop = loop;
-        this.first = loop.promise();
+        this.firstRead = loop.promise();
         this.refreshes = new PeriodicTask(
                 loop,
                 "refresh of the bookie list",
@@ -68,7 +68,7 @@ final class LiveMembership {
     /** Starts tracking. Completes with the outcome of the first read. */
     Promise<Membership> start() {
         refreshes.trigger();
-        return first;
+        return firstRead;
     }
 
     Membership members() {
@@ -91,7 +91,7 @@ final class LiveMembership {
         loop.run(() -> {
             watchesByPath.values().forEach(MetaStore.Watch::close);
             watchesByPath.clear();
-            first.completeExceptionally(new MetaException(Kind.REFUSED, "the bookie registry was closed"));
+            firstRead.completeExceptionally(new MetaException(Kind.REFUSED, "the bookie registry was closed"));
         });
     }
 
@@ -162,7 +162,7 @@ final class LiveMembership {
         missedOnce = confirmed ? Set.of() : missed;
         publish(next);
         replacement = null;
-        first.complete(next);
+        firstRead.complete(next);
         if (!confirmed) {
             refreshes.trigger();
         }
@@ -172,11 +172,12 @@ final class LiveMembership {
         if (members.current() && !refreshes.isClosed()) {
             LOG.warn("cannot read the bookie list at {}, continuing with the last one: {}", root, failure.getMessage());
         }
-        // If another cluster has replaced this one, the listed addresses may hold other ledgers under the same ids.
+        // If another cluster has replaced this one, drop the list. The bookies at the listed addresses may now hold
+        // different ledgers under the same ledger ids.
         boolean replaced = store instanceof SameClusterStore same && same.replaced();
         replacement = replaced ? failure : null;
         publish(replaced ? Membership.UNKNOWN : members.asStale());
-        first.completeExceptionally(failure);
+        firstRead.completeExceptionally(failure);
         return loop.completed(null);
     }
 

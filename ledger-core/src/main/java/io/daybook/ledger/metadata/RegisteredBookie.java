@@ -60,7 +60,7 @@ public record RegisteredBookie(
 
     /**
      * Returns the maximum frame size in bytes, including the length prefix. Returns {@link Long#MAX_VALUE} if the
-     * bookie does not publish it, as BookKeeper bookies do not.
+     * bookie does not publish a size. BookKeeper bookies never publish one.
      */
     public long frameBytesMax() {
         try {
@@ -82,12 +82,12 @@ public record RegisteredBookie(
     }
 
     private SortedSet<String> splitProperty(String property) {
-        SortedSet<String> splitProperty = new TreeSet<>();
+        SortedSet<String> items = new TreeSet<>();
         for (String item : properties.getOrDefault(property, "").split(",", -1)) {
             if (!item.isBlank()) {
-                splitProperty.add(item.strip());
+                items.add(item.strip());
             }
         }
-        return splitProperty;
+        return items;
     }
 }

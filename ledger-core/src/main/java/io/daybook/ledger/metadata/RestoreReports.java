@@ -13,12 +13,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The node that records that the metadata was restored from a backup, with one {@link RestoreReport} per bookie below
- * it. While it exists, no bookie deletes a ledger. A bookie creates it, and an operator removes it. Format:
- * docs/formats/metadata.md.
+ * Stores the node that records that the metadata was restored from a backup, and one {@link RestoreReport} per bookie
+ * below that node. While the node exists, no bookie deletes a ledger. A bookie creates the node, and an operator
+ * removes it. The format is described in docs/formats/metadata.md.
  *
- * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with {@link
- * MetaException} or {@link MalformedMetadataException}.
+ * <p>Thread safety: may be called from any thread. Promises complete on the given loop, and fail with
+ * {@link MetaException} or {@link MalformedMetadataException}.
  */
 public final class RestoreReports {
     private static final int PARALLELISM = 16;

@@ -23,10 +23,16 @@ import org.slf4j.LoggerFactory;
  * was initialized at the same path, where ledger ids start at 0 again.
  *
  * <p>The instance id is read before the first request of each session, and again after each change of its node. A
- * request is sent only in a session in which the id was verified. While the id is different, all requests fail with
- * REFUSED. While it is missing, as during a restore, they fail with UNAVAILABLE, so that nothing is written to an empty
- * tree. Requests succeed again once the original id is back. A cluster that never had an instance id passes the check
- * as long as its root exists and it still has none.
+ * request is sent only in a session in which the id was verified.
+ *
+ * <ul>
+ *   <li>While the id is different, all requests fail with REFUSED.
+ *   <li>While the id is missing, for example during a restore, all requests fail with UNAVAILABLE, so that nothing is
+ *       written to an empty tree.
+ * </ul>
+ *
+ * <p>Requests succeed again once the original id is back. A cluster that never had an instance id passes the check as
+ * long as its root exists and no instance id has appeared.
  *
  * <p>Thread safety: as for {@link MetaStore}.
  *
@@ -185,7 +191,10 @@ public final class SameClusterStore implements MetaStore {
         return response;
     }
 
-    /** A request that was not sent because its session has ended is repeated in the next session. */
+    /**
+     * Sends a request in a verified session. If that session ends before the request is sent, the request is repeated
+     * in the next session.
+     */
     private <T extends @Nullable Object> Promise<T> send(Function<MetaStore, Promise<T>> request, Loop loop) {
         Verification last = verification;
         long session = store.sessionId();

@@ -48,8 +48,8 @@ public final class Tombstones {
      * Atomically deletes the ledger's metadata node and creates its tombstone. Fails with the kind of the operation
      * that is rejected.
      *
-     * @param replaceExisting whether to delete the tombstone of an earlier ledger with this id first. It is recreated
-     *     instead of kept, because bookies only rescan slices whose children have changed.
+     * @param replaceExisting whether to first delete the tombstone of an earlier ledger with this id. The old tombstone
+     *     cannot simply be kept, because bookies rescan only the slices whose children have changed.
      */
     Promise<Void> replace(String metadataPath, int expectedVersion, LedgerId id, boolean replaceExisting, Loop loop) {
         String path = path(id);
@@ -87,7 +87,10 @@ public final class Tombstones {
                                 .toArray());
     }
 
-    /** Reads the store's clock, by which tombstones are dated, from the creation time of a temporary node. */
+    /**
+     * Reads the current time of the metadata store from the creation time of a temporary node. The creation times of
+     * tombstones come from the same clock.
+     */
     public Promise<Long> storeMillis(Loop loop) {
         String prefix = layout.ownRoot() + "/now-";
         return store.create(prefix, new byte[0], Mode.EPHEMERAL_SEQUENTIAL, loop)

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 final class ConfigSources {
     // Longer keys are truncated in messages. Real keys are less than half as long.
     private static final int NAME_MAX = 200;
-    // Each suggestion costs a search. A file with more unknown keys than this is probably the wrong file.
+    // The maximum number of "did you mean" suggestions. Each one costs a search, and a file with more unknown keys than
+    // this is probably the wrong file.
     private static final int SUGGESTIONS_MAX = 50;
 
     private final String file;

@@ -9,8 +9,8 @@ public final class WrittenValue {
     private WrittenValue() {}
 
     /**
-     * Strips surrounding white space and one pair of quotes. Environment files for containers and services pass both on
-     * as part of the value.
+     * Strips surrounding white space and one pair of quotes. Environment files for containers and services include the
+     * white space and the quotes in the value.
      */
     public static String plain(String text) {
         String plain = text.strip();

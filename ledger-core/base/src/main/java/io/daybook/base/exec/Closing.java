@@ -10,8 +10,9 @@ import org.slf4j.LoggerFactory;
  * Closes the parts of a component that has its own threads and connections. The parts are closed in order and only
  * once, however often {@link #close} is called.
  *
- * <p>Thread safety: may be called from any thread. A call normally returns when all parts are closed. On an I/O thread,
- * which may be among the threads to stop, it returns immediately and a new thread closes the parts.
+ * <p>Thread safety: may be called from any thread. A call normally returns when all parts are closed. A call on an I/O
+ * thread returns immediately, and a new thread closes the parts, because the calling thread may be one of the threads
+ * that have to stop.
  */
 public final class Closing {
     private static final Logger LOG = LoggerFactory.getLogger(Closing.class);

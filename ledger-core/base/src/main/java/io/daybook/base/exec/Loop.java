@@ -85,7 +85,8 @@ public interface Loop extends Executor {
     default <T extends @Nullable Object> Promise<T> adopt(CompletionStage<? extends T> stage) {
         Objects.requireNonNull(stage, "stage");
         Promise<T> promise = promise();
-        // Not Promise.follow(), which would deliver a TimeoutException on the stage's thread.
+        // Promise.follow() is not used here, because it would deliver a TimeoutException on the stage's thread instead
+        // of on this loop.
         Futures.<T>whenDoneOnLoop(stage, this, promise::complete, promise::completeExceptionally);
         return promise;
     }

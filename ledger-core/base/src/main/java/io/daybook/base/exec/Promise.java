@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * added after completion runs immediately on the thread that adds it. Inside Daybook, that thread is the loop.
  *
  * <p>The stage methods return promises of the same loop, except the {@code *Async} variants, which leave the loop. A
- * stage that waits for a second future, as {@link #thenCompose} does, completes on the thread that completes that
- * future. Pass a future of another thread through {@link Loop#adopt} first.
+ * stage that waits for a second future, as {@link #thenCompose} does, completes on the thread that completes the second
+ * future. If the second future completes on another thread, wrap it with {@link Loop#adopt} first.
  *
  * @hidden
  */
@@ -77,7 +77,8 @@ public class Promise<T> extends LoopFuture<T> {
         if (isDone()) {
             return false;
         }
-        // A timeout from orTimeout() is the caller's own, like a cancellation, so a busy loop must not delay it.
+        // A TimeoutException may come from the caller's own orTimeout(). Like a cancellation, it takes effect
+        // immediately, so that a busy loop cannot delay it.
         if (failure instanceof TimeoutException) {
             post(this::forget);
             return super.completeExceptionally(failure);
@@ -233,7 +234,10 @@ public class Promise<T> extends LoopFuture<T> {
         return asPromise(super.copy());
     }
 
-    /** A stage is a promise already, unless a subclass makes {@link #newIncompleteFuture} return something else. */
+    /**
+     * Converts a dependent stage to a promise. The stage normally is one already, unless a subclass overrides
+     * {@link #newIncompleteFuture}.
+     */
     private <U> Promise<U> asPromise(CompletableFuture<U> stage) {
         return stage instanceof Promise<U> promise ? promise : loop.adopt(stage);
     }

@@ -156,8 +156,8 @@ public final class ThreadLoop extends TaskLoop implements AutoCloseable {
     }
 
     private void parkIfIdle() {
-        // Set the flag before the final check, so that a submitter whose task that check misses sees it and unparks the
-        // thread.
+        // Set the flag before checking the queue for the last time. If a task is submitted after that check, its
+        // submitter sees the flag and unparks this thread.
         parked = true;
         if (submitted.isEmpty() && !closing) {
             if (timers.isEmpty()) {

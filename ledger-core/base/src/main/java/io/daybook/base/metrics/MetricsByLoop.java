@@ -22,8 +22,9 @@ public final class MetricsByLoop<M> {
     }
 
     /**
-     * Returns the metrics that only {@code loop} writes. An {@link IsolatedLoop} gets those of its shared loop: entries
-     * are never removed, and there is a view for every reader and writer.
+     * Returns the metrics that only {@code loop} writes. An {@link IsolatedLoop} gets the metrics of its shared loop.
+     * Separate metrics would leak memory, because every reader and writer has its own {@code IsolatedLoop} and entries
+     * are never removed.
      */
     public M of(Executor loop) {
         return byLoop.computeIfAbsent(

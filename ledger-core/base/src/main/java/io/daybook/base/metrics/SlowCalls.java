@@ -7,7 +7,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs a warning when operations start to take a second or more, and another message once a minute has passed without a
- * slow one. A gauge is 1 in between. Must be used on one loop.
+ * slow operation. A gauge is 1 from the warning until that second message. Must be used on one loop.
  */
 public final class SlowCalls {
     private static final Logger LOG = LoggerFactory.getLogger(SlowCalls.class);

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 public interface MetaStore extends AutoCloseable {
 
     /**
-     * The time after the cluster's root is protected within which all authenticated clients start to protect new nodes.
+     * The maximum time that authenticated clients need to notice that the cluster's root was protected. After this
+     * time, they all protect the nodes that they create.
      */
     Duration PROTECTION_HEARD = Duration.ofSeconds(5);
 

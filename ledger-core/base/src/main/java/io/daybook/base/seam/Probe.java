@@ -3,8 +3,8 @@ package io.daybook.base.seam;
 import io.daybook.base.Internal;
 
 /**
- * A simulation hook that Daybook no longer calls. It exists only because an older method signature mentions it. Pass
- * {@link #NONE} where one is required.
+ * A simulation hook that Daybook no longer calls. It exists only because a method of an earlier release takes it as a
+ * parameter. Pass {@link #NONE} where a probe is required.
  *
  * @hidden
  */

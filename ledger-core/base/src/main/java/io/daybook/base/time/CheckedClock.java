@@ -5,8 +5,8 @@ import java.time.Duration;
 /**
  * A wall clock that is checked against other clocks, so that a single wrong clock does no harm. Thread-safe.
  *
- * <p>{@link #millis} is the best estimate, for timestamps. To decide that a period has elapsed, store its start from
- * {@link #latestMillis} and compare its end with {@link #earliestMillis}.
+ * <p>{@link #millis} is the best estimate of the time, and is meant for timestamps. To decide safely whether a period
+ * has elapsed, take its start from {@link #latestMillis}, and later compare its end with {@link #earliestMillis}.
  */
 public interface CheckedClock extends Clock {
     /** The maximum difference at which two clocks are considered to agree. */
@@ -18,7 +18,10 @@ public interface CheckedClock extends Clock {
     /** Returns an upper bound for the current time, which holds even if one clock is behind. */
     long latestMillis();
 
-    /** Returns {@code clock} if it is checked, or else a view that trusts it. */
+    /**
+     * Returns {@code clock} itself if it is a {@code CheckedClock}. Otherwise returns an adapter that assumes that
+     * {@code clock} is correct.
+     */
     static CheckedClock of(Clock clock) {
         if (clock instanceof CheckedClock checked) {
             return checked;

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The TLS files of a process: its own certificate and key, and the certificate authorities that it trusts. They
- * correspond to the keys {@code certificate} to {@code old-versions} in a {@code tls} section of the configuration.
+ * correspond to the keys {@code certificate}, {@code key}, {@code authorities}, {@code password-file} and
+ * {@code old-versions} in a {@code tls} section of the configuration.
  *
  * <p>A file whose name ends in {@code .p12} or {@code .pfx} is read as PKCS12, and any other file as PEM.
  *

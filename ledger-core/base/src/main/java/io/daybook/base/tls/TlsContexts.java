@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * Existing connections are not affected by a reload.
  *
  * <p>Changes are detected by content, not by modification time. New files are used only if they are valid as a set.
- * Until then the previous files stay in use, and the reason is logged. Callers must get a context for each new
- * connection instead of caching one.
+ * While they are not, the previous files stay in use, and the problem is logged. Callers must get a context for each
+ * new connection instead of caching one.
  *
  * <p>Thread safety: all methods may be called from any thread. A dedicated thread reads the files and runs the
  * CPU-intensive parts of handshakes.

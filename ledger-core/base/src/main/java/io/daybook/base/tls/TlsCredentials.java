@@ -45,11 +45,11 @@ public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> cha
 
     static TlsCredentials checked(
             Path file, PrivateKey key, List<X509Certificate> chain, List<X509Certificate> authorities) {
-        X509Certificate own = chain.get(0);
-        if (!isKeyPair(key, own.getPublicKey())) {
+        X509Certificate leafCertificate = chain.get(0);
+        if (!isKeyPair(key, leafCertificate.getPublicKey())) {
             throw new TlsException("the first certificate of %s belongs to another key".formatted(file), null);
         }
-        if (isWeak(own.getPublicKey())) {
+        if (isWeak(leafCertificate.getPublicKey())) {
             throw new TlsException(
                     "the key of %s is too short: RSA needs %d bits, EC %d".formatted(file, RSA_BITS_MIN, EC_BITS_MIN),
                     null);
@@ -68,7 +68,7 @@ public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> cha
     }
 
     /** Returns whether the keys form a pair, by signing with one and verifying with the other. */
-    private static boolean isKeyPair(PrivateKey key, PublicKey certified) {
+    private static boolean isKeyPair(PrivateKey key, PublicKey publicKey) {
         String algorithm = switch (key.getAlgorithm()) {
             case "EC" -> "SHA256withECDSA";
             case "RSA" -> "SHA256withRSA";
@@ -80,7 +80,7 @@ public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> cha
             signing.initSign(key);
             signing.update(sample);
             Signature verifying = Signature.getInstance(algorithm);
-            verifying.initVerify(certified);
+            verifying.initVerify(publicKey);
             verifying.update(sample);
             return verifying.verify(signing.sign());
         } catch (GeneralSecurityException differentAlgorithms) {

@@ -101,18 +101,18 @@ final class TlsFiles {
 
     /** Parses and validates the files. */
     TlsCredentials credentials() {
-        Path own = config.certificate();
-        Path trusted = config.authorities();
-        List<X509Certificate> authorities = trusted == null ? List.of() : certificates(trusted);
-        if (own == null) {
+        Path certificateFile = config.certificate();
+        Path authoritiesFile = config.authorities();
+        List<X509Certificate> authorities = authoritiesFile == null ? List.of() : certificates(authoritiesFile);
+        if (certificateFile == null) {
             return new TlsCredentials(null, List.of(), authorities);
         }
-        Path keyFile = config.key() == null ? own : config.key();
+        Path keyFile = config.key() == null ? certificateFile : config.key();
         PrivateKey key = isPkcs12(keyFile) ? fromStore(keyFile).key : pemKey(keyFile);
         if (key == null) {
             throw new TlsException("%s holds no private key".formatted(keyFile), null);
         }
-        return TlsCredentials.checked(own, key, certificates(own), authorities);
+        return TlsCredentials.checked(certificateFile, key, certificates(certificateFile), authorities);
     }
 
     private List<X509Certificate> certificates(Path file) {
@@ -129,8 +129,8 @@ final class TlsFiles {
         try {
             CertificateFactory factory = CertificateFactory.getInstance("X.509");
             while (next.find()) {
-                byte[] one = next.group().getBytes(StandardCharsets.US_ASCII);
-                found.add((X509Certificate) factory.generateCertificate(new ByteArrayInputStream(one)));
+                byte[] pem = next.group().getBytes(StandardCharsets.US_ASCII);
+                found.add((X509Certificate) factory.generateCertificate(new ByteArrayInputStream(pem)));
             }
         } catch (CertificateException malformed) {
             throw new TlsException(
@@ -161,7 +161,7 @@ final class TlsFiles {
         for (String algorithm : ALGORITHMS) {
             try {
                 return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(encoded));
-            } catch (GeneralSecurityException another) {
+            } catch (GeneralSecurityException wrongAlgorithm) {
                 // The key uses another algorithm, or is damaged.
                 continue;
             }
@@ -178,12 +178,13 @@ final class TlsFiles {
 
     /** Returns the key and its chain from a PKCS12 file, or all certificates if the file has no key. */
     private Store fromStore(Path file) {
-        Path secret = config.password();
-        char[] password = secret == null ? new char[0] : text(secret).strip().toCharArray();
+        Path passwordFile = config.password();
+        char[] password =
+                passwordFile == null ? new char[0] : text(passwordFile).strip().toCharArray();
         try {
             KeyStore store = KeyStore.getInstance("PKCS12");
             store.load(new ByteArrayInputStream(bytes(file)), password);
-            List<X509Certificate> single = new ArrayList<>();
+            List<X509Certificate> standaloneCertificates = new ArrayList<>();
             for (String alias : Collections.list(store.aliases())) {
                 if (store.isKeyEntry(alias)) {
                     List<X509Certificate> chain = new ArrayList<>();
@@ -192,9 +193,9 @@ final class TlsFiles {
                     }
                     return new Store((PrivateKey) store.getKey(alias, password), chain);
                 }
-                single.add((X509Certificate) store.getCertificate(alias));
+                standaloneCertificates.add((X509Certificate) store.getCertificate(alias));
             }
-            return new Store(null, single);
+            return new Store(null, standaloneCertificates);
         } catch (IOException | GeneralSecurityException refused) {
             throw new TlsException(
                     "%s cannot be opened as PKCS12; is the password in the file that password-file names?"

@@ -72,7 +72,8 @@ public record BookieIdentity(
     }
 
     /**
-     * Returns the random id of the only directory of an identity that was read from a file, or else an empty string.
+     * Returns the random id of the directory, for an identity that was read from an {@code IDENTITY} file. Returns an
+     * empty string if this identity does not list exactly one directory.
      */
     public String directoryId() {
         return directories.size() == 1 ? directories.values().iterator().next() : "";

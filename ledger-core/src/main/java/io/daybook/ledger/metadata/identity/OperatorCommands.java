@@ -14,8 +14,9 @@ import java.util.Map;
  * @param collections how many immediate garbage collections have been requested so far
  * @param maintenanceUntilMillis the wall-clock time until which the bookie may be down without being re-replicated, or
  *     0 if it is not in maintenance
- * @param rejoinRevision the {@linkplain BookieIdentity#revision revision} of the identity at which the bookie may start
- *     although it has lost data, or an empty string. The permission does not cover a later loss.
+ * @param rejoinRevision permits the bookie to start although it has lost data, as long as its identity has this
+ *     {@linkplain BookieIdentity#revision revision}. The permission therefore does not cover a later loss. Empty if
+ *     there is no permission.
  */
 public record OperatorCommands(
         boolean readOnly,

@@ -11,11 +11,11 @@ import java.util.Map;
  * The auditor's state for one bookie. It is stored in metadata, so that a new auditor continues the work of the
  * previous one.
  *
- * @param incarnation the last incarnation whose data loss has been handled: the bookie's ledgers were marked for repair
- *     after it had registered with this incarnation
+ * @param incarnation the bookie's last incarnation for which the auditor has marked its ledgers for repair. A different
+ *     incarnation in the registry means that the bookie has lost data since.
  * @param downFor how long auditors have seen the bookie down, measured with their monotonic clocks
- * @param delayVersion the version of the cluster's lost-after delay when the bookie was first seen down, or -1 if it is
- *     up
+ * @param delayVersion the version that the node of the lost-after delay had when the bookie was first seen down, or -1
+ *     if the bookie is up
  * @param lost whether the bookie is considered lost, so that its ledgers may be marked for repair
  */
 public record AuditState(long incarnation, Duration downFor, int delayVersion, boolean lost) {

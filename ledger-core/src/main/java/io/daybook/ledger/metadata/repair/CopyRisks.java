@@ -66,7 +66,11 @@ public record CopyRisks(List<Risk> bookies, int hintedLedgers) {
         return found;
     }
 
-    /** Returns a copy that omits the bookies that are down and are not in {@code inUse}. */
+    /**
+     * Returns a copy without the risks of bookies that are down but hold no ledgers.
+     *
+     * @param inUse the bookies that appear in the metadata of any ledger
+     */
     public CopyRisks withDownOnly(Set<BookieId> inUse) {
         return new CopyRisks(
                 bookies.stream()

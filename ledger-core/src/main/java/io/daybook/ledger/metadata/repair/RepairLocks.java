@@ -113,9 +113,9 @@ public final class RepairLocks {
     }
 
     private static SortedMap<BookieId, Long> withoutVersions(SortedMap<BookieId, Versioned<Long>> found) {
-        SortedMap<BookieId, Long> withoutVersions = new TreeMap<>();
-        found.forEach((bookie, incarnation) -> withoutVersions.put(bookie, incarnation.value()));
-        return withoutVersions;
+        SortedMap<BookieId, Long> numbers = new TreeMap<>();
+        found.forEach((bookie, incarnation) -> numbers.put(bookie, incarnation.value()));
+        return numbers;
     }
 
     /**
@@ -123,8 +123,8 @@ public final class RepairLocks {
      * {@code expectedVersion}, the lock is still held, and no target bookie has lost data. A lost response is resolved
      * by reading the node back (R7).
      *
-     * <p>Fails without writing anything with NO_NODE if the lock is lost, and with BAD_VERSION if a target has lost
-     * data.
+     * <p>Fails with NO_NODE if the lock is lost, and with BAD_VERSION if a target has lost data. In both cases nothing
+     * is written.
      *
      * @param targets the result of {@link #incarnations} for the bookies that have received copies
      */
@@ -182,7 +182,7 @@ public final class RepairLocks {
                     .recoverWith(Exception.class, this::readBack);
         }
 
-        /** Reads the ledger's metadata to find out what the failed attempt, or an earlier one, has done. */
+        /** Reads the ledger's metadata to find out whether the failed attempt, or an earlier one, was applied. */
         private Promise<CasOutcome> readBack(Exception failure) {
             responseLost |= MetaFailures.kind(failure) == Kind.AMBIGUOUS;
             return readUntilAnswered(path, loop).thenCompose(node -> {
@@ -200,7 +200,10 @@ public final class RepairLocks {
             });
         }
 
-        /** The metadata is unchanged, so either the lock is lost or a bookie has merely rewritten its identity node. */
+        /**
+         * Handles a rejected transaction that left the metadata unchanged. Either the lock is lost, which fails the
+         * write, or a bookie has rewritten its identity node, in which case the write is retried.
+         */
         private Promise<CasOutcome> retryIfLocked(Exception failure) {
             return readUntilAnswered(paths.lock(lock.ledger()), loop)
                     .thenCompose(node -> holds(lock, node) ? retry(failure) : loop.failed(lockLost()));

@@ -46,8 +46,8 @@ public final class RepairMarks {
     }
 
     /**
-     * Creates the directories for repair if they are missing, and must be called first. Fails with REFUSED if they
-     * exist with an unknown layout.
+     * Creates the directories for repair if they are missing. Must be called before the other methods. Fails with
+     * REFUSED if the directories exist with an unknown layout.
      */
     public Promise<Void> prepare(Loop loop) {
         return paths.prepare(store, loop);
@@ -63,8 +63,8 @@ public final class RepairMarks {
 
     /**
      * Marks {@code ledger} as {@link #add} does, but always changes the version of the mark. A repair that is in flight
-     * then cannot remove the mark, and starts again. Use this for a new loss, which may include what that repair has
-     * just copied.
+     * then cannot remove the mark, and starts again. Use this for a new loss of data, because the lost entries may
+     * include those that the repair has just copied.
      */
     public Promise<Void> renew(
             LedgerId ledger, Collection<BookieId> bookies, RepairReason reason, long nowMillis, Loop loop) {
@@ -185,7 +185,10 @@ public final class RepairMarks {
         return writes.deleteEmptyParents(paths.mark(ledger), paths.marks(), loop);
     }
 
-    /** Calls {@code changed} soon after the first mark is created or the last one is removed, and after some others. */
+    /**
+     * Calls {@code changed} soon after the first mark is created or the last one is removed. Changes of other marks may
+     * or may not cause a call.
+     */
     public MetaStore.Watch watch(Runnable changed, Loop loop) {
         return store.watch(paths.marks(), changed, loop);
     }

@@ -21,11 +21,11 @@ final class RepairNoteFormat {
 
     static SortedMap<BookieId, Set<RepairReason>> decode(byte[] data) {
         SortedMap<BookieId, Set<RepairReason>> reasons = new TreeMap<>();
-        for (String toSingleLine : new String(data, StandardCharsets.UTF_8).split("\n")) {
-            int tab = toSingleLine.indexOf('\t');
-            RepairReason reason = tab < 0 ? null : RepairReason.of(toSingleLine.substring(0, tab));
-            if (reason != null && BookieId.valid(toSingleLine.substring(tab + 1))) {
-                put(reasons, new BookieId(toSingleLine.substring(tab + 1)), reason);
+        for (String line : new String(data, StandardCharsets.UTF_8).split("\n")) {
+            int tab = line.indexOf('\t');
+            RepairReason reason = tab < 0 ? null : RepairReason.of(line.substring(0, tab));
+            if (reason != null && BookieId.valid(line.substring(tab + 1))) {
+                put(reasons, new BookieId(line.substring(tab + 1)), reason);
             }
         }
         return reasons;
@@ -47,8 +47,8 @@ final class RepairNoteFormat {
     static String obstacle(byte[] data) {
         return new String(data, StandardCharsets.UTF_8)
                 .lines()
-                .filter(toSingleLine -> toSingleLine.startsWith(OBSTACLE))
-                .map(toSingleLine -> toSingleLine.substring(OBSTACLE.length()))
+                .filter(line -> line.startsWith(OBSTACLE))
+                .map(line -> line.substring(OBSTACLE.length()))
                 .findFirst()
                 .orElse("");
     }
@@ -59,10 +59,8 @@ final class RepairNoteFormat {
 
     /** Converts {@code obstacle} to a single line of limited length. */
     static String toSingleLine(String obstacle) {
-        String toSingleLine = obstacle.replaceAll("\\s+", " ");
-        return toSingleLine.length() <= OBSTACLE_CHARS_MAX
-                ? toSingleLine
-                : toSingleLine.substring(0, OBSTACLE_CHARS_MAX) + "…";
+        String line = obstacle.replaceAll("\\s+", " ");
+        return line.length() <= OBSTACLE_CHARS_MAX ? line : line.substring(0, OBSTACLE_CHARS_MAX) + "…";
     }
 
     private static void put(Map<BookieId, Set<RepairReason>> reasons, BookieId bookie, RepairReason reason) {

@@ -3,7 +3,7 @@ package io.daybook.ledger.metadata.repair;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The reason why a bookie is listed in the mark of an under-replicated ledger (R77a). */
+/** The reason why a bookie is listed in a ledger's under-replication mark (R77a). */
 public enum RepairReason {
     /** The bookie is no longer registered. */
     GONE("is no longer registered"),

@@ -13,11 +13,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The latest scrub that was requested for a bookie, and its progress. An operator writes the request and the bookie
- * writes the rest.
+ * The latest scrub that was requested for a bookie, and its progress. A scrub reads and verifies the entries that the
+ * bookie stores. An operator writes the request, and the bookie writes the progress.
  *
  * @param run increases with every request
- * @param phase how far the scrub is
+ * @param phase whether the scrub is pending, done or failed
  * @param totalLedgers the number of ledgers to verify, or 0 before the bookie has counted them
  * @param ledgers the number of ledgers verified so far
  * @param entries the number of entries verified so far
@@ -68,7 +68,7 @@ public record ScrubState(
 
     /**
      * Returns the state after a scrub has been requested for a bookie with known damage. On its next start, the bookie
-     * marks these ledgers as suspect before it serves any request.
+     * marks the ledgers in {@code knownDamage} as suspect before it serves any request.
      */
     public ScrubState requested(Collection<LedgerId> knownDamage) {
         SortedSet<LedgerId> all = new TreeSet<>(knownDamage);

@@ -5,8 +5,9 @@ import io.daybook.ledger.metadata.ClusterLayout;
 import java.util.Map;
 
 /**
- * A bookie's own count of its suspect ledgers, which are those of which it may have lost entries. If there is no report
- * for the bookie's current incarnation, the bookie has lost data and has not yet counted them.
+ * The number of suspect ledgers that a bookie reports. A ledger is suspect if the bookie may have lost some of its
+ * entries. If there is no report for the bookie's current incarnation, the bookie has lost data and has not yet counted
+ * its suspect ledgers.
  *
  * @param incarnation the incarnation of the bookie when it counted
  * @param ledgers the number of suspect ledgers whose metadata lists the bookie

@@ -21,19 +21,21 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates the ZooKeeper handles for Curator, and replaces a handle that is stuck. Curator uses one handle at a time,
- * which is not enough in two cases. In both, this class opens spare handles and makes Curator switch to one that works.
+ * which is not enough in the following two cases. In both, this class opens additional handles, called spares, and
+ * makes Curator switch to a spare that works.
  *
  * <ul>
- *   <li>A server accepts connections but does not respond. ZooKeeper would wait for a share of the session timeout.
- *       Until a new session is established, a spare is therefore opened to the next server every 500 ms, and the first
- *       handle that gets a response wins. A server that is merely slow can still win.
- *   <li>The servers were restored from a backup. They disconnect a client that has seen a newer transaction, but never
- *       report its session as expired. While a session is suspended, a spare therefore probes the servers, and replaces
- *       the session if they are behind it.
+ *   <li>A server accepts connections but does not respond. The ZooKeeper client would try the next server only after
+ *       the session timeout divided by the number of servers. Until a new session is established, this class therefore
+ *       opens a spare to the next server every 500 ms. Curator gets the first handle that receives a response, which
+ *       may still be the handle to a slow server.
+ *   <li>The servers were restored from a backup. They disconnect a client that has seen a higher transaction id (zxid)
+ *       than their own, but never report its session as expired. While a session is suspended, a spare therefore probes
+ *       the servers. If their zxid is lower than the last one that this client saw, the spare replaces the session.
  * </ul>
  *
- * <p>Thread safety: all state belongs to the session's loop. Connection events are passed to Curator on that loop, so
- * Curator also replaces expired handles there.
+ * <p>Thread safety: confined to the session's loop. Connection events are passed to Curator on that loop, so Curator
+ * also replaces expired handles there.
  */
 final class HandleFactory implements ZookeeperFactory {
     private static final Logger LOG = LoggerFactory.getLogger(HandleFactory.class);
@@ -137,7 +139,8 @@ final class HandleFactory implements ZookeeperFactory {
         ZxidClient stuck = client();
         boolean suspended = stuck != null && session.id() != 0 && stuck.getSessionId() == session.id();
         long seenZxid = stuck != null && suspended ? stuck.lastZxid() : 0;
-        // The spare's own session is a transaction that a suspended handle cannot have seen, unless it is ahead.
+        // Creating the spare's session advances the zxid, so the spare normally sees a higher zxid than the suspended
+        // handle, and is discarded. If its zxid is not higher, the servers have lost transactions.
         if (!succeeded || suspended && spare.client.lastZxid() > seenZxid) {
             spare.client.close();
             return;
@@ -151,11 +154,11 @@ final class HandleFactory implements ZookeeperFactory {
         }
         winner = spare;
         session.replaceHandle();
-        // Curator has missed the event by which the spare connected.
+        // Curator has missed the spare's SyncConnected event, so repeat that event.
         spare.onEvent(new WatchedEvent(EventType.None, KeeperState.SyncConnected, null));
     }
 
-    /** A ZooKeeper client, with the receiver of its connection events. */
+    /** A ZooKeeper client, together with the watcher that receives its connection events. */
     private final class Handle {
         private final ZxidClient client;
         /** Curator's watcher, or null while this is a spare. */
@@ -183,9 +186,8 @@ final class HandleFactory implements ZookeeperFactory {
             } else if (curator != null && this == current && event.getState() != KeeperState.AuthFailed) {
                 curator.process(event);
             } else if (this == current && !client.getState().isAlive()) {
-                // A failed login has killed the handle, which Curator does not replace. If the handle is still alive,
-                // it
-                // continues without a login.
+                // A failed login has killed the handle, and Curator does not replace a handle in that state. (A handle
+                // that survives a failed login does not reach this branch, and continues without a login.)
                 session.onRefused(Code.AUTHFAILED);
                 session.suspend();
                 closeSpares();

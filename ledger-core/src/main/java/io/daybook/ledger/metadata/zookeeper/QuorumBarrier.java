@@ -6,16 +6,16 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.KeeperException.Code;
 
 /**
- * Makes reads linearizable by committing a transaction that changes nothing before them.
+ * Makes reads linearizable. Before a read, it commits a transaction that changes nothing.
  *
  * <p>ZooKeeper's {@code sync} is not enough, because a deposed leader answers it without asking its followers. A
  * {@code multi} that contains only a version check is committed by a quorum like any write, and needs no write
  * permission. When its response arrives, the session's server has applied every earlier write.
  *
- * <p>At most one transaction is in flight. Callers that arrive meanwhile share the next one, because the one in flight
- * may be ordered before a write that they have to see.
+ * <p>At most one transaction is in flight. Callers that arrive meanwhile wait for the next transaction, which they
+ * share. They cannot use the transaction in flight, because it may be ordered before a write that they have to see.
  *
- * <p>Thread safety: may be called from any thread. The lock guards the queue, and futures complete outside it.
+ * <p>Thread safety: may be called from any thread. The lock guards the queue, and futures complete outside the lock.
  */
 final class QuorumBarrier {
     private final ZooKeeperSession session;
@@ -28,8 +28,8 @@ final class QuorumBarrier {
     }
 
     /**
-     * Completes once a transaction that started after this call is committed, with the id of the session in which the
-     * read must follow. Fails as {@link ZooKeeperSession#send} does.
+     * Completes once a transaction that started after this call is committed. The result is the id of the session in
+     * which the caller must send its read. Fails as {@link ZooKeeperSession#send} does.
      */
     CompletableFuture<Long> await() {
         CompletableFuture<Long> committed = new CompletableFuture<>();

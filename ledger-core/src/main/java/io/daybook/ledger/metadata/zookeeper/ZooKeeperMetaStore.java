@@ -72,10 +72,10 @@ public final class ZooKeeperMetaStore implements MetaStore {
     /** By default, a server closes a connection that sends a request of 1 MiB. */
     private static final int WRITE_BYTES_MAX = 1_000_000;
 
-    /** A write above this size may exceed a server's limit, if an operator has lowered that. */
+    /** A write above this size may exceed a server's request size limit, if an operator has lowered the limit. */
     private static final int LARGE_WRITE_BYTES = 50_000;
 
-    /** What each operation of a transaction adds to its path and data: header, version and ACL. */
+    /** The bytes that each operation of a transaction needs besides its path and data: header, version and ACL. */
     private static final int OPERATION_OVERHEAD_BYTES = 80;
 
     private final MetadataUri uri;
@@ -129,8 +129,8 @@ public final class ZooKeeperMetaStore implements MetaStore {
                     Kind.REFUSED, "cannot log in to ZooKeeper with " + FileReason.of(unreadable), unreadable));
         }
         Promise<Void> ready = store.whenReady();
-        // Loading the client and resolving names has its own timeout, so that a busy machine leaves the servers their
-        // time.
+        // Loading the client classes and resolving host names gets a separate timeout. Otherwise, on a busy machine,
+        // these steps would use up the time that the servers have to respond.
         return Async.withTimeout(loop, connectTimeout, "starting", store.session.start())
                 .thenCompose(started -> Async.withTimeout(loop, connectTimeout, "connecting", ready))
                 .thenApply(connected -> store)
@@ -233,7 +233,10 @@ public final class ZooKeeperMetaStore implements MetaStore {
                 .thenApply(CuratorEvent::getName);
     }
 
-    /** Curator's own creation of parents is not used, because it continues on another thread, in any session. */
+    /**
+     * Creates the parents one by one. Curator's option to create parents is not used, because Curator would continue on
+     * another thread and possibly in another session.
+     */
     @Override
     public Promise<Void> ensure(String path, Loop loop) {
         String operation = "creating " + path;
@@ -296,7 +299,10 @@ public final class ZooKeeperMetaStore implements MetaStore {
         return protectAll(new ArrayDeque<>(List.of(path)), loop);
     }
 
-    /** Works depth first, so that {@code pending} never holds the paths of all ledgers. */
+    /**
+     * Protects the nodes in {@code pending} and their descendants. The traversal is depth first, so that
+     * {@code pending} never holds the paths of all ledgers.
+     */
     private Promise<Void> protectAll(Deque<String> pending, Loop loop) {
         List<String> batch = Stream.generate(pending::removeLast)
                 .limit(Math.min(pending.size(), PROTECT_PARALLELISM))
@@ -384,7 +390,10 @@ public final class ZooKeeperMetaStore implements MetaStore {
                 });
     }
 
-    /** Repeats {@code attempt} for up to the session timeout, but only while that cannot apply a write twice. */
+    /**
+     * Repeats {@code attempt} for up to the session timeout, but only after failures where a retry cannot apply a write
+     * twice.
+     */
     private Promise<CuratorEvent> execute(
             String operation, boolean idempotent, Loop loop, Supplier<CompletableFuture<CuratorEvent>> attempt) {
         Deadline deadline = Deadline.after(loop.clock(), session.timeout());
@@ -396,7 +405,8 @@ public final class ZooKeeperMetaStore implements MetaStore {
     private Promise<CuratorEvent> awaitResponse(String operation, CompletableFuture<CuratorEvent> response, Loop loop) {
         // Even a response that has already arrived goes through the loop's queue, so that responses stay in order.
         CompletableFuture<CuratorEvent> queued = response.whenCompleteAsync((event, failure) -> {}, loop);
-        // ZooKeeper fails a request well before this timeout, but Curator drops a response with an unknown result code.
+        // This timeout is a safety net. ZooKeeper normally fails a request much earlier, but Curator drops a response
+        // with an unknown result code, and the request would then never complete.
         return Async.withTimeout(loop, session.timeout().multipliedBy(2), operation, queued)
                 .recoverWith(
                         TimeoutException.class, late -> loop.failed(new KeeperException.OperationTimeoutException()));

@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  * Curator on one loop, so the session cannot change between the check and the sending of a request.
  */
 final class ZooKeeperSession {
-    /** As the session of a request, allows whichever session is current. */
+    /** The value for {@code requiredSession} that lets a request use whichever session is current. */
     static final long ANY_SESSION = 0;
 
     private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperSession.class);
@@ -91,7 +91,7 @@ final class ZooKeeperSession {
         }
     }
 
-    /** Rejects every failure outright. Curator then only calls back, and neither retries nor logs an error. */
+    /** A retry policy that never retries. With it, Curator passes every failure to the callback and logs no error. */
     private static final class NeverRetry implements RetryPolicy {
         @Override
         public boolean allowRetry(int retries, long elapsedMillis, RetrySleeper sleeper) {
@@ -112,10 +112,11 @@ final class ZooKeeperSession {
         this.handles = new HandleFactory(uri, timeoutMillis, login, this, loop);
         CuratorFrameworkFactory.Builder builder = CuratorFrameworkFactory.builder()
                 .connectString(uri.connectString())
-                // The addresses that the servers use among themselves may be unreachable from here.
+                // Do not track the ensemble: the addresses that the servers use among themselves may be unreachable
+                // from this client.
                 .ensembleTracker(false)
                 .sessionTimeoutMs(timeoutMillis)
-                // This is how long Curator would queue a request while it is disconnected.
+                // Curator would queue a request for this long while it is disconnected. Zero prevents the queuing.
                 .connectionTimeoutMs(0)
                 .retryPolicy(new NeverRetry())
                 .aclProvider(acls)
@@ -253,7 +254,8 @@ final class ZooKeeperSession {
     }
 
     /**
-     * Waits until the server has caught up with the leader. After a lost response, Curator reports a new connection.
+     * Waits until the server has caught up with the leader. If the response is lost, no retry is needed here: Curator
+     * reports the next connection, which calls this method again.
      */
     private void catchUp() {
         if (closed) {

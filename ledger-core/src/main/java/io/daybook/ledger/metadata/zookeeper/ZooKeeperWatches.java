@@ -63,8 +63,8 @@ final class ZooKeeperWatches implements Watcher {
     }
 
     /**
-     * Sets both watches and then notifies the listeners, whose reads therefore see every change before the watches. If
-     * the connection is lost, {@link #armAll} repeats this later.
+     * Sets both watches and then notifies the listeners. The listeners read after the watches are set, so they miss no
+     * change. If the connection is lost, {@link #armAll} repeats this later.
      */
     private synchronized void arm(String path) {
         if (!byPath.containsKey(path)) {

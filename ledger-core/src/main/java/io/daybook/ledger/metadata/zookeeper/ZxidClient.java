@@ -41,7 +41,10 @@ final class ZxidClient extends ZooKeeper {
         return closed;
     }
 
-    /** Closes on a separate thread, because an unresponsive server blocks that until the connection times out. */
+    /**
+     * Closes the client on a separate thread, because with an unresponsive server, closing blocks until the connection
+     * times out.
+     */
     @Override
     @SuppressWarnings("UnsynchronizedOverridesSynchronized")
     public void close() {
