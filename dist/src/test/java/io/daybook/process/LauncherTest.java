@@ -140,11 +140,14 @@ class LauncherTest {
                 export JAVA_HOME=$PWD/jdk
                 DAYBOOK_JAVA_OPTS= checkout/daybook bookie start
                 DAYBOOK_JAVA_OPTS=-Xmx1g checkout/daybook bookie start
+                echo -XX:+UseG1GC >>checkout/deploy/conf/jvm.options
+                DAYBOOK_JAVA_OPTS= checkout/daybook bookie start
                 """);
 
         assertThat(ran.output().lines())
                 .satisfiesExactly(
                         line -> assertThat(line).contains("conf/jvm.options", "conf/bookie.options"),
+                        line -> assertThat(line).contains("conf/jvm.options").doesNotContain("bookie.options"),
                         line -> assertThat(line).contains("conf/jvm.options").doesNotContain("bookie.options"));
     }
 
