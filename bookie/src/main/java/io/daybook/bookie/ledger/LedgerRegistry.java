@@ -7,6 +7,7 @@ import io.netty.buffer.ByteBuf;
 import java.security.MessageDigest;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the {@link HostedLedger} objects of one loop, at most one per ledger id (R15). An object is loaded from the
@@ -100,9 +101,13 @@ public final class LedgerRegistry {
                 .barrier(loop, failure -> callback.done(failure == null ? Status.OK : HostedLedger.status(failure)));
     }
 
-    /** Stores an explicit LAC (R63b). {@code packet} is returned to readers as it is, and must not be modified. */
-    public void writeLac(long ledgerId, byte[] requestKey, long lac, byte[] packet, StatusCallback callback) {
-        ledger(ledgerId).writeLac(requestKey, lac, packet, callback, explicitLacs);
+    /**
+     * Stores an explicit LAC (R63b). {@code packet} is returned to readers as it is, and must not be modified.
+     *
+     * @param connection the identity of the request's connection, or null if there is none; see {@link LedgerGuard}
+     */
+    public void writeLac(long ledgerId, byte[] requestKey, long lac, byte[] packet, @Nullable Object connection, StatusCallback callback) {
+        ledger(ledgerId).writeLac(requestKey, lac, packet, connection, callback, explicitLacs);
     }
 
     /**

@@ -35,17 +35,21 @@ final class MetadataCheck {
      */
     void checkAdd(
             byte[] key, boolean recovery, @Nullable Object connection, Runnable action, StatusCallback onRefused) {
-        enqueue(new Request(key, true, !recovery, connection, action, onRefused));
+        enqueue(new Request(recovery ? Kind.RECOVERY_ADD : Kind.ADD, key, connection, action, onRefused));
     }
 
     /** Like {@link #checkAdd}, but for a fence request. */
     void checkFence(byte[] key, @Nullable Object connection, Runnable action, StatusCallback onRefused) {
-        enqueue(new Request(key, false, false, connection, action, onRefused));
+        enqueue(new Request(Kind.FENCE, key, connection, action, onRefused));
     }
 
-    /** Like {@link #checkAdd}, but for a request that only requires the ledger to have a key. */
-    void checkOther(byte[] key, Runnable action, StatusCallback onRefused) {
-        enqueue(new Request(key, false, false, null, action, onRefused));
+    /**
+     * Like {@link #checkAdd}, but for an explicit LAC. If the metadata also permits normal adds, the connection is
+     * admitted for them. A writer can thus trigger the lookup in advance, and add its first entry while the metadata
+     * store is unavailable.
+     */
+    void checkLac(byte[] key, @Nullable Object connection, Runnable action, StatusCallback onRefused) {
+        enqueue(new Request(Kind.LAC, key, connection, action, onRefused));
     }
 
     private void enqueue(Request request) {
@@ -81,7 +85,9 @@ final class MetadataCheck {
                 request.action.run();
             } else if (status == Status.OK && facts != null) {
                 ledger.adopt(request.key, facts);
-                ledger.admit(request.connection, request.normalAdd, epoch);
+                if (request.kind != Kind.LAC || (facts.open() && facts.inEnsemble())) {
+                    ledger.admit(request.connection, request.kind == Kind.ADD || request.kind == Kind.LAC, epoch);
+                }
                 request.action.run();
             } else {
                 if (status == Status.NO_SUCH_LEDGER || status == Status.UNAUTHORIZED) {
@@ -93,10 +99,16 @@ final class MetadataCheck {
         ledger.endOperation();
     }
 
+    private enum Kind {
+        ADD,
+        RECOVERY_ADD,
+        FENCE,
+        LAC
+    }
+
     private record Request(
+            Kind kind,
             byte[] key,
-            boolean add,
-            boolean normalAdd,
             @Nullable Object connection,
             Runnable action,
             StatusCallback onRefused) {
@@ -108,17 +120,17 @@ final class MetadataCheck {
         Status decide(LedgerLookup.@Nullable Facts facts, boolean known) {
             if (facts == null) {
                 // A ledger without metadata is treated as deleted (R65).
-                return add ? Status.FENCED : Status.NO_SUCH_LEDGER;
+                return kind == Kind.ADD || kind == Kind.RECOVERY_ADD ? Status.FENCED : Status.NO_SUCH_LEDGER;
             }
             if (facts.masterKey() != null && !MessageDigest.isEqual(facts.masterKey(), key)) {
                 return Status.UNAUTHORIZED;
             }
-            if (normalAdd && !facts.open()) {
+            if (kind == Kind.ADD && !facts.open()) {
                 // A slow bookie may receive its copies after the writer has closed the ledger. If the bookie already
                 // knows the ledger, only its local fence can reject the add.
                 return known ? Status.OK : Status.FENCED;
             }
-            if (normalAdd && !facts.inEnsemble()) {
+            if (kind == Kind.ADD && !facts.inEnsemble()) {
                 // This bookie is not in the current ensemble. The error makes an active writer replace it.
                 return Status.UNKNOWN_STATE;
             }

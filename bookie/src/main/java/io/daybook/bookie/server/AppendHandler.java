@@ -54,6 +54,7 @@ final class AppendHandler {
                         write.masterKey(),
                         lac,
                         packet,
+                        context.session().token,
                         status -> context.respond(new Response.WriteLac(write.tag(), status, write.ledgerId())));
     }
 

@@ -147,7 +147,7 @@ final class LedgerBench {
         ByteBuf packet = DIGEST.packLac(ledgerId, lac, ByteBufAllocator.DEFAULT);
         byte[] bytes = ByteBufUtil.getBytes(packet);
         packet.release();
-        loop.enter(() -> registry.writeLac(ledgerId, KEY, lac, bytes, outcome));
+        loop.enter(() -> registry.writeLac(ledgerId, KEY, lac, bytes, null, outcome));
         return outcome;
     }
 

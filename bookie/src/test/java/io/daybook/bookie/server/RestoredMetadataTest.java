@@ -210,6 +210,42 @@ final class RestoredMetadataTest {
     }
 
     @Test
+    void rejectsTheWriterOfALostLedgerThatHasOnlySentALac() {
+        start();
+        SimMetadata.Backup backup = world.metadata().backup();
+        LedgerId lost = create();
+        assertThat(peer.ask(initialLac(lost))).isEqualTo(Status.OK);
+        world.runFor(Duration.ofSeconds(1));
+
+        restore(backup, During.RUNNING);
+
+        assertThat(peer.ask(add(lost, 0))).isEqualTo(Status.FENCED);
+    }
+
+    @Test
+    void theLookupForALacAdmitsAddsOnlyOnTheSameConnection() {
+        start();
+        LedgerId ledger = create();
+        assertThat(peer.ask(initialLac(ledger))).isEqualTo(Status.OK);
+        world.network().cut("b1", SimWorld.METADATA);
+
+        assertThat(peer.ask(add(ledger, 0))).isEqualTo(Status.OK);
+
+        peer.connect(server.address());
+        assertThat(peer.ask(add(ledger, 1))).isEqualTo(Status.IO_ERROR);
+    }
+
+    @Test
+    void theLookupForALacAdmitsNoAddsOnABookieOutsideTheEnsemble() {
+        start();
+        LedgerId ledger = create();
+        change(ledger, on("b2"));
+        assertThat(peer.ask(initialLac(ledger))).isEqualTo(Status.OK);
+
+        assertThat(peer.ask(add(ledger, 0))).isEqualTo(Status.UNKNOWN_STATE);
+    }
+
+    @Test
     void neverMixesTwoLedgersWithOneIdEvenBeforeItDetectsTheRestore() {
         start();
         SimMetadata.Backup backup = world.metadata().backup();
@@ -412,6 +448,11 @@ final class RestoredMetadataTest {
 
     private static Request add(LedgerId ledger, long entry) {
         return new Request.Add(TAG, ledger.value(), entry, KEY, entry(ledger, entry), false, false);
+    }
+
+    private static Request initialLac(LedgerId ledger) {
+        return new Request.WriteLac(
+                TAG, ledger.value(), -1, KEY, DIGEST.packLac(ledger.value(), -1, ByteBufAllocator.DEFAULT));
     }
 
     private Status read(LedgerId ledger) {

@@ -1,0 +1,50 @@
+package io.daybook.sim.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.namespace.Namespace;
+import io.daybook.sim.SimWorld;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.Codec;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamWriter;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Tests a stream during a metadata outage with complete bookies, which look up ledgers in the metadata. */
+class MetadataOutageTest {
+    private static final StreamConfig SMALL_SEGMENTS =
+            StreamConfig.DEFAULT.withCodec(Codec.NONE).withSegmentSizeMax(DataSize.kibibytes(64));
+    private static final int RECORD_BYTES = 4_000;
+
+    private final SimWorld world = new SimWorld(1);
+    private final SimCluster cluster = new SimCluster(world);
+    private final Namespace namespace =
+            world.await(cluster.connect(cluster.newNode("writer"))).namespace();
+
+    @Test
+    void appendsContinueInTheSegmentThatWasPreparedBeforeTheOutage() {
+        world.await(namespace.create("s", SMALL_SEGMENTS));
+        StreamWriter writer = world.await(namespace.openWriter("s"));
+        while (world.await(namespace.describe("s")).segments().size() < 2) {
+            append(writer);
+        }
+        assertThat(world.await(namespace.describe("s")).segments().get(1).state())
+                .isEqualTo("NEXT");
+        world.metadata().outage(true);
+
+        // These records are more than one segment holds.
+        for (int i = 0; i < 20; i++) {
+            append(writer);
+        }
+    }
+
+    private void append(StreamWriter writer) {
+        CompletableFuture<AppendResult> appended = writer.append(LogRecord.of(new byte[RECORD_BYTES]));
+        world.runFor(Duration.ofMillis(200));
+        assertThat(appended).isCompleted();
+    }
+}
