@@ -495,19 +495,34 @@ public final class HostedLedger {
                 callback::refused);
     }
 
-    void writeLac(byte[] requestKey, long lac, byte[] packet, @Nullable Object connection, StatusCallback callback, ExplicitLac.Queue queue) {
+    void writeLac(
+            byte[] requestKey,
+            long lac,
+            byte[] packet,
+            @Nullable Object connection,
+            StatusCallback callback,
+            ExplicitLac.Queue queue) {
         whenLoaded(() -> writeLacNow(requestKey, lac, packet, connection, callback, queue), callback);
     }
 
     private void writeLacNow(
-            byte[] requestKey, long lac, byte[] packet, @Nullable Object connection, StatusCallback callback, ExplicitLac.Queue queue) {
+            byte[] requestKey,
+            long lac,
+            byte[] packet,
+            @Nullable Object connection,
+            StatusCallback callback,
+            ExplicitLac.Queue queue) {
         if (deleted || reused()) {
             callback.done(Status.NO_SUCH_LEDGER);
         } else if (services.gate().readOnly()) {
             callback.done(Status.READ_ONLY);
         } else if (key == null) {
             metadataCheck()
-                    .checkLac(requestKey, connection, () -> writeLacNow(requestKey, lac, packet, connection, callback, queue), callback);
+                    .checkLac(
+                            requestKey,
+                            connection,
+                            () -> writeLacNow(requestKey, lac, packet, connection, callback, queue),
+                            callback);
         } else if (!matchesKey(requestKey)) {
             callback.done(Status.UNAUTHORIZED);
         } else {

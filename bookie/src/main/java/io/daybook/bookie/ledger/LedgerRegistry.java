@@ -106,7 +106,13 @@ public final class LedgerRegistry {
      *
      * @param connection the identity of the request's connection, or null if there is none; see {@link LedgerGuard}
      */
-    public void writeLac(long ledgerId, byte[] requestKey, long lac, byte[] packet, @Nullable Object connection, StatusCallback callback) {
+    public void writeLac(
+            long ledgerId,
+            byte[] requestKey,
+            long lac,
+            byte[] packet,
+            @Nullable Object connection,
+            StatusCallback callback) {
         ledger(ledgerId).writeLac(requestKey, lac, packet, connection, callback, explicitLacs);
     }
 

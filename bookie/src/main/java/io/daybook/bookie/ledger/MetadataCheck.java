@@ -107,11 +107,7 @@ final class MetadataCheck {
     }
 
     private record Request(
-            Kind kind,
-            byte[] key,
-            @Nullable Object connection,
-            Runnable action,
-            StatusCallback onRefused) {
+            Kind kind, byte[] key, @Nullable Object connection, Runnable action, StatusCallback onRefused) {
 
         /**
          * Returns OK if the request may proceed. {@code known} is whether this bookie had the ledger's key before the

@@ -14,7 +14,7 @@ import java.util.spi.ToolProvider;
  *
  * <p>The arguments are {@code layer scenario threads}, followed by one of {@code run runs firstSeed},
  * {@code replay STRING}, {@code seed S} and {@code mutants runs firstSeed}. The layer or scenario {@code all} selects
- * all of them.
+ * all of them. With {@code mutants}, the scenario can also be {@code scenario!BUG}, which selects one planted bug.
  *
  * <p>The exit status is 0 on success, 2 if bugs cannot be planted in this installation, 3 for an unknown name, and 7 if
  * a run failed or too few planted bugs were found.
@@ -38,7 +38,7 @@ public final class SimTool implements ToolProvider {
         int threads = Integer.parseInt(args[2]);
         SimRunner runner = new SimRunner(clock, System.out, threads);
         if (args[3].equals("mutants")) {
-            return findPlantedBugs(out, err, layer, threads, Long.parseLong(args[5]), Long.parseLong(args[4]));
+            return findPlantedBugs(out, err, layer, name, threads, Long.parseLong(args[5]), Long.parseLong(args[4]));
         }
         if (args[3].equals("replay")) {
             return replay(runner, err, args[4]);
@@ -69,11 +69,16 @@ public final class SimTool implements ToolProvider {
 
     private static List<Scenario> chosen(String layer, String name) {
         if (!name.equals("all")) {
-            return List.of(SimRunner.scenario(name));
+            Scenario named = SimRunner.scenario(name);
+            if (!selects(layer, named.layer())) {
+                throw new IllegalArgumentException(
+                        "the scenario " + name + " belongs to the layer " + named.layer() + ", not " + layer);
+            }
+            return List.of(named);
         }
         List<Scenario> chosen = new ArrayList<>();
         for (Scenario scenario : SimRunner.scenarios()) {
-            if (layer.equals("all") || scenario.layer().equals(layer)) {
+            if (selects(layer, scenario.layer())) {
                 chosen.add(scenario);
             }
         }
@@ -81,6 +86,10 @@ public final class SimTool implements ToolProvider {
             throw new IllegalArgumentException("there is no scenario of the layer " + layer);
         }
         return chosen;
+    }
+
+    private static boolean selects(String argument, String value) {
+        return argument.equals("all") || argument.equals(value);
     }
 
     private static int replay(SimRunner runner, PrintWriter err, String text) {
@@ -96,19 +105,22 @@ public final class SimTool implements ToolProvider {
     }
 
     private int findPlantedBugs(
-            PrintWriter out, PrintWriter err, String layer, int threads, long firstSeed, long runs) {
+            PrintWriter out, PrintWriter err, String layer, String name, int threads, long firstSeed, long runs) {
         if (!PlantedProgram.isSupported()) {
             err.println("bugs are planted in the source: --mutants needs the source tree and a JDK; "
                     + "run './daybook simulate --mutants' there, not the packaged program");
             return USAGE;
         }
+        List<String> scenariosOfLayer = SimRunner.scenarios().stream()
+                .filter(scenario -> selects(layer, scenario.layer()))
+                .map(Scenario::name)
+                .toList();
         List<PlantedBug> bugs = PlantedBug.all().stream()
-                .filter(bug -> SimRunner.scenarios().stream()
-                        .anyMatch(scenario -> scenario.name().equals(bug.scenario())
-                                && (layer.equals("all") || scenario.layer().equals(layer))))
+                .filter(bug -> scenariosOfLayer.contains(bug.scenario()))
+                .filter(bug -> selects(name, bug.scenario()) || name.equals(bug.toString()))
                 .toList();
         if (bugs.isEmpty()) {
-            err.println("there are no bugs to plant in the layer " + layer);
+            err.println("no planted bug matches --layer " + layer + " and --scenario " + name);
             return NOT_FOUND;
         }
         return new MutantHunt(bugs, threads, clock, out).run(firstSeed, runs) ? 0 : PROBLEMS;
