@@ -117,8 +117,8 @@ public interface LedgerClient extends AutoCloseable {
     /**
      * Reads a ledger's diagnostic trace. The trace lists the decisions of recoveries, and of writers that changed the
      * ensemble or did not close the ledger themselves. Each section has a line with the time and the author, followed
-     * by the indented decisions. Only the latest few dozen lines are kept, on a best-effort basis, including those of
-     * this client.
+     * by the indented decisions. Only the latest few dozen lines are kept, on a best-effort basis. The result includes
+     * the decisions that this client has made.
      *
      * @param ledger the id of the ledger
      * @return a future of the lines, oldest first; empty if the ledger was written and closed without incident

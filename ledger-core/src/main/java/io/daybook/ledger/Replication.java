@@ -51,8 +51,8 @@ public record Replication(int ensemble, int writeQuorum, int ackQuorum) {
     }
 
     /**
-     * Returns whether a set of slots intersects every possible ack quorum. That is the case if each write set has fewer
-     * than {@code ackQuorum} slots outside the set.
+     * Returns whether a set of slots intersects every possible ack quorum. This is true if each write set has fewer
+     * than {@code ackQuorum} slots that are not in {@code covered}.
      *
      * @param covered the slots, as a bit mask
      */

@@ -100,17 +100,17 @@ public final class LedgerClientFactory {
     /** Returns a factory for the connection pool of one loop. */
     static BiFunction<BookieRegistry, Loop, ClientLoop.Connections> connections(
             ClientConfig config, Transport transport, Metrics metrics) {
-        // The queue holds a full window plus the budget for a lagging bookie, so that a writer detects the lag before
-        // the queue is full.
+        // The send queue holds a full writer window plus twice the budget for a lagging bookie. A writer therefore
+        // detects a lagging bookie before the queue is full.
         long overflowLimit = Long.MAX_VALUE / 4;
         DataSize queueSizeMax =
                 DataSize.bytes(Math.min(overflowLimit, config.windowSize().bytes())
                         + 2 * Math.min(overflowLimit, config.bookieBudget().bytes()));
-        PoolConfig pools =
-                PoolConfig.of(config.wire() == ClientConfig.Wire.V3 ? WireChoice.V3 : WireChoice.V2_HOT, queueSizeMax);
+        PoolConfig poolConfig =
+                PoolConfig.of(config.wire() == ClientConfig.Wire.V3 ? WireChoice.V3 : WireChoice.V2_FOR_ADDS_AND_READS, queueSizeMax);
         return (registry, loop) -> {
             ConnectionPool pool = new ConnectionPool(
-                    transport, loop, new RegistryResolver(registry, new FeatureCache(registry)), pools, metrics);
+                    transport, loop, new RegistryResolver(registry, new FeatureCache(registry)), poolConfig, metrics);
             return new ClientLoop.Connections(pool, pool::close);
         };
     }
@@ -163,11 +163,11 @@ public final class LedgerClientFactory {
                 return;
             }
             BookieRegistry registry = new BookieRegistry(clusterStore, clusterStore.cluster());
-            Futures.whenDone(registry.follow(first), first, (members, refused) -> {
+            Futures.whenDone(registry.follow(first), first, (members, followFailure) -> {
                 if (members == null) {
                     registry.close();
                     clusterStore.close();
-                    result.completeExceptionally(openFailure(cluster, refused));
+                    result.completeExceptionally(openFailure(cluster, followFailure));
                     return;
                 }
                 LedgerMetadataStore metadata = new LedgerMetadataStore(clusterStore, clusterStore.cluster(), entropy);
@@ -248,7 +248,7 @@ public final class LedgerClientFactory {
         }
 
         @Override
-        public boolean speaksTls(BookieId bookie) {
+        public boolean requiresTls(BookieId bookie) {
             RegisteredBookie registered = registry.members().find(bookie);
             return registered != null && registered.speaksOnlyTls();
         }

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LedgerDeletion {
     private static final Logger LOG = LoggerFactory.getLogger(LedgerDeletion.class);
-    // Each conflict means that a concurrent repair changed the metadata.
+    // The delete is retried after a version conflict, which means that a concurrent repair changed the metadata.
     private static final int ATTEMPTS_MAX = 16;
 
     private final LedgerId ledger;

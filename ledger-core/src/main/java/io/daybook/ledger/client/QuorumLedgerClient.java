@@ -86,12 +86,12 @@ final class QuorumLedgerClient implements LedgerClient {
         this.clientLoops = clientLoops;
         this.metrics = metrics;
         clientLoops.forEach((loop, clientLoop) -> watches.add(registry.watch(clientLoop::onMembership, loop)));
-        List<Runnable> parts = new ArrayList<>();
-        parts.add(() -> endHandles(PENDING_ADDS_TIMEOUT));
-        parts.add(this::closeConnections);
-        parts.add(() -> endHandles(REPAIR_HINTS_TIMEOUT));
-        parts.addAll(closeAfter);
-        this.closing = new Closing("a ledger client", parts);
+        List<Runnable> closeSteps = new ArrayList<>();
+        closeSteps.add(() -> endHandles(PENDING_ADDS_TIMEOUT));
+        closeSteps.add(this::closeConnections);
+        closeSteps.add(() -> endHandles(REPAIR_HINTS_TIMEOUT));
+        closeSteps.addAll(closeAfter);
+        this.closing = new Closing("a ledger client", closeSteps);
     }
 
     @Override
@@ -106,7 +106,8 @@ final class QuorumLedgerClient implements LedgerClient {
         return runOn(first, (ClientLoop clientLoop, Promise<LedgerWriter> result) -> {
             Exception replacement = registry.replacement();
             if (replacement != null) {
-                // The list of bookies is empty then, but starting more bookies would not help.
+                // ZooKeeper now holds a different cluster. The list of bookies is then empty, but NotEnoughBookies
+                // would mislead, because starting more bookies does not help.
                 throw new LedgerException.MetadataFailed(
                         Outcome.NOT_APPLIED, "no ledger was created: " + replacement.getMessage(), replacement);
             }
@@ -143,7 +144,7 @@ final class QuorumLedgerClient implements LedgerClient {
                         owner,
                         (ownerClientLoop, promise) ->
                                 promise.complete(QuorumWriter.open(created, options, ownerClientLoop)));
-                Futures.whenDone(opened, first, (writer, unopened) -> deliver(writer, unopened, result));
+                Futures.whenDone(opened, first, (writer, openFailure) -> deliver(writer, openFailure, result));
             });
         });
     }
@@ -233,11 +234,10 @@ final class QuorumLedgerClient implements LedgerClient {
     }
 
     /**
-     * Completes {@code result} with the outcome of {@code found}, and prefixes a failure's message with
+     * Completes {@code result} with the outcome of {@code source}, and prefixes a failure's message with
      * {@code context}.
      */
-    private static <T> void forward(Promise<T> found, String context, Promise<T> result) {
-        found.onComplete(
+    private static <T> void forward(Promise<T> source, String context, Promise<T> result) { source.onComplete(
                 result::complete, failure -> result.completeExceptionally(asLedgerException(context, failure)));
     }
 

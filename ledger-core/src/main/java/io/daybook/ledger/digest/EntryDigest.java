@@ -59,11 +59,11 @@ public final class EntryDigest {
         ByteBuf packed = allocator.directBuffer(overhead() + (copied ? payloadSize : 0));
         packed.writeLong(ledgerId).writeLong(entryId).writeLong(lac).writeLong(length);
         packed.writerIndex(overhead());
-        feedOwn(packed, 0, EntryHeader.SIZE);
+        feedUnshared(packed, 0, EntryHeader.SIZE);
         if (copied) {
             packed.writeBytes(payload, payload.readerIndex(), payloadSize);
             payload.release();
-            feedOwn(packed, overhead(), payloadSize);
+            feedUnshared(packed, overhead(), payloadSize);
             algorithm.finishInto(packed, EntryHeader.SIZE);
             return packed;
         }
@@ -86,10 +86,10 @@ public final class EntryDigest {
         int at = out.writerIndex();
         out.writeLong(ledgerId).writeLong(entryId).writeLong(lac).writeLong(length);
         out.writerIndex(at + overhead());
-        feedOwn(out, at, EntryHeader.SIZE);
+        feedUnshared(out, at, EntryHeader.SIZE);
         out.writeBytes(payload, payload.readerIndex(), payloadSize);
         payload.release();
-        feedOwn(out, at + overhead(), payloadSize);
+        feedUnshared(out, at + overhead(), payloadSize);
         algorithm.finishInto(out, at + EntryHeader.SIZE);
     }
 
@@ -101,11 +101,11 @@ public final class EntryDigest {
      * @throws DigestMismatchException if the bytes are corrupt or belong to another entry
      */
     public LedgerEntry unpack(long ledgerId, long entryId, ByteBuf body) {
-        String problem = problem(ledgerId, entryId, body);
-        if (problem != null) {
+        String verificationError = verificationError(ledgerId, entryId, body);
+        if (verificationError != null) {
             body.release();
             throw new DigestMismatchException("entry %s of ledger %d %s; another replica may be intact"
-                    .formatted(entryId < 0 ? "(last)" : Long.toString(entryId), ledgerId, problem));
+                    .formatted(entryId < 0 ? "(last)" : Long.toString(entryId), ledgerId, verificationError));
         }
         long foundId = EntryHeader.entryId(body);
         long lac = EntryHeader.lastAddConfirmed(body);
@@ -117,7 +117,7 @@ public final class EntryDigest {
     public ByteBuf packLac(long ledgerId, long lac, ByteBufAllocator allocator) {
         ByteBuf packet = allocator.directBuffer(LAC_SIZE + type.size());
         packet.writeLong(ledgerId).writeLong(lac).writerIndex(LAC_SIZE + type.size());
-        feedOwn(packet, 0, LAC_SIZE);
+        feedUnshared(packet, 0, LAC_SIZE);
         algorithm.finishInto(packet, LAC_SIZE);
         return packet;
     }
@@ -146,12 +146,12 @@ public final class EntryDigest {
         }
     }
 
-    private static DigestMismatchException badLac(long ledgerId, String problem) {
+    private static DigestMismatchException badLac(long ledgerId, String verificationError) {
         return new DigestMismatchException(
-                "the explicit LAC packet of ledger %d %s; try another replica".formatted(ledgerId, problem));
+                "the explicit LAC packet of ledger %d %s; try another replica".formatted(ledgerId, verificationError));
     }
 
-    private @Nullable String problem(long ledgerId, long entryId, ByteBuf body) {
+    private @Nullable String verificationError(long ledgerId, long entryId, ByteBuf body) {
         int from = body.readerIndex();
         int size = body.readableBytes();
         if (size < overhead()) {
@@ -171,14 +171,17 @@ public final class EntryDigest {
         return null;
     }
 
-    /** Feeds a buffer that no other thread uses yet, through its internal NIO view, which allocates nothing. */
-    private void feedOwn(ByteBuf buffer, int index, int length) {
+    /**
+     * Adds bytes to the digest through the buffer's internal NIO view, which allocates nothing. No other thread may be
+     * using the buffer.
+     */
+    private void feedUnshared(ByteBuf buffer, int index, int length) {
         if (length > 0) {
             algorithm.feed(buffer.internalNioBuffer(index, length));
         }
     }
 
-    /** Feeds a buffer that may be shared or composite, without copying it. */
+    /** Adds bytes to the digest without copying them. The buffer may be shared or composite. */
     private void feed(ByteBuf buffer, int index, int length) {
         if (length == 0 || type == DigestType.DUMMY) {
             return;

@@ -31,7 +31,7 @@ public record Candidates(List<BookieId> writable, List<BookieId> readOnly, Topol
         this(writable, readOnly, Topology.UNKNOWN);
     }
 
-    /** Returns the snapshot for the new registry content {@code members}. */
+    /** Returns a new snapshot for the changed registry content {@code members}. */
     public Candidates after(Membership members) {
         return new Candidates(
                 new ArrayList<>(members.writable().keySet()),

@@ -96,19 +96,19 @@ public final class SpreadPlacement implements PlacementPolicy {
             return new Choice(chosen, slots.size(), screened.reasons());
         }
         // Not all slots can be replaced together. Replace them one by one, and explain what blocks the remaining ones.
-        List<Integer> left = new ArrayList<>();
+        List<Integer> unfilledSlots = new ArrayList<>();
         for (int slot : slots) {
             if (!eligible.isEmpty() && refill(replication, members, List.of(slot), ensemble, eligible, topology)) {
                 BookieId found = Objects.requireNonNull(members[slot], "a slot was left free");
                 eligible.remove(found);
                 chosen.add(found);
             } else {
-                left.add(slot);
+                unfilledSlots.add(slot);
             }
         }
         Map<BookieId, String> reasons = screened.reasons();
         for (BookieId bookie : eligible) {
-            reasons.put(bookie, conflict(replication, members, left, bookie, topology));
+            reasons.put(bookie, conflict(replication, members, unfilledSlots, bookie, topology));
         }
         String rule = eligible.isEmpty()
                 ? ""
@@ -127,14 +127,14 @@ public final class SpreadPlacement implements PlacementPolicy {
             List<BookieId> before,
             List<BookieId> eligible,
             Topology topology) {
-        @Nullable BookieId[] kept = members.clone();
+        @Nullable BookieId[] original = members.clone();
         for (int slot : slots) {
             members[slot] = null;
         }
         if (fill(replication, members, before, eligible, topology)) {
             return true;
         }
-        System.arraycopy(kept, 0, members, 0, kept.length);
+        System.arraycopy(original, 0, members, 0, original.length);
         return false;
     }
 
@@ -158,7 +158,7 @@ public final class SpreadPlacement implements PlacementPolicy {
             byDomain.computeIfAbsent(topology.domain(bookie, kind), none -> new ArrayList<>())
                     .add(bookie);
         }
-        // This many domains allow the same spread as an unlimited number.
+        // Limit the number of domains to search. More domains than this could not improve the spread.
         int limit = Math.max(SpreadSearch.DOMAINS_MAX, 2 * members.length);
         List<Integer> order = new ArrayList<>();
         List<List<BookieId>> bookiesByDomain = new ArrayList<>();
@@ -228,21 +228,21 @@ public final class SpreadPlacement implements PlacementPolicy {
                 .formatted(requiredSpread(replication), kind.plural(), bookies, domains);
     }
 
-    /** Explains why {@code bookie} was not chosen for any of the unfilled slots in {@code left}. */
+    /** Explains why {@code bookie} was not chosen for any of {@code unfilledSlots}. */
     private String conflict(
             Replication replication,
             @Nullable BookieId[] members,
-            List<Integer> left,
+            List<Integer> unfilledSlots,
             BookieId bookie,
             Topology topology) {
         String domain = topology.domain(bookie, kind);
-        for (int slot : left) {
+        for (int slot : unfilledSlots) {
             for (int distance = 1; distance < replication.writeQuorum(); distance++) {
                 for (int other : new int[] {slot - distance, slot + distance}) {
                     int near = Math.floorMod(other, members.length);
                     BookieId neighbor = members[near];
                     if (neighbor != null
-                            && !left.contains(near)
+                            && !unfilledSlots.contains(near)
                             && topology.domain(neighbor, kind).equals(domain)) {
                         return "is in %s like slot %d (%s)".formatted(domain, near, neighbor);
                     }

@@ -44,7 +44,7 @@ final class SpreadSearch {
     // The number of slots per write set and domain.
     private final int[][] members;
     // An upper bound on the sum of the spreads of all write sets.
-    private final long reachable;
+    private final long spreadSumBound;
     private int stepsLeft = STEPS_MAX;
     // The current attempt gives up when stepsLeft falls to this value.
     private int attemptEnd;
@@ -77,7 +77,7 @@ final class SpreadSearch {
         for (int set = 0; set < sets; set++) {
             initWriteSet(set);
         }
-        this.reachable = reachable();
+        this.spreadSumBound = spreadSumBound();
     }
 
     private void initWriteSet(int set) {
@@ -89,13 +89,13 @@ final class SpreadSearch {
                 distinct[set]++;
             }
         }
-        int fresh = 0;
+        int unusedDomains = 0;
         for (int domain = 0; domain < available.length; domain++) {
             if (members[set][domain] == 0 && available[domain] > 0) {
-                fresh++;
+                unusedDomains++;
             }
         }
-        maxSpread[set] = freeSlots[set] == 0 ? 0 : distinct[set] + Math.min(freeSlots[set], fresh);
+        maxSpread[set] = freeSlots[set] == 0 ? 0 : distinct[set] + Math.min(freeSlots[set], unusedDomains);
     }
 
     /**
@@ -110,7 +110,8 @@ final class SpreadSearch {
             }
         }
         for (int goal = Arrays.stream(maxSpread).max().orElse(0); goal >= 0; goal--) {
-            // Whether this is the last goal to try, because a lower one would be disallowed or make no difference.
+            // Whether this is the last goal to try. It is if a lower goal would violate the minimums or give the same
+            // requirements.
             boolean last = true;
             long sum = 0;
             for (int set = 0; set < sets; set++) {
@@ -119,11 +120,13 @@ final class SpreadSearch {
                 last &= freeSlots[set] == 0 || wanted <= Math.max(1, floors[set]);
                 sum += requiredSpread[set];
             }
-            if (sum <= reachable) {
-                int descent = 2 * slots * available.length;
-                int spare = last ? 0 : 2 * descent;
-                if (attempt(false, Math.max(2_000, descent), spare)
-                        || attempt(true, last ? stepsLeft : Math.max(20_000, 4 * descent), spare)) {
+            if (sum <= spreadSumBound) {
+                // A step budget for one pass over all slots without backtracking. Two such passes are reserved for the
+                // lower goals.
+                int stepsPerPass = 2 * slots * available.length;
+                int reservedSteps = last ? 0 : 2 * stepsPerPass;
+                if (attempt(false, Math.max(2_000, stepsPerPass), reservedSteps)
+                        || attempt(true, last ? stepsLeft : Math.max(20_000, 4 * stepsPerPass), reservedSteps)) {
                     return placed;
                 }
             }
@@ -138,30 +141,31 @@ final class SpreadSearch {
      * Computes an upper bound on the sum of the spreads of all write sets. Each further use of a domain only adds to
      * the write sets that do not contain that domain yet.
      */
-    private long reachable() {
+    private long spreadSumBound() {
         if (sets == 1) {
             return slots;
         }
-        // How often a domain can be used without appearing twice in any write set.
-        int whole = slots / width;
-        long full = 0;
-        int part = 0;
+        // The number of times that a domain can be used without appearing twice in any write set.
+        int usesWithoutRepeat = slots / width;
+        long fullUses = 0;
+        int domainsWithExtraUse = 0;
         for (int domain = 0; domain < available.length; domain++) {
             int uses = available[domain];
             for (int placedThere : placed) {
                 uses += placedThere == domain ? 1 : 0;
             }
-            full += Math.min(uses, whole);
-            part += uses > whole ? 1 : 0;
+            fullUses += Math.min(uses, usesWithoutRepeat);
+            domainsWithExtraUse += uses > usesWithoutRepeat ? 1 : 0;
         }
-        return full >= slots
+        return fullUses >= slots
                 ? (long) slots * width
-                : full * width + Math.min(slots - full, part) * (long) (slots % width);
+                : fullUses * width + Math.min(slots - fullUses, domainsWithExtraUse) * (long) (slots % width);
     }
 
-    private boolean attempt(boolean byAvailability, int steps, int spare) {
+    /** Searches for at most {@code steps} steps, and leaves at least {@code reservedSteps} for later attempts. */
+    private boolean attempt(boolean byAvailability, int steps, int reservedSteps) {
         preferMostAvailable = byAvailability;
-        attemptEnd = Math.max(spare, stepsLeft - steps);
+        attemptEnd = Math.max(reservedSteps, stepsLeft - steps);
         return place(0);
     }
 
@@ -174,19 +178,19 @@ final class SpreadSearch {
             return true;
         }
         // The sort keys, which have the domain number in their low 16 bits.
-        long[] tries = new long[available.length];
+        long[] sortKeys = new long[available.length];
         int count = 0;
         for (int domain = 0; domain < available.length; domain++) {
             if (available[domain] > 0) {
                 if (stepsLeft-- <= attemptEnd) {
                     return false;
                 }
-                tries[count++] = key(slot, domain);
+                sortKeys[count++] = key(slot, domain);
             }
         }
-        Arrays.sort(tries, 0, count);
+        Arrays.sort(sortKeys, 0, count);
         for (int i = 0; i < count; i++) {
-            int domain = (int) (tries[i] & 0xFFFF);
+            int domain = (int) (sortKeys[i] & 0xFFFF);
             put(slot, domain, 1);
             if (possible(slot) && place(slot + 1)) {
                 return true;
@@ -241,10 +245,12 @@ final class SpreadSearch {
         return true;
     }
 
+    /** Returns the number of write sets that contain {@code slot}. */
     private int sets(int slot) {
         return sets == 1 ? 1 : width;
     }
 
+    /** Returns the {@code i}-th write set that contains {@code slot}. */
     private int set(int slot, int i) {
         return sets == 1 ? 0 : Math.floorMod(slot - i, slots);
     }

@@ -39,7 +39,7 @@ public record Topology(SortedMap<BookieId, Labels> present, SortedMap<BookieId, 
         return new Topology(new TreeMap<>(present), Collections.emptySortedMap());
     }
 
-    /** Returns the topology for the new registry content {@code members}. */
+    /** Returns a new topology for the changed registry content {@code members}. */
     public Topology after(Membership members) {
         SortedMap<BookieId, Labels> now = new TreeMap<>();
         for (RegisteredBookie bookie : members.readOnly().values()) {

@@ -37,8 +37,8 @@ final class GroupWire {
 
     private static ByteBuf head(Request.GroupAdd m, int extraCapacity, ByteBufAllocator allocator) {
         int size = m.entries().readableBytes();
-        int sub = ProtoOut.bytes(1, m.masterKey().length) + ProtoOut.number(2, m.count()) + ProtoOut.bytes(3, size);
-        ByteBuf out = WireV3.request(m.tag(), m.operation(), FIELD, sub, sub - size + extraCapacity, allocator);
+        int subSize = ProtoOut.bytes(1, m.masterKey().length) + ProtoOut.number(2, m.count()) + ProtoOut.bytes(3, size);
+        ByteBuf out = WireV3.request(m.tag(), m.operation(), FIELD, subSize, subSize - size + extraCapacity, allocator);
         ProtoOut.bytes(out, 1, m.masterKey());
         ProtoOut.number(out, 2, m.count());
         // This field is last, so that the entries can follow without being copied.
@@ -54,8 +54,8 @@ final class GroupWire {
             size += ProtoOut.varintSize(outcomes.end(run) - from) + ProtoOut.varintSize(number(outcomes.status(run)));
             from = outcomes.end(run);
         }
-        int sub = ProtoOut.number(1, m.status().v3()) + ProtoOut.bytes(2, size);
-        ByteBuf out = WireV3.response(m.tag(), m.operation(), m.status(), FIELD, sub, sub, allocator);
+        int subSize = ProtoOut.number(1, m.status().v3()) + ProtoOut.bytes(2, size);
+        ByteBuf out = WireV3.response(m.tag(), m.operation(), m.status(), FIELD, subSize, subSize, allocator);
         ProtoOut.number(out, 1, m.status().v3());
         ProtoOut.bytesHead(out, 2, size);
         from = 0;

@@ -20,17 +20,17 @@ final class KeyCache {
      */
     byte[] read(ByteBuf frame, int index, int length) {
         if (length != KEY_SIZE) {
-            byte[] odd = new byte[length];
-            frame.getBytes(index, odd);
-            return odd;
+            byte[] uncached = new byte[length];
+            frame.getBytes(index, uncached);
+            return uncached;
         }
         frame.getBytes(index, scratch);
         int slot = (scratch[0] ^ scratch[7]) & 15;
-        byte[] known = slots[slot];
-        if (known == null || !Arrays.equals(known, scratch)) {
-            known = scratch.clone();
-            slots[slot] = known;
+        byte[] cached = slots[slot];
+        if (cached == null || !Arrays.equals(cached, scratch)) {
+            cached = scratch.clone();
+            slots[slot] = cached;
         }
-        return known;
+        return cached;
     }
 }

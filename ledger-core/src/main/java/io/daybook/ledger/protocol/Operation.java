@@ -22,11 +22,11 @@ public enum Operation {
     STRIDED_READ(1000, -1),
     GROUP_ADD(1001, -1);
 
-    private static final int STOCK_MAX = 12;
+    private static final int STANDARD_V3_MAX = 12;
 
     /**
-     * Relies on the constants being declared in the order of their v3 numbers, from 1 to {@link #STOCK_MAX}, followed
-     * by the extensions.
+     * The operations, indexed by v3 number minus 1. This relies on the constants being declared in the order of their
+     * v3 numbers, from 1 to {@link #STANDARD_V3_MAX}, followed by the extensions.
      */
     private static final Operation[] BY_V3 = values();
 
@@ -50,7 +50,7 @@ public enum Operation {
 
     /** Returns the operation with this {@code OperationType} number, or null if there is none. */
     static @Nullable Operation ofV3(int number) {
-        if (number >= 1 && number <= STOCK_MAX) {
+        if (number >= 1 && number <= STANDARD_V3_MAX) {
             return BY_V3[number - 1];
         }
         return number == STRIDED_READ.v3 ? STRIDED_READ : number == GROUP_ADD.v3 ? GROUP_ADD : null;

@@ -68,8 +68,8 @@ final class ProtoCursor {
     }
 
     /**
-     * Reads the length of a length-delimited field, and checks that so many bytes follow. The cursor is then at the
-     * first of them.
+     * Reads the length of a length-delimited field, and checks that the field's content is complete. Leaves the cursor
+     * at the first byte of the content.
      */
     int size() {
         int size = (int) varint();

@@ -14,12 +14,12 @@ final class StridedWire {
     private StridedWire() {}
 
     static ByteBuf encode(Request.StridedRead m, ByteBufAllocator allocator) {
-        int sub = ProtoOut.number(1, m.ledgerId())
+        int subSize = ProtoOut.number(1, m.ledgerId())
                 + ProtoOut.number(2, m.firstEntry())
                 + ProtoOut.number(3, m.stride())
                 + ProtoOut.number(4, m.countMax())
                 + ProtoOut.number(5, m.bytesMax());
-        ByteBuf out = WireV3.request(m.tag(), m.operation(), FIELD, sub, sub, allocator);
+        ByteBuf out = WireV3.request(m.tag(), m.operation(), FIELD, subSize, subSize, allocator);
         ProtoOut.number(out, 1, m.ledgerId());
         ProtoOut.number(out, 2, m.firstEntry());
         ProtoOut.number(out, 3, m.stride());
@@ -54,9 +54,9 @@ final class StridedWire {
                 + ProtoOut.number(2, m.ledgerId())
                 + ProtoOut.number(3, m.firstEntry())
                 + ProtoOut.number(4, m.count());
-        int sub = before + (records == null ? 0 : ProtoOut.bytes(5, size));
+        int subSize = before + (records == null ? 0 : ProtoOut.bytes(5, size));
         ByteBuf out =
-                WireV3.response(m.tag(), m.operation(), m.status(), FIELD, sub, sub - size + extraCapacity, allocator);
+                WireV3.response(m.tag(), m.operation(), m.status(), FIELD, subSize, subSize - size + extraCapacity, allocator);
         ProtoOut.number(out, 1, m.status().v3());
         ProtoOut.number(out, 2, m.ledgerId());
         ProtoOut.number(out, 3, m.firstEntry());

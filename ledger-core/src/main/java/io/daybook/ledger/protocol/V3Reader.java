@@ -16,17 +16,18 @@ final class V3Reader {
     private static final int WRITE_LAC = 103;
     private static final int READ_LAC = 104;
     private static final int FORCE = 107;
-    private static final int SUB_MAX = 108;
+    private static final int SUB_FIELD_MAX = 108;
     private static final int GROUP_ADD = GroupWire.FIELD;
     private static final int STRIDED_READ = StridedWire.FIELD;
 
     private final ProtoCursor cursor = new ProtoCursor();
     private final KeyCache keys = new KeyCache();
 
-    // The positions of the parts of the current frame.
+    // The positions of the header and the sub-message in the current frame, the sub-message's field number, and the
+    // status of a response.
     private int headerFrom;
     private int headerTo;
-    private int sub;
+    private int subField;
     private int subFrom;
     private int subTo;
     private int outerStatus;
@@ -55,19 +56,19 @@ final class V3Reader {
         }
         Operation op = operation;
         Tag tag = new Tag(Tag.V3, txnId, priority);
-        if (op == Operation.ADD && sub == ADD) {
+        if (op == Operation.ADD && subField == ADD) {
             fields(frame, 0b0001_1000, 0b0010_0110);
             require(0b0001_1110);
             byte[] key = keys.read(frame, from[3], size[3]);
             boolean deferred = has(5) && (numbers[5] & 1) != 0;
             return new Request.Add(tag, numbers[1], numbers[2], key, body(frame, 4), flag == 1, deferred);
         }
-        if (op == Operation.GROUP_ADD && sub == GROUP_ADD) {
+        if (op == Operation.GROUP_ADD && subField == GROUP_ADD) {
             fields(frame, 0b0000_1010, 0b0000_0100);
             require(0b0000_1110);
             return group(tag, frame);
         }
-        if (op == Operation.READ && sub == READ) {
+        if (op == Operation.READ && subField == READ) {
             fields(frame, 0b0000_1000, 0b0011_0110);
             require(0b0000_0110);
             byte[] key = has(3) ? keys.read(frame, from[3], size[3]) : null;
@@ -75,23 +76,23 @@ final class V3Reader {
             long previous = has(4) ? numbers[4] : 0;
             return new Request.Read(tag, numbers[1], numbers[2], flag == 1, key, has(4), previous, timeout, flag == 2);
         }
-        if (op == Operation.WRITE_LAC && sub == WRITE_LAC) {
+        if (op == Operation.WRITE_LAC && subField == WRITE_LAC) {
             fields(frame, 0b0001_1000, 0b0000_0110);
             require(0b0001_1110);
             byte[] key = keys.read(frame, from[3], size[3]);
             return new Request.WriteLac(tag, numbers[1], numbers[2], key, body(frame, 4));
         }
-        if (op == Operation.READ_LAC && sub == READ_LAC) {
+        if (op == Operation.READ_LAC && subField == READ_LAC) {
             fields(frame, 0, 0b0000_0010);
             require(0b0000_0010);
             return new Request.ReadLac(tag, numbers[1]);
         }
-        if (op == Operation.FORCE && sub == FORCE) {
+        if (op == Operation.FORCE && subField == FORCE) {
             fields(frame, 0, 0b0000_0010);
             require(0b0000_0010);
             return new Request.Force(tag, numbers[1]);
         }
-        if (op == Operation.STRIDED_READ && sub == STRIDED_READ) {
+        if (op == Operation.STRIDED_READ && subField == STRIDED_READ) {
             fields(frame, 0, 0b0011_1110);
             require(0b0011_1110);
             return strided(tag);
@@ -130,18 +131,18 @@ final class V3Reader {
         }
         Operation op = operation;
         Tag tag = new Tag(Tag.V3, txnId, priority);
-        if (op == Operation.ADD && sub == ADD) {
+        if (op == Operation.ADD && subField == ADD) {
             fields(frame, 0, 0b0000_1110);
             require(0b0000_1110);
             return new Response.Add(tag, status(), numbers[2], numbers[3]);
         }
-        if (op == Operation.GROUP_ADD && sub == GROUP_ADD) {
+        if (op == Operation.GROUP_ADD && subField == GROUP_ADD) {
             fields(frame, 0b0000_0100, 0b0000_0010);
             require(0b0000_0110);
             cursor.reset(frame, from[2], from[2] + size[2]);
             return new Response.GroupAdd(tag, status(), GroupWire.outcomes(cursor, size[2]));
         }
-        if (op == Operation.READ && sub == READ) {
+        if (op == Operation.READ && subField == READ) {
             fields(frame, 0b0001_0000, 0b0110_1110);
             require(0b0000_1110);
             long maxLac = has(5) ? numbers[5] : Response.Read.ABSENT;
@@ -151,24 +152,24 @@ final class V3Reader {
             Status status = status();
             return new Response.Read(tag, status, ledgerId, entryId, has(4) ? body(frame, 4) : null, maxLac, updated);
         }
-        if (op == Operation.WRITE_LAC && sub == WRITE_LAC) {
+        if (op == Operation.WRITE_LAC && subField == WRITE_LAC) {
             fields(frame, 0, 0b0000_0110);
             require(0b0000_0110);
             return new Response.WriteLac(tag, status(), numbers[2]);
         }
-        if (op == Operation.READ_LAC && sub == READ_LAC) {
+        if (op == Operation.READ_LAC && subField == READ_LAC) {
             fields(frame, 0b0001_1000, 0b0000_0110);
             require(0b0000_0110);
             ByteBuf lac = has(3) ? frame.retainedSlice(from[3], size[3]) : null;
             ByteBuf last = has(4) ? frame.retainedSlice(from[4], size[4]) : null;
             return new Response.ReadLac(tag, status(), numbers[2], lac, last);
         }
-        if (op == Operation.FORCE && sub == FORCE) {
+        if (op == Operation.FORCE && subField == FORCE) {
             fields(frame, 0, 0b0000_0110);
             require(0b0000_0110);
             return new Response.Force(tag, status(), numbers[2]);
         }
-        if (op == Operation.STRIDED_READ && sub == STRIDED_READ) {
+        if (op == Operation.STRIDED_READ && subField == STRIDED_READ) {
             fields(frame, 0b0010_0000, 0b0001_1110);
             require(0b0001_1110);
             long first = numbers[3];
@@ -181,7 +182,7 @@ final class V3Reader {
     /** Locates the header and the sub-message. Returns false if the frame does not have the simple layout. */
     private boolean scan(ByteBuf frame, boolean response) {
         headerFrom = -1;
-        sub = 0;
+        subField = 0;
         outerStatus = -1;
         cursor.reset(frame, frame.readerIndex(), frame.writerIndex());
         while (cursor.more()) {
@@ -197,11 +198,11 @@ final class V3Reader {
                 cursor.advance(length);
             } else if (response && tag == (2 << 3 | ProtoCursor.VARINT)) {
                 outerStatus = (int) cursor.varint();
-            } else if (isSub(number) && (tag & 7) == ProtoCursor.BYTES) {
-                if (sub != 0) {
+            } else if (isSubMessageField(number) && (tag & 7) == ProtoCursor.BYTES) {
+                if (subField != 0) {
                     return false;
                 }
-                sub = number;
+                subField = number;
                 int length = cursor.size();
                 subFrom = cursor.at();
                 subTo = subFrom + length;
@@ -216,8 +217,8 @@ final class V3Reader {
         return header(frame);
     }
 
-    private static boolean isSub(int number) {
-        return (number >= READ && number <= SUB_MAX) || number == STRIDED_READ || number == GROUP_ADD;
+    private static boolean isSubMessageField(int number) {
+        return (number >= READ && number <= SUB_FIELD_MAX) || number == STRIDED_READ || number == GROUP_ADD;
     }
 
     private boolean header(ByteBuf frame) {
@@ -280,7 +281,7 @@ final class V3Reader {
     }
 
     private boolean knownFlag(int value) {
-        return value == 1 || (value == 2 && sub == READ);
+        return value == 1 || (value == 2 && subField == READ);
     }
 
     private boolean has(int number) {

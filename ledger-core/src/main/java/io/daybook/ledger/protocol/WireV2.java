@@ -25,8 +25,8 @@ public final class WireV2 {
 
     private static final int HEADER_SIZE = 4;
     private static final int READ_SIZE = HEADER_SIZE + 16;
-    private static final int ADD_HEAD_SIZE = HEADER_SIZE + KeyCache.KEY_SIZE;
-    private static final int BATCH_SIZE = READ_SIZE + 20;
+    private static final int ADD_PREFIX_SIZE = HEADER_SIZE + KeyCache.KEY_SIZE;
+    private static final int BATCH_READ_REQUEST_SIZE = READ_SIZE + 20;
     private static final int BATCH_RESPONSE_SIZE = RESPONSE_SIZE + 8;
 
     /**
@@ -34,7 +34,7 @@ public final class WireV2 {
      */
     private static final int ENTRY_SIZE_MIN = 24;
 
-    /** In a batch response, smaller entries are copied and larger ones are sent by reference. */
+    /** In a batch response, entries below this size are copied. Larger entries are sent by reference. */
     private static final int COPIED_ENTRY_BYTES = 4096;
 
     private WireV2() {}
@@ -59,7 +59,7 @@ public final class WireV2 {
         }
         if (request instanceof Request.BatchRead batch) {
             byte[] key = batch.fence() ? batch.masterKey() : null;
-            ByteBuf out = allocator.buffer(BATCH_SIZE + (key == null ? 0 : key.length));
+            ByteBuf out = allocator.buffer(BATCH_READ_REQUEST_SIZE + (key == null ? 0 : key.length));
             writeHeader(out, batch.tag(), Operation.BATCH_READ, batch.fence() ? FENCE : 0);
             out.writeLong(batch.ledgerId()).writeLong(batch.firstEntry()).writeLong(batch.requestId());
             out.writeInt(batch.countMax()).writeLong(batch.bytesMax());
@@ -74,7 +74,7 @@ public final class WireV2 {
 
     private static ByteBuf encodeAdd(Request.Add add, ByteBufAllocator allocator) {
         int size = add.body().readableBytes();
-        ByteBuf out = allocator.buffer(ADD_HEAD_SIZE + size);
+        ByteBuf out = allocator.buffer(ADD_PREFIX_SIZE + size);
         writeAddHead(out, add.tag(), add.masterKey(), add.recovery());
         out.writeBytes(add.body(), add.body().readerIndex(), size);
         add.release();
@@ -92,7 +92,7 @@ public final class WireV2 {
     }
 
     static ByteBuf encodeAddHead(Tag tag, byte[] masterKey, boolean recovery, ByteBufAllocator allocator) {
-        ByteBuf out = allocator.directBuffer(ADD_HEAD_SIZE);
+        ByteBuf out = allocator.directBuffer(ADD_PREFIX_SIZE);
         writeAddHead(out, tag, masterKey, recovery);
         return out;
     }
@@ -134,14 +134,14 @@ public final class WireV2 {
         boolean fence = (flags & FENCE) != 0;
         switch (version == 0 ? header : header >>> 16 & 0xFF) {
             case 1 -> {
-                requireBytes(frame, ADD_HEAD_SIZE + 16);
-                long ledgerId = frame.getLong(at + ADD_HEAD_SIZE);
-                long entryId = frame.getLong(at + ADD_HEAD_SIZE + 8);
+                requireBytes(frame, ADD_PREFIX_SIZE + 16);
+                long ledgerId = frame.getLong(at + ADD_PREFIX_SIZE);
+                long entryId = frame.getLong(at + ADD_PREFIX_SIZE + 8);
                 if (version > 2) {
                     return new Request.Refused(tag, Operation.ADD, Status.BAD_VERSION, ledgerId, entryId);
                 }
                 byte[] key = keys.read(frame, at + HEADER_SIZE, KeyCache.KEY_SIZE);
-                frame.skipBytes(ADD_HEAD_SIZE);
+                frame.skipBytes(ADD_PREFIX_SIZE);
                 return new Request.Add(tag, ledgerId, entryId, key, frame, (flags & RECOVERY) != 0, false);
             }
             case 2 -> {
@@ -160,14 +160,14 @@ public final class WireV2 {
                         tag, auth.getAuthPluginName(), auth.getPayload().toByteArray());
             }
             case 7 -> {
-                requireBytes(frame, BATCH_SIZE);
+                requireBytes(frame, BATCH_READ_REQUEST_SIZE);
                 long ledgerId = frame.getLong(at + 4);
                 long first = frame.getLong(at + 12);
                 if (version > 2) {
                     return new Request.Refused(tag, Operation.BATCH_READ, Status.BAD_VERSION, ledgerId, first);
                 }
                 long requestId = frame.getLong(at + 20);
-                byte[] key = fence && version == 2 ? key(frame, BATCH_SIZE, keys) : null;
+                byte[] key = fence && version == 2 ? key(frame, BATCH_READ_REQUEST_SIZE, keys) : null;
                 return new Request.BatchRead(
                         tag, ledgerId, first, requestId, frame.getInt(at + 28), frame.getLong(at + 32), fence, key);
             }
@@ -241,7 +241,7 @@ public final class WireV2 {
         for (ByteBuf entry : entries) {
             copied += entry.readableBytes() < COPIED_ENTRY_BYTES ? entry.readableBytes() : 0;
         }
-        ByteBuf own = encodeResponseHead(
+        ByteBuf copyBuffer = encodeResponseHead(
                 batch.tag(),
                 Operation.BATCH_READ,
                 batch.status(),
@@ -249,34 +249,34 @@ public final class WireV2 {
                 batch.firstEntry(),
                 allocator,
                 8 + lengths + copied);
-        own.writeLong(batch.requestId());
+        copyBuffer.writeLong(batch.requestId());
         if (entries.isEmpty()) {
             batch.release();
-            return own;
+            return copyBuffer;
         }
-        var whole = allocator.compositeBuffer(2 * entries.size() + 1);
+        var composite = allocator.compositeBuffer(2 * entries.size() + 1);
         int from = 0;
         for (ByteBuf entry : entries) {
             int size = entry.readableBytes();
-            own.writeInt(size);
+            copyBuffer.writeInt(size);
             if (size < COPIED_ENTRY_BYTES) {
-                own.writeBytes(entry, entry.readerIndex(), size);
+                copyBuffer.writeBytes(entry, entry.readerIndex(), size);
                 entry.release();
             } else {
-                whole.addComponent(true, own.retainedSlice(from, own.writerIndex() - from));
-                whole.addComponent(true, entry);
-                from = own.writerIndex();
+                composite.addComponent(true, copyBuffer.retainedSlice(from, copyBuffer.writerIndex() - from));
+                composite.addComponent(true, entry);
+                from = copyBuffer.writerIndex();
             }
         }
         if (from == 0) {
-            whole.release();
-            return own;
+            composite.release();
+            return copyBuffer;
         }
-        if (own.writerIndex() > from) {
-            whole.addComponent(true, own.retainedSlice(from, own.writerIndex() - from));
+        if (copyBuffer.writerIndex() > from) {
+            composite.addComponent(true, copyBuffer.retainedSlice(from, copyBuffer.writerIndex() - from));
         }
-        own.release();
-        return whole;
+        copyBuffer.release();
+        return composite;
     }
 
     /** Returns whether {@code frame} is an add response. Borrows the frame. */
@@ -372,7 +372,7 @@ public final class WireV2 {
     // ---- shared by requests and responses
 
     private static ByteBuf encodeAuth(Tag tag, String pluginName, byte[] payload, ByteBufAllocator allocator) {
-        byte[] message = ColdMessages.auth(pluginName, payload).toByteArray();
+        byte[] message = ProtobufMessages.auth(pluginName, payload).toByteArray();
         ByteBuf out = allocator.buffer(HEADER_SIZE + message.length);
         writeHeader(out, tag.version(), Operation.AUTH, 0);
         return out.writeBytes(message);
@@ -380,7 +380,7 @@ public final class WireV2 {
 
     private static AuthMessage authMessage(ByteBuf frame) {
         try {
-            return ColdMessages.parse(AuthMessage.parser(), frame.skipBytes(HEADER_SIZE));
+            return ProtobufMessages.parse(AuthMessage.parser(), frame.skipBytes(HEADER_SIZE));
         } catch (InvalidProtocolBufferException bad) {
             throw new MalformedFrameException("a v2 AUTH message cannot be read: " + bad.getMessage());
         }

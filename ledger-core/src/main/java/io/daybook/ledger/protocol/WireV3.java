@@ -35,7 +35,7 @@ public final class WireV3 {
         try {
             Request request = reader.request(frame);
             if (request == null) {
-                return ColdMessages.decodeRequest(frame);
+                return ProtobufMessages.decodeRequest(frame);
             }
             frameRetained = request instanceof Request.Add
                     || request instanceof Request.GroupAdd
@@ -58,7 +58,7 @@ public final class WireV3 {
         try {
             Response response = reader.response(frame);
             if (response == null) {
-                return ColdMessages.decodeResponse(frame);
+                return ProtobufMessages.decodeResponse(frame);
             }
             frameRetained = (response instanceof Response.Read read && read.body() != null)
                     || (response instanceof Response.StridedRead strided && strided.records() != null);
@@ -99,18 +99,18 @@ public final class WireV3 {
         if (request instanceof Request.StridedRead m) {
             return StridedWire.encode(m, allocator);
         }
-        return bytes(ColdMessages.message(request), allocator);
+        return bytes(ProtobufMessages.message(request), allocator);
     }
 
     private static ByteBuf encode(Request.Add m, ByteBufAllocator allocator) {
         ByteBuf body = m.body();
-        int sub = ProtoOut.number(1, m.ledgerId())
+        int subSize = ProtoOut.number(1, m.ledgerId())
                 + ProtoOut.number(2, m.entryId())
                 + ProtoOut.bytes(3, m.masterKey().length)
                 + ProtoOut.bytes(4, body.readableBytes())
                 + (m.deferredSync() ? ProtoOut.number(5, 1) : 0)
                 + (m.recovery() ? ProtoOut.number(100, 1) : 0);
-        ByteBuf out = request(m.tag(), m.operation(), ADD, sub, sub, allocator);
+        ByteBuf out = request(m.tag(), m.operation(), ADD, subSize, subSize, allocator);
         ProtoOut.number(out, 1, m.ledgerId());
         ProtoOut.number(out, 2, m.entryId());
         ProtoOut.bytes(out, 3, m.masterKey());
@@ -140,13 +140,13 @@ public final class WireV3 {
             boolean recovery,
             boolean deferredSync,
             ByteBufAllocator allocator) {
-        int sub = ProtoOut.number(1, ledgerId)
+        int subSize = ProtoOut.number(1, ledgerId)
                 + ProtoOut.number(2, entryId)
                 + ProtoOut.bytes(3, masterKey.length)
                 + ProtoOut.bytes(4, bodySize)
                 + (deferredSync ? ProtoOut.number(5, 1) : 0)
                 + (recovery ? ProtoOut.number(100, 1) : 0);
-        ByteBuf out = request(tag, Operation.ADD, ADD, sub, sub - bodySize, allocator);
+        ByteBuf out = request(tag, Operation.ADD, ADD, subSize, subSize - bodySize, allocator);
         ProtoOut.number(out, 1, ledgerId);
         ProtoOut.number(out, 2, entryId);
         ProtoOut.bytes(out, 3, masterKey);
@@ -164,13 +164,13 @@ public final class WireV3 {
     private static ByteBuf encode(Request.Read m, ByteBufAllocator allocator) {
         int flag = m.fence() ? 1 : m.piggyback() ? 2 : 0;
         byte[] key = m.masterKey();
-        int sub = ProtoOut.number(1, m.ledgerId())
+        int subSize = ProtoOut.number(1, m.ledgerId())
                 + ProtoOut.number(2, m.entryId())
                 + (key == null ? 0 : ProtoOut.bytes(3, key.length))
                 + (m.longPoll() ? ProtoOut.number(4, m.previousLac()) : 0)
                 + (m.timeoutMillis() < 0 ? 0 : ProtoOut.number(5, m.timeoutMillis()))
                 + (flag == 0 ? 0 : ProtoOut.number(100, flag));
-        ByteBuf out = request(m.tag(), m.operation(), READ, sub, sub, allocator);
+        ByteBuf out = request(m.tag(), m.operation(), READ, subSize, subSize, allocator);
         ProtoOut.number(out, 1, m.ledgerId());
         ProtoOut.number(out, 2, m.entryId());
         if (key != null) {
@@ -189,11 +189,11 @@ public final class WireV3 {
     }
 
     private static ByteBuf encode(Request.WriteLac m, ByteBufAllocator allocator) {
-        int sub = ProtoOut.number(1, m.ledgerId())
+        int subSize = ProtoOut.number(1, m.ledgerId())
                 + ProtoOut.number(2, m.lac())
                 + ProtoOut.bytes(3, m.masterKey().length)
                 + ProtoOut.bytes(4, m.body().readableBytes());
-        ByteBuf out = request(m.tag(), m.operation(), WRITE_LAC, sub, sub, allocator);
+        ByteBuf out = request(m.tag(), m.operation(), WRITE_LAC, subSize, subSize, allocator);
         ProtoOut.number(out, 1, m.ledgerId());
         ProtoOut.number(out, 2, m.lac());
         ProtoOut.bytes(out, 3, m.masterKey());
@@ -204,8 +204,8 @@ public final class WireV3 {
 
     private static ByteBuf encodeLedger(
             Tag tag, Operation operation, int field, long ledgerId, ByteBufAllocator allocator) {
-        int sub = ProtoOut.number(1, ledgerId);
-        ByteBuf out = request(tag, operation, field, sub, sub, allocator);
+        int subSize = ProtoOut.number(1, ledgerId);
+        ByteBuf out = request(tag, operation, field, subSize, subSize, allocator);
         ProtoOut.number(out, 1, ledgerId);
         return out;
     }
@@ -239,14 +239,14 @@ public final class WireV3 {
         if (response instanceof Response.StridedRead m) {
             return StridedWire.encode(m, allocator);
         }
-        return bytes(ColdMessages.message(response), allocator);
+        return bytes(ProtobufMessages.message(response), allocator);
     }
 
     private static ByteBuf encode(Response.Add m, ByteBufAllocator allocator) {
-        int sub = ProtoOut.number(1, m.status().v3())
+        int subSize = ProtoOut.number(1, m.status().v3())
                 + ProtoOut.number(2, m.ledgerId())
                 + ProtoOut.number(3, m.entryId());
-        ByteBuf out = response(m.tag(), m.operation(), m.status(), ADD, sub, sub, allocator);
+        ByteBuf out = response(m.tag(), m.operation(), m.status(), ADD, subSize, subSize, allocator);
         ProtoOut.number(out, 1, m.status().v3());
         ProtoOut.number(out, 2, m.ledgerId());
         ProtoOut.number(out, 3, m.entryId());
@@ -255,8 +255,8 @@ public final class WireV3 {
 
     private static ByteBuf encode(Response.Read m, ByteBufAllocator allocator) {
         ByteBuf body = m.body();
-        int sub = readSize(m, body == null ? -1 : body.readableBytes());
-        ByteBuf out = response(m.tag(), m.operation(), m.status(), READ, sub, sub, allocator);
+        int subSize = readSize(m, body == null ? -1 : body.readableBytes());
+        ByteBuf out = response(m.tag(), m.operation(), m.status(), READ, subSize, subSize, allocator);
         ProtoOut.number(out, 1, m.status().v3());
         ProtoOut.number(out, 2, m.ledgerId());
         ProtoOut.number(out, 3, m.entryId());
@@ -278,8 +278,8 @@ public final class WireV3 {
             throw new IllegalArgumentException("the read response has no body to send after its head");
         }
         int size = body.readableBytes();
-        int sub = readSize(m, size);
-        ByteBuf out = response(m.tag(), m.operation(), m.status(), READ, sub, sub - size, allocator);
+        int subSize = readSize(m, size);
+        ByteBuf out = response(m.tag(), m.operation(), m.status(), READ, subSize, subSize - size, allocator);
         ProtoOut.number(out, 1, m.status().v3());
         ProtoOut.number(out, 2, m.ledgerId());
         ProtoOut.number(out, 3, m.entryId());
@@ -318,11 +318,11 @@ public final class WireV3 {
     private static ByteBuf encode(Response.ReadLac m, ByteBufAllocator allocator) {
         ByteBuf lac = m.lacBody();
         ByteBuf last = m.lastEntryBody();
-        int sub = ProtoOut.number(1, m.status().v3())
+        int subSize = ProtoOut.number(1, m.status().v3())
                 + ProtoOut.number(2, m.ledgerId())
                 + (lac == null ? 0 : ProtoOut.bytes(3, lac.readableBytes()))
                 + (last == null ? 0 : ProtoOut.bytes(4, last.readableBytes()));
-        ByteBuf out = response(m.tag(), m.operation(), m.status(), READ_LAC, sub, sub, allocator);
+        ByteBuf out = response(m.tag(), m.operation(), m.status(), READ_LAC, subSize, subSize, allocator);
         ProtoOut.number(out, 1, m.status().v3());
         ProtoOut.number(out, 2, m.ledgerId());
         if (lac != null) {
@@ -337,8 +337,8 @@ public final class WireV3 {
 
     private static ByteBuf encodeLedger(
             Tag tag, Operation operation, int field, Status status, long ledgerId, ByteBufAllocator allocator) {
-        int sub = ProtoOut.number(1, status.v3()) + ProtoOut.number(2, ledgerId);
-        ByteBuf out = response(tag, operation, status, field, sub, sub, allocator);
+        int subSize = ProtoOut.number(1, status.v3()) + ProtoOut.number(2, ledgerId);
+        ByteBuf out = response(tag, operation, status, field, subSize, subSize, allocator);
         ProtoOut.number(out, 1, status.v3());
         ProtoOut.number(out, 2, ledgerId);
         return out;
@@ -347,16 +347,16 @@ public final class WireV3 {
     // ---- envelopes
 
     /**
-     * Allocates a buffer and writes everything that precedes the fields of the sub-message, whose size is {@code sub}.
-     * The buffer has space for {@code extraCapacity} more bytes.
+     * Allocates a buffer and writes everything that precedes the fields of the sub-message, whose size is
+     * {@code subSize}. The buffer has space for {@code extraCapacity} more bytes.
      */
     static ByteBuf request(
-            Tag tag, Operation operation, int field, int sub, int extraCapacity, ByteBufAllocator allocator) {
+            Tag tag, Operation operation, int field, int subSize, int extraCapacity, ByteBufAllocator allocator) {
         int header = headerSize(tag, operation, true);
         ByteBuf out =
-                allocator.directBuffer(ProtoOut.bytes(1, header) + ProtoOut.bytes(field, sub) - sub + extraCapacity);
+                allocator.directBuffer(ProtoOut.bytes(1, header) + ProtoOut.bytes(field, subSize) - subSize + extraCapacity);
         writeHeader(out, tag, operation, header, true);
-        ProtoOut.bytesHead(out, field, sub);
+        ProtoOut.bytesHead(out, field, subSize);
         return out;
     }
 
@@ -365,18 +365,18 @@ public final class WireV3 {
             Operation operation,
             Status status,
             int field,
-            int sub,
+            int subSize,
             int extraCapacity,
             ByteBufAllocator allocator) {
         int header = headerSize(tag, operation, false);
         ByteBuf out = allocator.directBuffer(ProtoOut.bytes(1, header)
                 + ProtoOut.number(2, status.v3())
-                + ProtoOut.bytes(field, sub)
-                - sub
+                + ProtoOut.bytes(field, subSize)
+                - subSize
                 + extraCapacity);
         writeHeader(out, tag, operation, header, false);
         ProtoOut.number(out, 2, status.v3());
-        ProtoOut.bytesHead(out, field, sub);
+        ProtoOut.bytesHead(out, field, subSize);
         return out;
     }
 

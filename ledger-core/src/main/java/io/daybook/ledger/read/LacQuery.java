@@ -31,12 +31,14 @@ import org.slf4j.LoggerFactory;
 final class LacQuery {
     private static final Logger LOG = LoggerFactory.getLogger(LacQuery.class);
 
-    /** Passed instead of a known LAC to wait for responses that intersect every ack quorum. */
+    /**
+     * The value of {@code knownLac} that makes the query wait until the responding bookies intersect every ack quorum.
+     */
     static final long FULL_COVERAGE = Long.MAX_VALUE;
 
     private final LedgerId ledger;
     private final Replication replication;
-    private final long known;
+    private final long knownLac;
     private final EntryDigest digest;
     private final ReadMetrics metrics;
     private final Promise<Long> result;
@@ -47,10 +49,10 @@ final class LacQuery {
     private int responses;
     private long highestLac = -1;
 
-    private LacQuery(LedgerId ledger, Replication replication, long known, EntryDigest digest, ClientLoop clientLoop) {
+    private LacQuery(LedgerId ledger, Replication replication, long knownLac, EntryDigest digest, ClientLoop clientLoop) {
         this.ledger = ledger;
         this.replication = replication;
-        this.known = known;
+        this.knownLac = knownLac;
         this.digest = digest;
         this.metrics = clientLoop.readMetrics();
         this.result = clientLoop.loop().promise();
@@ -60,17 +62,18 @@ final class LacQuery {
      * Reads the highest LAC that the bookies of the last fragment know, which is -1 if there is none. Fails with
      * {@code ReadFailed} if too few bookies respond.
      *
-     * @param known {@link #FULL_COVERAGE}, or a known LAC. With a known LAC, the first higher response completes the
-     *     query; if there is none, one valid response is enough once all bookies have responded or failed.
+     * @param knownLac {@link #FULL_COVERAGE}, or the LAC that the caller already knows. In the second case, the first
+     *     response with a higher LAC completes the query. If no response is higher, the query waits until all bookies
+     *     have responded or failed, and needs one valid response.
      */
     static Promise<Long> start(
             LedgerId ledger,
             LedgerMetadata metadata,
-            long known,
+            long knownLac,
             EntryDigest digest,
             ClientLoop clientLoop,
             Loop loop) {
-        LacQuery query = new LacQuery(ledger, metadata.replication(), known, digest, clientLoop);
+        LacQuery query = new LacQuery(ledger, metadata.replication(), knownLac, digest, clientLoop);
         Request request = new Request.ReadLac(new Tag(Tag.V3, 0, 0), ledger.value());
         List<BookieId> bookies = metadata.lastFragment().bookies();
         for (int i = 0; i < bookies.size(); i++) {
@@ -103,7 +106,7 @@ final class LacQuery {
         }
         boolean last = responses == replication.ensemble();
         boolean enough =
-                known == FULL_COVERAGE ? replication.covers(covered) : highestLac > known || last && covered != 0;
+                knownLac == FULL_COVERAGE ? replication.covers(covered) : highestLac > knownLac || last && covered != 0;
         if (enough) {
             // Later responses complete the promise again, which has no effect.
             result.complete(highestLac);

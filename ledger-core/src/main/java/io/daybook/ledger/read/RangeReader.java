@@ -37,8 +37,8 @@ final class RangeReader {
     private long nextUnrequested;
 
     /**
-     * The last entry to read. It is lowered when an entry after the first fails in a way that {@link #endsRange}
-     * accepts.
+     * The last entry to read. If an entry other than the first cannot be read and {@link #endsRange} accepts the
+     * failure, the range is shortened to end before that entry.
      */
     private long end;
 
@@ -73,8 +73,8 @@ final class RangeReader {
     /**
      * Reads entries {@code first} to {@code last}, inclusive.
      *
-     * @param mayEndEarly whether an unconfirmed entry that no bookie has ends the range instead of failing the read;
-     *     the first entry is always required (R63c)
+     * @param mayEndEarly if true, the result ends before the first unconfirmed entry that no bookie has. If false, such
+     *     an entry fails the read. Entry {@code first} is required in both cases (R63c).
      */
     static void read(
             ReplicaReader replicas,
@@ -104,7 +104,8 @@ final class RangeReader {
             // Read fewer entries if each needs its own request.
             long countMax = stride == 0 ? 256 : 1 << 16;
             long fitting = Math.max(1, Math.min(countMax, bytesMax / Math.max(1, replicas.payloadBytes())));
-            // The entries before an unreadable one are delivered. The next batch starts with that entry and fails.
+            // If an entry is unreadable, this batch returns the entries before it. The caller's next batch then starts
+            // at the unreadable entry and reports the failure.
             new RangeReader(
                             replicas,
                             first,

@@ -56,7 +56,10 @@ final class ReplicaReader {
     private final ReplicaSelector replicas;
     private final Set<Read> inFlight = new LinkedHashSet<>();
 
-    /** Whether to use BookKeeper's batch read. Cleared if one gets no response before any has succeeded. */
+    /**
+     * Whether to use BookKeeper's batch read. Set to false if a batch read gets no response and no earlier batch read
+     * has had one.
+     */
     private boolean useBatchReads;
 
     private boolean batchReadSupported;
@@ -305,7 +308,8 @@ final class ReplicaReader {
                 clientLoop.readMetrics().onDamaged();
             }
             if (!entries.isEmpty()) {
-                // The entries after a corrupt one are left to a later request.
+                // Return the valid entries. If a corrupt entry follows them, the caller's next request starts at that
+                // entry.
                 deliver(entries);
             } else if (damage != null) {
                 search.damaged(bookie);
@@ -323,9 +327,9 @@ final class ReplicaReader {
             if (response instanceof Response.StridedRead many && many.records() != null) {
                 entries.ensureCapacity(Math.min(many.count(), 1 << 16));
                 try {
-                    Records walk = new Records(many.records());
-                    for (long id = first; id <= last && walk.next(); id += stride) {
-                        entries.add(digest.unpack(ledger.value(), id, walk.body()));
+                    Records cursor = new Records(many.records());
+                    for (long id = first; id <= last && cursor.next(); id += stride) {
+                        entries.add(digest.unpack(ledger.value(), id, cursor.body()));
                     }
                 } finally {
                     // The entries retain their own slices.

@@ -93,10 +93,10 @@ final class TailWatch {
     private int nextReplica;
 
     /** The first poll of this round. */
-    private @Nullable LongPoll first;
+    private @Nullable LongPoll firstPoll;
 
     /** The second poll of this round. */
-    private @Nullable LongPoll second;
+    private @Nullable LongPoll secondPoll;
 
     private Duration backoff = INITIAL_BACKOFF;
 
@@ -104,7 +104,7 @@ final class TailWatch {
     private Loop.@Nullable Timer timer;
 
     /** Set when the watch has stopped, because the reader was closed or the ledger was deleted. */
-    private @Nullable LedgerException ended;
+    private @Nullable LedgerException stopReason;
 
     /** Creates a watch that starts from the given metadata. */
     TailWatch(
@@ -125,8 +125,8 @@ final class TailWatch {
     }
 
     /**
-     * Returns the entry before the last fragment. It is confirmed (I14), even if the bookies of that fragment do not
-     * know it.
+     * Returns the id of the last entry before the last fragment. All entries of earlier fragments are confirmed (I14),
+     * even if the bookies of the last fragment report a lower LAC.
      */
     private static long confirmedBefore(LedgerMetadata open) {
         return open.lastFragment().firstEntry() - 1;
@@ -164,7 +164,7 @@ final class TailWatch {
 
     /** Starts watching the ledger's metadata, unless the ledger is closed. */
     void start() {
-        if (!closed() && ended == null) {
+        if (!closed() && stopReason == null) {
             watch = clientLoop.metadata().watch(ledger, this::refresh, loop);
             // Pick up any change between the initial read and the start of the watch.
             refresh();
@@ -173,7 +173,7 @@ final class TailWatch {
 
     /** Rereads the metadata in the background. Calls during a read are coalesced into one further read. */
     void refresh() {
-        if (ended != null || closed()) {
+        if (stopReason != null || closed()) {
             return;
         }
         if (refreshing) {
@@ -210,7 +210,7 @@ final class TailWatch {
 
     /**
      * Rereads the metadata linearizably, even if the ledger is closed, because repairs can still change its fragments.
-     * Calls during a read share the next read.
+     * Calls that arrive while a read is in flight all wait for one further read.
      */
     Promise<Void> syncMetadata() {
         Promise<Void> done = nextSync != null ? nextSync : loop.promise();
@@ -234,7 +234,7 @@ final class TailWatch {
                 onMetadata(found);
                 done.complete(null);
             }
-            // Callbacks of the completed read may have requested the next one too.
+            // Take nextSync only now, because the callbacks that ran above may have called syncMetadata again.
             Promise<Void> next = nextSync;
             nextSync = null;
             syncInFlight = false;
@@ -245,10 +245,11 @@ final class TailWatch {
     }
 
     private void onMetadata(@Nullable Versioned<LedgerMetadata> found) {
-        if (ended != null) {
+        if (stopReason != null) {
             return;
         }
-        // After a restore from a backup, the id may belong to another ledger, and the close may have a lower version.
+        // ZooKeeper may have been restored from a backup. The ledger id may then belong to another ledger, and closed
+        // metadata may have a lower version than the metadata seen before.
         if (found == null || found.value().creationToken() != metadata().creationToken()) {
             end(deletedFailure());
             return;
@@ -291,8 +292,8 @@ final class TailWatch {
 
     /** Completes {@code promise} when {@code entry} is confirmed, the ledger is closed, or the timeout expires. */
     void await(long entry, Duration timeout, Promise<Poll> promise) {
-        if (ended != null) {
-            promise.completeExceptionally(ended);
+        if (stopReason != null) {
+            promise.completeExceptionally(stopReason);
             return;
         }
         if (waiters.size() == WAITERS_MAX) {
@@ -321,7 +322,7 @@ final class TailWatch {
 
     /** Stops watching and polling, and fails all waiters with {@code why}. */
     void end(LedgerException why) {
-        ended = why;
+        stopReason = why;
         unwatch();
         endRound();
         for (Waiter waiter : new ArrayList<>(waiters)) {
@@ -344,23 +345,23 @@ final class TailWatch {
 
     private void sendPoll() {
         cancelTimer();
-        if (ended != null || waiters.isEmpty()) {
+        if (stopReason != null || waiters.isEmpty()) {
             return;
         }
-        long known = lastAddConfirmed;
+        long knownLac = lastAddConfirmed;
         Fragment fragment = metadata().lastFragment();
-        int replica = next(fragment, known + 1);
+        int replica = next(fragment, knownLac + 1);
         nextReplica = (replica + 1) % replication.writeQuorum();
-        BookieId bookie = bookie(fragment, known + 1, replica);
+        BookieId bookie = bookie(fragment, knownLac + 1, replica);
         LongPoll poll = new LongPoll(bookie);
         if (pollsInFlight == 0) {
-            first = poll;
+            firstPoll = poll;
         } else {
-            second = poll;
+            secondPoll = poll;
         }
-        Request request = Request.Read.poll(new Tag(Tag.V3, 0, 0), ledger.value(), known, LONG_POLL_TIMEOUT.toMillis());
+        Request request = Request.Read.poll(new Tag(Tag.V3, 0, 0), ledger.value(), knownLac, LONG_POLL_TIMEOUT.toMillis());
         int pollRound = round;
-        long sent = loop.clock().nanos();
+        long sentNanos = loop.clock().nanos();
         pollsInFlight++;
         Futures.whenDone(
                 clientLoop
@@ -377,7 +378,7 @@ final class TailWatch {
                         // Mark the bookie as slow even if this round is stale, so that the next round avoids it.
                         clientLoop.slowBookies().add(bookie, String.valueOf(failure));
                     }
-                    onResponse(pollRound, sent, known, response);
+                    onResponse(pollRound, sentNanos, knownLac, response);
                 });
         if (pollsInFlight == 1 && replication.writeQuorum() > 1) {
             timer = loop.schedule(SECOND_POLL_DELAY.toNanos(), () -> {
@@ -390,8 +391,8 @@ final class TailWatch {
     }
 
     /**
-     * Returns the index in the write set of {@code entry} of the bookie to poll next. Bookies that failed recently come
-     * last, and the bookie of this round's first poll is skipped.
+     * Chooses the bookie to poll next, and returns its index in the write set of {@code entry}. Bookies that failed
+     * recently come last, and the bookie of this round's first poll is skipped.
      */
     private int next(Fragment fragment, long entry) {
         int copies = replication.writeQuorum();
@@ -399,7 +400,7 @@ final class TailWatch {
         for (int i = 0; i < copies; i++) {
             int replica = (nextReplica + i) % copies;
             BookieId bookie = bookie(fragment, entry, replica);
-            if (pollsInFlight == 0 || first == null || !bookie.equals(first.bookie)) {
+            if (pollsInFlight == 0 || firstPoll == null || !bookie.equals(firstPoll.bookie)) {
                 if (!clientLoop.slowBookies().contains(bookie)) {
                     return replica;
                 }
@@ -413,14 +414,14 @@ final class TailWatch {
         return fragment.bookies().get(replication.slot(entry, replica));
     }
 
-    private void onResponse(int pollRound, long sent, long known, Response.@Nullable Read response) {
-        boolean current = pollRound == round && ended == null;
+    private void onResponse(int pollRound, long sentNanos, long knownLac, Response.@Nullable Read response) {
+        boolean current = pollRound == round && stopReason == null;
         LedgerEntry entry = null;
         if (response != null) {
             ByteBuf body = response.body();
             if (response.status() == Status.OK && body != null) {
                 // This takes ownership of the body.
-                entry = verified(known + 1, body);
+                entry = verified(knownLac + 1, body);
             } else {
                 response.release();
             }
@@ -428,7 +429,7 @@ final class TailWatch {
                 advanceLac(response.maxLac());
             }
         }
-        boolean moved = lastAddConfirmed > known || closed();
+        boolean moved = lastAddConfirmed > knownLac || closed();
         if (moved) {
             backoff = INITIAL_BACKOFF;
         }
@@ -447,16 +448,16 @@ final class TailWatch {
             nextRound();
         } else if (response != null
                 && response.status() == Status.OK
-                && loop.clock().nanos() - sent >= LONG_POLL_TIMEOUT.toNanos() / 2) {
+                && loop.clock().nanos() - sentNanos >= LONG_POLL_TIMEOUT.toNanos() / 2) {
             backoff = INITIAL_BACKOFF;
             if (pollsInFlight == 0) {
                 sendPoll();
             } else {
                 awaitRemainingPoll(Math.max(
-                        0, sent + LONG_POLL_TIMEOUT.toNanos() - loop.clock().nanos()));
+                        0, sentNanos + LONG_POLL_TIMEOUT.toNanos() - loop.clock().nanos()));
             }
         } else {
-            onEmpty(response == null);
+            onNoProgress(response == null);
         }
     }
 
@@ -481,7 +482,7 @@ final class TailWatch {
      * unless it responds shortly, so that later rounds poll it last.
      */
     private void suspectFirst() {
-        LongPoll suspect = first;
+        LongPoll suspect = firstPoll;
         if (suspect != null && !suspect.finished) {
             loop.schedule(SECOND_POLL_DELAY.toNanos(), () -> {
                 if (!suspect.finished) {
@@ -492,14 +493,16 @@ final class TailWatch {
     }
 
     /**
-     * Called when one poll has timed out, {@code leftNanos} before its nominal deadline. The other poll started at
-     * about the same time, so it is abandoned unless it returns soon after that deadline.
+     * Called when one of the two polls has timed out on its bookie. The other poll started at about the same time, so
+     * it should return soon too, and is abandoned otherwise.
+     *
+     * @param leftNanos the time until the nominal deadline of the poll that timed out
      */
     private void awaitRemainingPoll(long leftNanos) {
         cancelTimer();
         timer = loop.schedule(leftNanos + 2 * SECOND_POLL_DELAY.toNanos(), () -> {
             timer = null;
-            LongPoll other = first != null && first.finished ? second : first;
+            LongPoll other = firstPoll != null && firstPoll.finished ? secondPoll : firstPoll;
             if (other != null) {
                 clientLoop.slowBookies().add(other.bookie, "does not respond to long polls");
             }
@@ -511,7 +514,7 @@ final class TailWatch {
      * Handles a poll that ended early without progress: the ledger is fenced, the bookie does not know it, or the
      * request failed.
      */
-    private void onEmpty(boolean failed) {
+    private void onNoProgress(boolean failed) {
         if (backoff.equals(INITIAL_BACKOFF)) {
             // Refresh only for the first such response in a row. The watch reports later changes.
             refresh();
@@ -541,13 +544,13 @@ final class TailWatch {
      */
     private void completeWaiters(@Nullable LedgerEntry entry) {
         LedgerEntry unclaimed = entry;
-        long known = lastAddConfirmed;
+        long knownLac = lastAddConfirmed;
         for (Waiter waiter : new ArrayList<>(waiters)) {
-            if (waiter.entry <= known || closed()) {
+            if (waiter.entry <= knownLac || closed()) {
                 waiters.remove(waiter);
                 waiter.cancelDeadline();
                 LedgerEntry piggybacked = unclaimed != null && unclaimed.entryId() == waiter.entry ? unclaimed : null;
-                boolean taken = waiter.promise.complete(new Poll(known, closed(), piggybacked));
+                boolean taken = waiter.promise.complete(new Poll(knownLac, closed(), piggybacked));
                 if (taken && piggybacked != null) {
                     unclaimed = null;
                 }

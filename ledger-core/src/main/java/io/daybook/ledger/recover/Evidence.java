@@ -6,7 +6,7 @@ import io.daybook.ledger.LedgerException.Outcome;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.protocol.Status;
 
-/** What one response to a fencing read proves about an entry (R47). */
+/** The conclusion that recovery draws about an entry from one response to a fencing read (R47). */
 enum Evidence {
     /** The bookie returned a copy with a valid digest. */
     POSITIVE,

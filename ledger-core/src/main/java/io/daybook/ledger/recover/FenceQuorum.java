@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 final class FenceQuorum {
     private final Replication replication;
     private final Fragment snapshot;
-    // The id of the last entry that each slot returned, or -1.
+    // The id and the cumulative ledger length of the last entry that each slot returned. The id is -1 if the slot
+    // returned no entry.
     private final long[] copyIds;
     private final long[] copyLengths;
     private long highestLac = -1;

@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * replacement bookies are not published until the ledger is closed (R52).
  */
 final class LedgerRecovery {
-    // Each failed attempt means that another recovery or a repair made progress.
+    // The limit on attempts. An attempt is repeated only if another recovery or a repair has changed the last fragment.
     private static final int ATTEMPTS_MAX = 16;
 
     private final LedgerId ledger;
@@ -60,8 +60,8 @@ final class LedgerRecovery {
     // The metadata that is being written.
     private @Nullable LedgerMetadata proposal;
 
-    // ---- state of the current attempt
-    // Counted from 1.
+    // The number of the current attempt, counted from 1. This field and the following ones are the state of that
+    // attempt.
     private int attempt;
     // Set from FENCING on.
     private @Nullable FenceQuorum fences;
@@ -186,7 +186,8 @@ final class LedgerRecovery {
             boolean covered = fences().covers();
             fences().count(slot, evidence, copy);
             if (phase == Phase.FENCING) {
-                // A later response changes nothing, because the starting entry is already fixed.
+                // Responses that arrive after the FENCING phase are not acted on, because the first entry to read is
+                // already fixed.
                 onFenced(covered);
             }
         } finally {
@@ -345,6 +346,7 @@ final class LedgerRecovery {
     /**
      * Handles the result of {@link Effects#writeBack}.
      *
+     * @param slotGeneration the value that was passed to {@link Effects#writeBack}
      * @param requestError why no response arrived, or null if one did
      */
     void onWriteBackReply(
@@ -562,7 +564,12 @@ final class LedgerRecovery {
         /** Reads {@code entry} to learn the ledger's cumulative length. */
         void lengthRead(int attempt, BookieId bookie, long entry);
 
-        /** Sends a recovery add. Borrows {@code body}. */
+        /**
+         * Sends a recovery add. Borrows {@code body}.
+         *
+         * @param slotGeneration identifies the assignment of {@code bookie} to {@code slot}, so that a late response
+         *     from a replaced bookie can be recognized
+         */
         void writeBack(int attempt, BookieId bookie, int slot, int tenure, long entry, ByteBuf body);
 
         /** Chooses replacement bookies for {@code slots} of {@code members}, in the order of the slots. */

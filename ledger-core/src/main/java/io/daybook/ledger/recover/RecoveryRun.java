@@ -54,11 +54,12 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     private final Duration addTimeout;
     private final DecisionTrace trace;
     private final LedgerRecovery recovery;
-    // The forces sent to Apache BookKeeper bookies; see confirmAbsenceWithForce.
-    private final Map<BookieSession, Promise<Response.Force>> forced = new LinkedHashMap<>();
+    // The force (journal sync) requests sent to Apache BookKeeper bookies, one per connection; see
+    // confirmAbsenceWithForce.
+    private final Map<BookieSession, Promise<Response.Force>> forceRequests = new LinkedHashMap<>();
     private final Promise<Recovered> result;
     private final long startedNanos;
-    // Whether to use batch reads. Cleared if one gets no response before any has succeeded.
+    // Whether to use batch reads. Set to false if a batch read gets no response and no earlier batch read has had one.
     private boolean useBatchReads;
     private boolean batchReadSupported;
 
@@ -96,6 +97,7 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
                 Outcome.NOT_APPLIED, "the client was closed while ledger %s was being recovered".formatted(ledger))));
     }
 
+    /** Runs one event of the state machine. An unexpected exception fails the recovery. */
     private void event(Runnable step) {
         try {
             step.run();
@@ -200,7 +202,7 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
      */
     private void confirmAbsenceWithForce(
             int attempt, BookieId bookie, int slot, long entry, Bookies.Traced<Response.Read> absence) {
-        Promise<Response.Force> synced = forced.computeIfAbsent(
+        Promise<Response.Force> synced = forceRequests.computeIfAbsent(
                 new BookieSession(bookie, absence.connection()),
                 session -> bookies.force(bookie, ledger.value(), session.connection(), readTimeout));
         Futures.whenDone(synced, loop, (response, failure) -> {
@@ -214,7 +216,7 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
                     entry,
                     bookie,
                     response == null ? String.valueOf(failure) : response.status());
-            forced.remove(new BookieSession(bookie, absence.connection()), synced);
+            forceRequests.remove(new BookieSession(bookie, absence.connection()), synced);
             absence.response().release();
             onRead(attempt, bookie, slot, entry, null);
         });
@@ -344,7 +346,10 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
         }
     }
 
-    /** Identifies one run of a bookie process, as far as a client can tell: by its connection. */
+    /**
+     * A bookie and one connection to it. A client cannot see a bookie restart, but a restart always ends the
+     * connection.
+     */
     private record BookieSession(BookieId bookie, int connection) {}
 
     /**

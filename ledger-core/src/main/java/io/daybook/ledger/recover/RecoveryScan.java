@@ -49,8 +49,8 @@ final class RecoveryScan {
     @SlotBits
     private final long[] negative;
 
-    // ---- read-ahead
-    // The highest entry id that any bookie returned in the fence step.
+    // The highest entry id that any bookie returned in the fence step. This field and the following ones control the
+    // read-ahead.
     private final long highestKnownEntry;
     // Whether to use bulk reads. Cleared when they turn out to be unavailable.
     private boolean bulk;

@@ -73,8 +73,9 @@ final class WriteBack {
     }
 
     /**
-     * Writes the next entry, with exactly the bytes that were read (X14). It goes to the whole write set, including the
-     * bookie that returned it, which may have it only in memory (X13). Takes ownership of {@code copy}.
+     * Writes the next entry, with exactly the bytes that were read (X14). The entry goes to the whole write set. That
+     * includes the bookie that returned the copy, because its copy may not be on disk yet (X13). Takes ownership of
+     * {@code copy}.
      */
     void add(long entry, ByteBuf copy) {
         Check.state(entry == window.next(), "entry %s decided, but %s is next to be written", entry, window.next());

@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
 public final class AddBatcher {
     /**
      * The maximum size of a batch. With its header, a batch fits into 64 KiB, the smallest frame size limit that a
-     * bookie can have. That is a quarter of a bookie's socket read, so few batches span two reads.
+     * bookie can have. A bookie reads up to 256 KiB from its socket at a time, so few batches are split between two
+     * reads.
      */
     private static final int CHUNK_BYTES_MAX = (64 << 10) - 256;
 
@@ -49,7 +50,7 @@ public final class AddBatcher {
     private final ByteBufAllocator allocator;
     private final Map<BookieId, BookieBatch> batches = new LinkedHashMap<>();
     // The batches that received entries in this pass.
-    private final List<BookieBatch> filled = new ArrayList<>();
+    private final List<BookieBatch> filledBatches = new ArrayList<>();
     private final Runnable passEnd = this::passEnd;
 
     // The chunk that is being filled in this pass.
@@ -91,11 +92,11 @@ public final class AddBatcher {
          * Reports that adds were not sent because of an unexpected exception. This writer must end; other writers on
          * the loop continue (R96).
          */
-        void onUnsent(RuntimeException broken);
+        void onUnsent(RuntimeException error);
     }
 
     /** A batch that could not be sent. */
-    private record Unsent(Senders senders, RuntimeException broken) {}
+    private record Unsent(Senders senders, RuntimeException error) {}
 
     // ---- encoding
 
@@ -103,7 +104,8 @@ public final class AddBatcher {
      * Encodes an entry that is about to be sent. Takes ownership of {@code payload}, even on failure; the caller owns
      * the result.
      *
-     * @param expectedBytes the bytes that are known to follow in this pass, used to size a new chunk
+     * @param expectedBytes the size of the further entries that the caller will encode in this pass, used to size a new
+     *     chunk
      */
     public ByteBuf pack(
             EntryDigest digest, long ledger, long entry, long lac, long length, ByteBuf payload, long expectedBytes) {
@@ -159,16 +161,16 @@ public final class AddBatcher {
         passEndScheduled = false;
         lastPassBytes = passBytes;
         passBytes = 0;
-        for (int i = 0; i < filled.size(); i++) {
-            filled.get(i).flush();
-            filled.get(i).listed = false;
+        for (int i = 0; i < filledBatches.size(); i++) {
+            filledBatches.get(i).flush();
+            filledBatches.get(i).listed = false;
         }
-        filled.clear();
+        filledBatches.clear();
         endChunk();
         if (!unsent.isEmpty()) {
             List<Unsent> failed = unsent;
             unsent = new ArrayList<>();
-            failed.forEach(each -> each.senders.unsent(each.broken));
+            failed.forEach(each -> each.senders.unsent(each.error));
         }
     }
 
@@ -176,7 +178,7 @@ public final class AddBatcher {
         packed = null;
         ByteBuf last = chunk;
         if (last != null) {
-            for (BookieBatch batch : filled) {
+            for (BookieBatch batch : filledBatches) {
                 if (batch.to > 0) {
                     batch.flush();
                 }
@@ -199,7 +201,7 @@ public final class AddBatcher {
         // The end of the range in the chunk, or 0 if the entries are copied.
         private int to;
         private @Nullable ByteBuf copies;
-        // Whether this batch is in the filled list.
+        // Whether this batch is in {@code filledBatches}.
         private boolean listed;
 
         private BookieBatch(BookieId bookie) {
@@ -219,8 +221,8 @@ public final class AddBatcher {
             if (senders.count == ENTRIES_MAX || key != masterKey && !Arrays.equals(key, masterKey)) {
                 flush();
             }
-            boolean alone = body != packed && !EntryDigest.packsSmall(body.readableBytes());
-            if (alone) {
+            boolean sendAlone = body != packed && !EntryDigest.packsSmall(body.readableBytes());
+            if (sendAlone) {
                 flush();
                 ByteBuf length = allocator.directBuffer(EntryGroup.LENGTH_SIZE).writeInt(body.readableBytes());
                 copies = allocator.compositeBuffer(2).addComponents(true, length, body.retainedDuplicate());
@@ -233,10 +235,10 @@ public final class AddBatcher {
             key = masterKey;
             if (!listed) {
                 listed = true;
-                filled.add(this);
+                filledBatches.add(this);
             }
             senders.add(sender, slot, tenure, entry);
-            if (alone) {
+            if (sendAlone) {
                 flush();
             }
         }
@@ -260,8 +262,8 @@ public final class AddBatcher {
         }
 
         private int bytes() {
-            ByteBuf own = copies;
-            return own != null ? own.readableBytes() : to > 0 ? to - from : 0;
+            ByteBuf copied = copies;
+            return copied != null ? copied.readableBytes() : to > 0 ? to - from : 0;
         }
 
         private void flush() {
@@ -274,10 +276,10 @@ public final class AddBatcher {
                 senders = new Senders();
                 try {
                     bookies.add(bookie, new Request.GroupAdd(Tag.V2, key, sent.count, bytes), timeout, sent);
-                } catch (RuntimeException broken) {
+                } catch (RuntimeException error) {
                     // Contain the failure, because other writers share this loop.
                     bytes.release();
-                    unsent.add(new Unsent(sent, broken));
+                    unsent.add(new Unsent(sent, error));
                 }
             }
         }
@@ -360,8 +362,8 @@ public final class AddBatcher {
         }
 
         /** Tells each writer, once, that the batch could not be sent. */
-        private void unsent(RuntimeException broken) {
-            new LinkedHashSet<>(Arrays.asList(senders).subList(0, last + 1)).forEach(sender -> sender.onUnsent(broken));
+        private void unsent(RuntimeException error) {
+            new LinkedHashSet<>(Arrays.asList(senders).subList(0, last + 1)).forEach(sender -> sender.onUnsent(error));
         }
     }
 }

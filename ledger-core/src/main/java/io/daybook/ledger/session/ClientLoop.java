@@ -31,8 +31,8 @@ import java.util.function.Supplier;
  */
 public final class ClientLoop {
     /**
-     * How long a bookie that failed a read is tried last. This is short, because trying it first costs at most one
-     * speculative read.
+     * How long a bookie that failed a read is tried last. The period is short, because trying a slow bookie first costs
+     * at most one speculative read.
      */
     private static final Duration SLOW_BOOKIE_PENALTY = Duration.ofSeconds(5);
 
@@ -55,7 +55,7 @@ public final class ClientLoop {
     private final TraceStore traces;
     private final Quarantine quarantine;
     private final Quarantine slowBookies;
-    private final LacAnnouncer.RateLimiter lacPace;
+    private final LacAnnouncer.RateLimiter lacRateLimiter;
     private final ReplicaSelector replicas;
     private final AddBatcher batcher;
     private final Set<Handle> handles = new LinkedHashSet<>();
@@ -92,7 +92,7 @@ public final class ClientLoop {
         this.quarantine = new Quarantine(
                 loop.clock(), config.quarantine(), config.quarantine().multipliedBy(QUARANTINE_GROWTH));
         this.slowBookies = new Quarantine(loop.clock(), SLOW_BOOKIE_PENALTY);
-        this.lacPace = new LacAnnouncer.RateLimiter(loop);
+        this.lacRateLimiter = new LacAnnouncer.RateLimiter(loop);
         this.replicas = new ReplicaSelector(slowBookies, config.hedgeDelay().toNanos());
         this.batcher = new AddBatcher(loop, connections.bookies(), config.addTimeout(), Buffers.POOL);
     }
@@ -154,8 +154,8 @@ public final class ClientLoop {
     }
 
     /** Returns the rate limiter for the explicit LAC updates of this loop's writers. */
-    public LacAnnouncer.RateLimiter lacPace() {
-        return lacPace;
+    public LacAnnouncer.RateLimiter lacRateLimiter() {
+        return lacRateLimiter;
     }
 
     /** Returns the selector that chooses the replica for a read. */

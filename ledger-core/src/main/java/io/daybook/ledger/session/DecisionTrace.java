@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the loop of the writer or recovery.
  */
 public final class DecisionTrace {
-    // Recovering a full window takes about ten lines, and an ensemble change about three.
+    // The maximum number of decisions kept. A recovery records about ten, and an ensemble change about three.
     private static final int DECISIONS_MAX = 256;
 
     private final LedgerId ledger;

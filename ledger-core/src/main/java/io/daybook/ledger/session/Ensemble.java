@@ -6,9 +6,9 @@ import io.daybook.ledger.Replication;
 import java.util.List;
 
 /**
- * The bookies of a ledger's last fragment, by slot, with the tenure of each. A <i>tenure</i> is a number that changes
- * whenever a bookie takes or retakes a slot. Requests carry it, so that responses from an earlier tenure can be ignored
- * (R42). Not thread-safe.
+ * The bookies of a ledger's last fragment, by slot. Each slot has a <i>generation</i>, a number that changes whenever a
+ * bookie takes or retakes the slot. Requests carry the generation, so that responses from an earlier generation can be
+ * ignored (R42). Not thread-safe.
  */
 public final class Ensemble {
     /** The maximum ensemble size. Sets of slots are stored as bit masks in a long. */

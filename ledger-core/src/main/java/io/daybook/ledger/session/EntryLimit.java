@@ -56,8 +56,9 @@ public final class EntryLimit {
     }
 
     /**
-     * Lowers the limit after bookies that advertise none have rejected a payload of this size. The lower limit applies
-     * until the registered bookies change, for example because one restarts.
+     * Lowers the limit to below {@code payloadBytes}. Called when bookies that advertise no limit have rejected a
+     * payload of that size. The lower limit applies until the registered bookies change, for example because one
+     * restarts.
      */
     public void lowerBelow(int payloadBytes) {
         Limit now = current();

@@ -7,7 +7,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when a writer sends an explicit LAC to its bookies, which is needed when no later entry carries it (R63b).
+ * Decides when a writer sends an explicit LAC (last add confirmed) to its bookies. Each entry normally carries the LAC,
+ * so an explicit LAC is needed only when no further entry follows (R63b).
  *
  * <p>The LAC is sent at the end of a loop pass in which the writer became idle, and at most once per 200 µs. If many
  * writers on the loop want to send at the same time, {@link RateLimiter} delays some of them.
@@ -110,14 +111,17 @@ public final class LacAnnouncer {
      * carries the LAC by then. Confined to the loop.
      */
     public static final class RateLimiter {
-        /** The number of updates that are sent immediately in each period. A single writer never reaches it (R63b). */
+        /**
+         * The number of updates that are sent immediately in each period. A single writer never reaches this limit
+         * (R63b).
+         */
         public static final int IMMEDIATE_PER_PERIOD = 4;
 
         private static final long PERIOD_NANOS = 200_000;
 
         /**
-         * The delay of the other updates. Together with a writer's minimum interval it stays below 2 ms, the target for
-         * making the last entry visible.
+         * The delay of the updates above that limit. This delay plus a writer's minimum interval stays below 2 ms,
+         * which is the target time for making the last entry visible to readers.
          */
         static final long WAIT_NANOS = 1_000_000;
 

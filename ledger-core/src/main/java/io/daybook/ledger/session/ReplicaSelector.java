@@ -13,13 +13,14 @@ import org.jspecify.annotations.Nullable;
  * Chooses the order in which the replicas of an entry are read, and decides when to send a speculative (hedged) read to
  * a second bookie.
  *
- * <p><b>Order.</b> Bookies that recently failed or were slow come last. Among the others, each run of a few megabytes
- * of consecutive entries prefers the same bookies, so that their disks read sequentially.
+ * <p><b>Order.</b> Bookies that recently failed or were slow come last. Consecutive entries are grouped into
+ * <i>runs</i> of a few megabytes. All entries of a run are read from the same bookies if possible, so that their disks
+ * read sequentially.
  *
- * <p><b>Hedging.</b> A read is hedged after about twice the recent 99th percentile latency of its kind. Only one read
- * in twenty may be hedged, so that the load does not double when all bookies are slow. After the maximum delay a read
- * is always hedged, and its bookie is marked as slow. A retry after an error is immediate and does not count as a
- * hedge.
+ * <p><b>Hedging.</b> A read is hedged after about twice the recent 99th percentile latency, which is measured
+ * separately for single-entry and multi-entry reads. Only one read in twenty may be hedged, so that the load does not
+ * double when all bookies are slow. After the maximum delay a read is always hedged, and its bookie is marked as slow.
+ * A retry after an error is immediate and does not count as a hedge.
  *
  * <p>Thread safety: confined to one loop, whose readers share it.
  */
@@ -39,7 +40,7 @@ public final class ReplicaSelector {
     private final long delayMaxNanos;
     private final Latencies singleEntryLatencies = new Latencies();
     private final Latencies multiEntryLatencies = new Latencies();
-    private int credit = BURST * READS_PER_HEDGE;
+    private int hedgeCredit = BURST * READS_PER_HEDGE;
 
     /**
      * Creates the selector.
@@ -65,7 +66,7 @@ public final class ReplicaSelector {
             long entry,
             long entryBytes,
             boolean multiEntry) {
-        credit = Math.min(BURST * READS_PER_HEDGE, credit + 1);
+        hedgeCredit = Math.min(BURST * READS_PER_HEDGE, hedgeCredit + 1);
         int copies = replication.writeQuorum();
         BookieId[] order = new BookieId[copies];
         int preferred = preferred(ledger, replication, entry, entryBytes);
@@ -83,9 +84,12 @@ public final class ReplicaSelector {
     }
 
     /**
-     * Returns the index in the write set of the replica to try first. Each run of entries is read from as few bookies
-     * as possible: one if the ledger is not striped, and otherwise one for every {@code writeQuorum} adjacent slots,
-     * namely the last, whose bookie stores the entries that start in all of them. The next run uses other bookies.
+     * Returns the index in the write set of the replica to try first. The aim is to read each run of entries from as
+     * few bookies as possible.
+     *
+     * <p>If the ledger is not striped, one bookie serves the whole run. Otherwise the slots are divided into groups of
+     * {@code writeQuorum} adjacent slots. The last slot of a group stores every entry whose write set starts in that
+     * group, so its bookie serves those entries. The next run uses other bookies.
      */
     private static int preferred(LedgerId ledger, Replication replication, long entry, long entryBytes) {
         int ensemble = replication.ensemble();
@@ -93,11 +97,11 @@ public final class ReplicaSelector {
         long perRun = Math.max(16, Long.highestOneBit(Math.max(1, RUN_BYTES / Math.max(1, entryBytes))));
         long run = ledger.value() + entry / perRun;
         // The run starts at slot (run mod ensemble size).
-        int behind = (int) Math.floorMod(entry - run, (long) ensemble);
+        int offsetFromRunStart = (int) Math.floorMod(entry - run, (long) ensemble);
         if (copies == ensemble) {
             return (int) Math.floorMod(run - entry, (long) ensemble);
         }
-        return copies - 1 - behind % copies;
+        return copies - 1 - offsetFromRunStart % copies;
     }
 
     /** Returns the hedge delay for one kind of read. */
@@ -131,7 +135,10 @@ public final class ReplicaSelector {
         private long firstRequestNanos;
         private long lastRequestNanos;
 
-        /** The bookie that was tried last and has not responded. Null once it has been marked as slow. */
+        /**
+         * The bookie that was tried last, while its response is outstanding. Set to null when the bookie is marked as
+         * slow.
+         */
         private @Nullable BookieId awaited;
 
         private Search(BookieId[] order, boolean multiEntry) {
@@ -207,10 +214,10 @@ public final class ReplicaSelector {
         }
 
         private boolean takeCredit() {
-            if (credit < READS_PER_HEDGE) {
+            if (hedgeCredit < READS_PER_HEDGE) {
                 return false;
             }
-            credit -= READS_PER_HEDGE;
+            hedgeCredit -= READS_PER_HEDGE;
             return true;
         }
 

@@ -32,15 +32,15 @@ public final class TraceStore {
     /** The maximum length of a line in characters. Longer lines are truncated. */
     private static final int LINE_MAX = 512;
 
-    private final LedgerNotes records;
+    private final LedgerNotes notes;
     private final Loop loop;
     // The latest write in flight for each ledger.
     private final Map<LedgerId, Promise<Void>> writesInFlight = new LinkedHashMap<>();
     // The number of traces that could not be stored.
     private long lost;
 
-    TraceStore(LedgerNotes records, Loop loop) {
-        this.records = records;
+    TraceStore(LedgerNotes notes, Loop loop) {
+        this.notes = notes;
         this.loop = loop;
     }
 
@@ -53,10 +53,10 @@ public final class TraceStore {
         if (decisions.isEmpty()) {
             return;
         }
-        List<String> fresh = new ArrayList<>();
-        fresh.add(Instant.ofEpochMilli(loop.clock().millis()) + " " + author);
-        decisions.forEach(decision -> fresh.add("  " + line(decision)));
-        Promise<Void> pendingWrite = records.update(trace.ledger(), old -> merged(old, fresh), loop);
+        List<String> newLines = new ArrayList<>();
+        newLines.add(Instant.ofEpochMilli(loop.clock().millis()) + " " + author);
+        decisions.forEach(decision -> newLines.add("  " + line(decision)));
+        Promise<Void> pendingWrite = notes.update(trace.ledger(), old -> merged(old, newLines), loop);
         writesInFlight.put(trace.ledger(), pendingWrite);
         Futures.whenDone(pendingWrite, loop, (stored, failure) -> {
             writesInFlight.remove(trace.ledger(), pendingWrite);
@@ -72,8 +72,8 @@ public final class TraceStore {
     }
 
     /**
-     * Reads a ledger's stored trace, oldest line first, after any write of this object that is in flight. The list is
-     * empty if there is no trace.
+     * Reads a ledger's stored trace, oldest line first. If this object is still writing that trace, the read waits for
+     * the write. The list is empty if there is no trace.
      */
     public Promise<List<String>> load(LedgerId ledger) {
         Promise<Void> write = writesInFlight.get(ledger);
@@ -83,12 +83,12 @@ public final class TraceStore {
     }
 
     private Promise<List<String>> read(LedgerId ledger) {
-        return records.read(ledger, loop).thenApply(data -> lines(data == null ? new byte[0] : data));
+        return notes.read(ledger, loop).thenApply(data -> lines(data == null ? new byte[0] : data));
     }
 
     /** Removes the trace of a deleted ledger. */
     public void remove(LedgerId ledger) {
-        Futures.whenDone(records.remove(ledger, loop), loop, (gone, failure) -> {
+        Futures.whenDone(notes.remove(ledger, loop), loop, (gone, failure) -> {
             if (failure != null) {
                 LOG.debug(
                         "ledger={} could not remove the decision trace of the deleted ledger: {}",
@@ -103,10 +103,10 @@ public final class TraceStore {
         return lost;
     }
 
-    /** Appends {@code fresh} to the stored lines, and drops the oldest lines to stay within the limits. */
-    static byte[] merged(byte[] old, List<String> fresh) {
+    /** Appends {@code newLines} to the stored lines, and drops the oldest lines to stay within the limits. */
+    static byte[] merged(byte[] old, List<String> newLines) {
         List<String> all = new ArrayList<>(lines(old));
-        all.addAll(fresh);
+        all.addAll(newLines);
         int from = all.size();
         int bytes = 0;
         while (from > 0 && all.size() - from < LINES_MAX) {

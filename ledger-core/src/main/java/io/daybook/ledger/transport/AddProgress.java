@@ -12,29 +12,34 @@ import io.daybook.base.exec.Loop;
 final class AddProgress {
     private final ReceiveIdleTimer idleTimer;
     // The latest deadline among the adds that have received a response.
-    private long newestNanos;
+    private long latestDeadlineNanos;
 
     AddProgress(Loop loop) {
         this.idleTimer = new ReceiveIdleTimer(loop);
-        this.newestNanos = loop.clock().nanos();
+        this.latestDeadlineNanos = loop.clock().nanos();
     }
 
     /** Records a response to {@code add}. */
     void onResponse(Pending add) {
         idleTimer.onFrame();
-        if (add.deadlineNanos - newestNanos > 0) {
-            newestNanos = add.deadlineNanos;
+        if (add.deadlineNanos - latestDeadlineNanos > 0) {
+            latestDeadlineNanos = add.deadlineNanos;
         }
     }
 
     /**
-     * Returns whether an overdue request may still get a response. That requires that it is an add, that the bookie has
-     * responded to other adds within the timeout, and that none of those was sent more than half a timeout after it.
-     * The tolerance is needed because the journals of one bookie run at different speeds.
+     * Returns whether an overdue request may still get a response. All of these must hold:
+     *
+     * <ul>
+     *   <li>The request is an add.
+     *   <li>The bookie has responded to other adds within the timeout.
+     *   <li>None of those adds was sent more than half a timeout after the overdue one. This tolerance is needed
+     *       because the journals of one bookie run at different speeds.
+     * </ul>
      */
     boolean mayStillComplete(Pending overdue, long nowNanos) {
         return overdue.addBytes() > 0
                 && !idleTimer.idleFor(overdue.timeoutNanos, nowNanos)
-                && newestNanos - overdue.deadlineNanos < overdue.timeoutNanos / 2;
+                && latestDeadlineNanos - overdue.deadlineNanos < overdue.timeoutNanos / 2;
     }
 }

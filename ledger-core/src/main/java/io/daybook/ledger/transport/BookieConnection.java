@@ -35,12 +35,13 @@ import org.jspecify.annotations.Nullable;
  * caused it.
  *
  * <p><b>Matching.</b> Version 3 matches by transaction id. Version 2 matches batch reads by request id, and other
- * requests by ledger, entry and operation, so only one such request can be in flight at a time ({@link #isKeyInUse}). A
- * response that arrives after its timeout is dropped. A response that matches no request closes the connection.
+ * requests by ledger, entry and operation. Only one v2 request per ledger, entry and operation can therefore be in
+ * flight at a time ({@link #isKeyInUse}). A response that arrives after its timeout is dropped. A response that matches
+ * no request closes the connection.
  *
  * <p><b>Timeouts.</b> One timer is set for the earliest deadline, and all requests are checked when it fires. Most
- * requests complete long before their deadline, so it fires about once per timeout period regardless of the request
- * rate. An add gets more time while the bookie keeps responding to earlier adds ({@link AddProgress}).
+ * requests complete long before their deadline, so the timer fires about once per timeout period regardless of the
+ * request rate. An add gets more time while the bookie keeps responding to earlier adds ({@link AddProgress}).
  */
 final class BookieConnection {
     private static final int ABANDONED_MAX = 10_000;
@@ -85,7 +86,8 @@ final class BookieConnection {
     // Why this side is closing the current connection.
     private @Nullable String closeReason;
     private boolean opening;
-    // Whether connecting was started by a call that has not returned yet, so that a failure must be deferred.
+    // True while open() is on the stack. A failure must then be reported in a separate task, not inside the caller's
+    // call.
     private boolean insideOpen;
     // Whether the current connection has received any response.
     private boolean receivedResponse;
@@ -125,8 +127,8 @@ final class BookieConnection {
     }
 
     /**
-     * Returns whether a v2 request with this key is already pending. A second one must not be sent on this connection,
-     * because the responses could be confused.
+     * Returns whether a v2 request for this ledger, entry and operation is already pending. A second one must not be
+     * sent on this connection, because the responses could be confused.
      */
     boolean isKeyInUse(long ledgerId, long entryId, Operation operation) {
         return sent.has(ledgerId, entryId, operation) || waiting.has(ledgerId, entryId, operation);
@@ -270,13 +272,13 @@ final class BookieConnection {
                 () -> openingFailed(attemptId, "no connection within " + Durations.format(config.connectTimeout())));
         var resolved = resolver.resolve(bookie, loop);
         insideOpen = true;
-        Futures.whenDone(resolved, loop, (address, unknown) -> {
+        Futures.whenDone(resolved, loop, (address, resolveFailure) -> {
             if (attemptId != attempt || !opening) {
                 return;
             }
             if (address == null) {
                 connectTimer.cancel();
-                openingFailed(attemptId, message(unknown));
+                openingFailed(attemptId, message(resolveFailure));
                 return;
             }
             long spent = loop.clock().nanos() - started;
@@ -288,7 +290,7 @@ final class BookieConnection {
 
     private void connect(int attemptId, HostPort address, Duration timeout, Loop.Timer connectTimer) {
         Attempt handler = new Attempt(attemptId);
-        Transport.Peer peer = new Transport.Peer(address, bookie.value(), resolver.speaksTls(bookie));
+        Transport.Peer peer = new Transport.Peer(address, bookie.value(), resolver.requiresTls(bookie));
         Futures.whenDone(transport.connect(peer, loop, handler, timeout), loop, (opened, failure) -> {
             connectTimer.cancel();
             if (opened == null) {
@@ -469,7 +471,7 @@ final class BookieConnection {
             return;
         }
         if (!pending.matches(response)) {
-            // Keep the request pending. The exception closes the connection, which fails it.
+            // Keep the request pending. The exception closes the connection, and closing fails all pending requests.
             sent.put(pending);
             String what = response.operation() + " of ledger " + response.ledgerId();
             response.release();
@@ -493,7 +495,8 @@ final class BookieConnection {
         conn = null;
         opening = false;
         attempt++;
-        // If the bookie's limit is known, no oversized frame was sent.
+        // This client never sends a frame above a known limit, so an oversized frame is suspected only if the limit is
+        // unknown.
         boolean frameLimitKnown = entryBytesMax < Long.MAX_VALUE - ADD_HEAD_MAX;
         boolean closedByPeer =
                 !closed && closeReason == null && !(cause instanceof DaybookException) && !frameLimitKnown;
@@ -568,9 +571,9 @@ final class BookieConnection {
             }
         }
         List<WaitingRequests.Waiting> unsent = waiting.takeExpired(conn != null, now);
-        long none = now + Long.MAX_VALUE / 2;
-        long next = waiting.earliestDeadline(sent.earliestDeadline(none));
-        if (next != none) {
+        long noDeadline = now + Long.MAX_VALUE / 2;
+        long next = waiting.earliestDeadline(sent.earliestDeadline(noDeadline));
+        if (next != noDeadline) {
             scheduleTimeout(next - now > 0 ? next : now + RECHECK_INTERVAL_NANOS);
         }
         failUnsent(
@@ -594,7 +597,7 @@ final class BookieConnection {
             closeReason = silent
                     ? "nothing was received for more than " + Durations.format(IDLE_TIMEOUT)
                     : "too many requests never got a response";
-            // The peer may have vanished without closing the connection. Reconnecting will show that.
+            // The peer may have vanished without closing the connection. If so, the attempt to reconnect fails.
             conn.close();
         }
     }

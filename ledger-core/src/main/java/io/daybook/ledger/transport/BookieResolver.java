@@ -24,7 +24,7 @@ public interface BookieResolver {
     }
 
     /** Returns whether {@code bookie} accepts only connections that use TLS from the first byte. */
-    default boolean speaksTls(BookieId bookie) {
+    default boolean requiresTls(BookieId bookie) {
         return false;
     }
 

@@ -30,8 +30,8 @@ public interface Bookies {
     <R extends Response> Promise<R> call(BookieId bookie, Request request, Class<R> responseType, Duration timeout);
 
     /**
-     * Sends a request over v3 like {@link #call}, and also reports which connection carried the response. A response
-     * that a bookie sent before syncing can only be made durable by a {@link #force} on the same connection (R106,
+     * Sends a request over v3 like {@link #call}, and also reports which connection carried the response. If a bookie
+     * responds before it syncs, the caller needs that connection to make the write durable with {@link #force} (R106,
      * R107, X9).
      */
     <R extends Response> Promise<Traced<R>> callTraced(

@@ -24,9 +24,10 @@ import org.slf4j.LoggerFactory;
  * them to the channel.
  *
  * <p>The small frames of a pass are copied into a shared buffer, and large ones are written by reference. The channel
- * is flushed once at the end of the pass, or earlier if much data has accumulated. Data that the operating system has
- * not accepted is counted by buffer capacity instead of by size, so that a peer that does not read cannot hold a
- * multiple of the memory limit.
+ * is flushed once at the end of the pass, or earlier if much data has accumulated.
+ *
+ * <p>Data that the operating system has not accepted yet is counted by the capacity of its buffers, not by its size.
+ * Otherwise a peer that does not read could hold several times the memory limit in mostly empty buffers.
  */
 @SuppressWarnings("FutureReturnValueIgnored")
 final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, UnsentFrames.Holder {
@@ -70,7 +71,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
     private long queuedBytes;
     private boolean writable = true;
     // Whether this connection is registered with UnsentFrames.
-    private boolean backlog;
+    private boolean hasBacklog;
 
     NettyConn(
             Channel channel,
@@ -275,7 +276,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         unflushedBytes = 0;
         channel.flush();
         if (queuedBytes > 0 && !closed) {
-            backlog = true;
+            hasBacklog = true;
             unsent.grew(this, queuedBytes, loop.clock().nanos());
         }
         if (writable && queuedBytes > QUEUE_HIGH_BYTES && !closed) {
@@ -286,7 +287,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
 
     private void onWritten(int bytes) {
         queuedBytes -= bytes;
-        if (backlog) {
+        if (hasBacklog) {
             onBacklogWritten();
         }
         if (!writable && queuedBytes < QUEUE_LOW_BYTES) {
@@ -301,14 +302,14 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         if (queuedBytes > 0 && !closed) {
             unsent.progressed(this, queuedBytes, loop.clock().nanos());
         } else {
-            backlog = false;
+            hasBacklog = false;
             unsent.remove(this);
         }
     }
 
     @Override
     public void evictUnsent(long heldBytes) {
-        backlog = false;
+        hasBacklog = false;
         abort(new TransportException(
                 "the peer did not read %d bytes that it had requested".formatted(heldBytes), null));
     }
@@ -363,8 +364,8 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
     }
 
     /**
-     * Rejects plaintext that follows a STARTTLS request. An attacker could have injected it, and it would be attributed
-     * to the authenticated peer.
+     * Rejects plaintext that follows a STARTTLS request. An attacker could have injected such bytes, and they would be
+     * attributed to the authenticated peer.
      */
     private void checkNothingFollows(ByteBuf in) {
         plaintextEnded = false;

@@ -25,7 +25,7 @@ final class NettyLoop extends TaskLoop {
     private final SingleThreadIoEventLoop events;
 
     private final Runnable drain = this::drain;
-    private final Runnable tail = this::tail;
+    private final Runnable afterIteration = this::afterIteration;
     private volatile boolean failed;
     // Confined to the loop.
     private boolean afterPassScheduled;
@@ -77,11 +77,11 @@ final class NettyLoop extends TaskLoop {
         super.afterPass(task);
         if (!afterPassScheduled) {
             afterPassScheduled = true;
-            events.executeAfterEventLoopIteration(tail);
+            events.executeAfterEventLoopIteration(afterIteration);
         }
     }
 
-    private void tail() {
+    private void afterIteration() {
         afterPassScheduled = false;
         runAfterPass();
     }

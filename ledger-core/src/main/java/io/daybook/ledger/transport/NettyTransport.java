@@ -126,18 +126,20 @@ public final class NettyTransport implements Transport {
     /**
      * Creates a transport with limits that protect it from untrusted peers.
      *
-     * @param heldMax the total memory for partial frames; above it, the connections with the oldest partial frames are
-     *     closed. The same limit applies separately to frames that peers do not read; see {@link UnsentFrames}.
-     * @param acceptedMax the intended maximum of inbound connections. Acceptors enforce it, but a burst could exhaust
-     *     the process's file descriptors before they run, so the listener itself closes connections above 9/8 of this
-     *     number.
+     * @param heldMax the total memory for partial frames; above this limit, the connections with the oldest partial
+     *     frames are closed. A second limit of the same size applies to frames that peers do not read; see
+     *     {@link UnsentFrames}.
+     * @param acceptedMax the intended maximum of inbound connections, which the caller's {@code Acceptor} enforces. A
+     *     burst of connections could exhaust the process's file descriptors before the acceptor runs, so the listener
+     *     itself closes connections above 9/8 of this number.
      */
     public static NettyTransport open(NettyLoops loops, DataSize frameSizeMax, DataSize heldMax, int acceptedMax) {
         return open(loops, frameSizeMax, heldMax, acceptedMax, TlsSettings.OFF);
     }
 
     /**
-     * Creates a transport with those limits, and with TLS settings for inbound and outbound connections.
+     * Creates a transport with the limits of {@link #open(NettyLoops, DataSize, DataSize, int)}, and with TLS settings
+     * for inbound and outbound connections.
      *
      * @throws io.daybook.base.tls.TlsException if the TLS files cannot be used
      */
@@ -452,8 +454,8 @@ public final class NettyTransport implements Transport {
     }
 
     /**
-     * Logs one warning per series of accept failures, such as running out of file descriptors. It follows Netty's
-     * handler that pauses accepting for a second after a failure. Runs on the listener's loop.
+     * Logs one warning per series of accept failures, such as running out of file descriptors. In the pipeline it comes
+     * after Netty's handler that pauses accepting for a second after a failure. Runs on the listener's loop.
      */
     private static final class AcceptFailures extends ChannelInboundHandlerAdapter {
         // A series has ended after this long without a failure.

@@ -8,8 +8,8 @@ import io.daybook.ledger.protocol.Response;
  * A request that is waiting for its response.
  *
  * <p>A response is matched by the operation and a key of two numbers. The key is the transaction id in v3. In v2 it is
- * the ledger id and entry id, or the request id of a batch read. The key is set when the request is sent, and the
- * deadline is restarted if an add had to wait for that.
+ * the ledger id and entry id, or the request id of a batch read. The key is set when the request is sent. If an add had
+ * to wait before it was sent, its timeout restarts at that moment.
  */
 abstract sealed class Pending permits PendingAdd, PendingCall, PendingGroup {
     final Operation operation;
@@ -19,8 +19,8 @@ abstract sealed class Pending permits PendingAdd, PendingCall, PendingGroup {
     long deadlineNanos;
     long keyA;
     long keyB;
-    // Whether the request has timed out. It stays registered so that a late response cannot be matched to another
-    // request, and an add's bytes count as in flight until then.
+    // Whether the request has timed out. The request stays registered, so that a late response cannot be matched to
+    // another request. An add's bytes count as in flight until that response arrives.
     boolean abandoned;
 
     Pending(Operation operation, long ledgerId, long timeoutNanos) {
@@ -43,16 +43,14 @@ abstract sealed class Pending permits PendingAdd, PendingCall, PendingGroup {
     abstract int addBytes();
 
     /**
-     * Returns how many of {@link #addBytes} a matching {@code response} accounts for, which is all of them if it is the
-     * last. Borrows the response.
+     * Returns how many of {@link #addBytes} a matching {@code response} accounts for. The last response accounts for
+     * all remaining bytes. Borrows the response.
      */
     int settledBy(Response response) {
         return addBytes();
     }
 
-    /**
-     * Records the number of the connection that sends this request, which is the only one that can carry its response.
-     */
+    /** Records the number of the connection that sends this request. Only that connection can carry the response. */
     void sentOver(int connection) {}
 
     /**

@@ -19,7 +19,7 @@ final class PendingGroup extends Pending {
     private final Bookies.AddListener listener;
     // The number of entries that no response has reported yet.
     private int remaining;
-    // Their size, estimated as if all entries were equally large.
+    // The size of the unreported entries, estimated as if all entries were equally large.
     private int bytes;
     // The entries that partial responses have reported. Null until there is a partial response.
     private @Nullable BitSet reported;

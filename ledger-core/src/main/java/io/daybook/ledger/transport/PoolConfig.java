@@ -9,8 +9,8 @@ import java.time.Duration;
  *
  * @param wire which protocol version each kind of request uses
  * @param connectTimeout how long opening a connection may take, including address resolution
- * @param queueSizeMax the size of a connection's send queue, above which requests wait. The pool does not limit waiting
- *     adds. Other waiting requests may take up this size again, and are then refused without being sent.
+ * @param queueSizeMax the size of a connection's send queue. When the queue is full, requests wait. Any number of adds
+ *     may wait. Other requests are rejected once {@code queueSizeMax} bytes of them are waiting.
  * @param retryDelayMin the backoff after a failed connection attempt, which doubles with each further failure
  * @param retryDelayMax the maximum backoff
  */
@@ -21,8 +21,8 @@ public record PoolConfig(
         Duration retryDelayMin,
         Duration retryDelayMax) {
 
-    /** Version 2 for the hot path, a 3 s connect timeout, a 64 MiB queue, and a backoff from 50 ms to 5 s. */
-    public static final PoolConfig DEFAULT = of(WireChoice.V2_HOT);
+    /** Version 2 for adds and reads, a 3 s connect timeout, a 64 MiB queue, and a backoff from 50 ms to 5 s. */
+    public static final PoolConfig DEFAULT = of(WireChoice.V2_FOR_ADDS_AND_READS);
 
     public PoolConfig {
         Check.argument(!connectTimeout.isNegative() && !connectTimeout.isZero(), "connect-timeout must be above 0");

@@ -3,9 +3,9 @@ package io.daybook.ledger.transport;
 import io.daybook.base.exec.Loop;
 
 /**
- * Measures how long a connection has received nothing while it expects a response. The time counts from the last frame,
- * or from a request that was sent when none was in flight. It reads the clock only once per loop pass that receives
- * frames.
+ * Measures how long a connection has received nothing while it expects a response. The timer restarts when a frame
+ * arrives, and when a request is sent on an idle connection. For received frames, the timer reads the clock at most
+ * once per event-loop iteration.
  *
  * <p>Thread safety: confined to the connection's loop.
  */
@@ -20,7 +20,9 @@ final class ReceiveIdleTimer {
         this.loop = loop;
     }
 
-    /** Restarts the timer, because the connection was opened or the only request in flight is being sent. */
+    /**
+     * Restarts the timer. Called when the connection is opened, and when a request is sent while no other is in flight.
+     */
     void restart() {
         sinceNanos = loop.clock().nanos();
     }

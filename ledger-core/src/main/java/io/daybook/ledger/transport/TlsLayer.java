@@ -44,8 +44,8 @@ final class TlsLayer implements AutoCloseable {
         if (!settings.on()) {
             return null;
         }
-        boolean old = settings.files().oldVersions() || settings.mode() == TlsMode.COMPATIBLE;
-        return new TlsLayer(settings.mode(), TlsContexts.open(settings.files().withOldVersions(old), name));
+        boolean allowOldVersions = settings.files().oldVersions() || settings.mode() == TlsMode.COMPATIBLE;
+        return new TlsLayer(settings.mode(), TlsContexts.open(settings.files().withOldVersions(allowOldVersions), name));
     }
 
     /** Called once with the result of a handshake: null on success, otherwise the failure. */
@@ -120,7 +120,7 @@ final class TlsLayer implements AutoCloseable {
         ssl.setCloseNotifyFlushTimeoutMillis(CLOSE_NOTIFY_TIMEOUT_MILLIS);
         channel.pipeline().addFirst(new HandshakeWatcher(ssl, callback));
         channel.pipeline().addFirst(ssl);
-        // The handshake needs to read. The connection controls reading once it has started.
+        // Enable reading for the handshake. Afterwards, NettyConn.start takes control of reading.
         channel.config().setAutoRead(true);
     }
 
@@ -161,10 +161,10 @@ final class TlsLayer implements AutoCloseable {
                 return;
             }
             X509Certificate presented = certificate(ssl);
-            String wrong = presented == null
+            String mismatch = presented == null
                     ? "the bookie presented no certificate"
                     : nameMismatch(PeerName.of(presented), peer);
-            callback.accept(wrong == null ? null : new TransportException(wrong, null));
+            callback.accept(mismatch == null ? null : new TransportException(mismatch, null));
         });
     }
 
@@ -177,14 +177,14 @@ final class TlsLayer implements AutoCloseable {
         if (presented == null) {
             return null;
         }
-        PeerName own = contexts.credentials().name();
+        PeerName localName = contexts.credentials().name();
         if (!presented.kind().equals(PeerName.BOOKIE) || !presented.name().equals(expected.id())) {
             return "the bookie's certificate belongs to %s".formatted(presented);
         }
-        return own == null || own.cluster().equals(presented.cluster())
+        return localName == null || localName.cluster().equals(presented.cluster())
                 ? null
                 : "the bookie's certificate belongs to cluster '%s', but this process belongs to '%s'"
-                        .formatted(presented.cluster(), own.cluster());
+                        .formatted(presented.cluster(), localName.cluster());
     }
 
     // ---- certificates
@@ -216,7 +216,10 @@ final class TlsLayer implements AutoCloseable {
         contexts.close();
     }
 
-    /** A handler that follows the TLS handler, reports the result of the handshake, and then removes itself. */
+    /**
+     * A handler that comes after the TLS handler in the pipeline. It reports the result of the handshake, and then
+     * removes itself.
+     */
     private static final class HandshakeWatcher extends ChannelInboundHandlerAdapter {
         private final SslHandler ssl;
         private final Listener listener;

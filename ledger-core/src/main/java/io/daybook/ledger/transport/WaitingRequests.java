@@ -80,8 +80,8 @@ final class WaitingRequests {
     /**
      * Removes and returns the requests whose deadlines have passed.
      *
-     * @param connected whether the connection is open. If so, adds stay queued with a new deadline, because the
-     *     timeouts of the adds ahead of them already detect an unresponsive bookie.
+     * @param connected whether the connection is open. If so, waiting adds stay queued with a new deadline. An
+     *     unresponsive bookie is still detected, because the adds that were already sent time out.
      */
     List<Waiting> takeExpired(boolean connected, long nowNanos) {
         List<Waiting> late = new ArrayList<>();

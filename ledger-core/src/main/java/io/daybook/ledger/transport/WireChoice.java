@@ -6,7 +6,7 @@ import io.daybook.ledger.protocol.Request;
 /** Selects the version of the wire protocol for each kind of request. */
 public enum WireChoice {
     /** Adds, reads and batch reads use v2, which is cheaper. Other requests use v3 on a separate connection. */
-    V2_HOT,
+    V2_FOR_ADDS_AND_READS,
     /** All requests use v3, except batch reads, which exist only in v2. */
     V3;
 

@@ -161,7 +161,8 @@ public final class AppendProtocol<T> {
     }
 
     /**
-     * Returns whether more replicas may go missing: a slot is failed, or an add to a failed bookie is still in flight.
+     * Returns whether further replicas may turn out to be missing, because a slot is marked as failed or an add to a
+     * failed bookie is still in flight.
      */
     boolean mayMissMoreCopies() {
         return change.anyFailed() || !copies.settled();
@@ -253,7 +254,8 @@ public final class AppendProtocol<T> {
             BookieId bookie, int slot, int tenure, long entry, Status status, @Nullable String requestError) {
         if (requestError == null && WriterFailure.isFatal(status)) {
             if (mode != Mode.CLOSING) {
-                // While the ledger is closing, every entry is settled and the metadata write decides the outcome.
+                // Ignore a fatal status while the ledger is closing. The last entry is already chosen, and the metadata
+                // write decides the outcome.
                 trace.note(
                         "%s responded with %s for entry %s: stopped at entry %s",
                         bookie, status, entry, lastAddConfirmed);
@@ -302,8 +304,8 @@ public final class AppendProtocol<T> {
     }
 
     /**
-     * Handles a bookie that has been unregistered for a long time. An idle writer treats it as failed (R46e), unless
-     * that would end the writer, because the bookie may return before the next append.
+     * Handles a bookie that has been unregistered for a long time. An idle writer treats the bookie as failed (R46e).
+     * If the failure would end the writer, nothing is done, because the bookie may return before the next append.
      */
     void onMemberGone(BookieId bookie) {
         int slot = ensemble.members().indexOf(bookie);
@@ -357,8 +359,8 @@ public final class AppendProtocol<T> {
     }
 
     /**
-     * Handles a compare-and-set that failed because the stored metadata is {@code found}. That can also be an earlier
-     * write of this writer whose response was lost.
+     * Handles a compare-and-set that failed because the stored metadata is {@code found}. The stored metadata may come
+     * from an earlier write of this writer whose response was lost.
      */
     public void onConflict(LedgerMetadata found, int foundVersion) {
         if (!ledgerState.writing() || mode == Mode.DEAD) {
@@ -456,7 +458,8 @@ public final class AppendProtocol<T> {
     }
 
     /**
-     * Resends an add whose failure was withheld from {@link #onAddReplies}. The new result is reported instead.
+     * Resends an add that failed, and whose failure {@link OversizedEntryDetector} has not passed to
+     * {@link #onAddReplies}. The result of the resent add is reported in its place.
      *
      * @return false if the entry is no longer pending
      */

@@ -27,9 +27,8 @@ public final class AppendWindow<T> {
     private final Replication replication;
     private final MissingCopyListener listener;
 
-    // The fields of one entry are adjacent in the arrays, because with a thousand writers on a loop, each additional
-    // array access is a cache miss.
-    // Elements per entry in the references array: the body and the waiter.
+    // The number of elements per entry in the references array: the body and the waiter. The fields of one entry are
+    // adjacent in the arrays, because with a thousand writers on a loop, each additional array access is a cache miss.
     private static final int REFERENCES_PER_ENTRY = 2;
     // Elements per entry in the slotMasks array, at the following three offsets.
     private static final int MASKS_PER_ENTRY = 3;
@@ -145,20 +144,21 @@ public final class AppendWindow<T> {
     }
 
     /**
-     * Estimates the bytes that were sent to {@code slot} and have no response yet, by scanning all tracked entries.
-     * Returns a huge value if the backlog reaches back to the oldest entries of a full ring.
+     * Estimates the bytes that were sent to {@code slot} and have no response yet, by scanning all tracked entries. If
+     * the ring is at its maximum size and even its oldest entries have no response, the true number is unknown, and a
+     * huge value is returned.
      */
     long inFlightBytes(int slot) {
-        long open = 0;
+        long inFlight = 0;
         for (long entry = next - 1; entry > firstTracked; entry--) {
             if ((slotMasks[((int) entry & mask) * MASKS_PER_ENTRY + IN_FLIGHT] & 1L << slot) != 0) {
                 if (capacity() >= TRACKED_ENTRIES_MAX && entry <= firstTracked + replication.ensemble()) {
                     return Long.MAX_VALUE / 2;
                 }
-                open += length(entry) - length(entry - 1) + OVERHEAD_BYTES;
+                inFlight += length(entry) - length(entry - 1) + OVERHEAD_BYTES;
             }
         }
-        return open;
+        return inFlight;
     }
 
     /** Records that an add to {@code slot} finished without an acknowledgement. */
@@ -267,8 +267,8 @@ public final class AppendWindow<T> {
     }
 
     private long slotsInFlight(long entry) {
-        long open = slotMasks[((int) entry & mask) * MASKS_PER_ENTRY + IN_FLIGHT];
-        return open == 0 ? 0 : open & missing(entry);
+        long inFlight = slotMasks[((int) entry & mask) * MASKS_PER_ENTRY + IN_FLIGHT];
+        return inFlight == 0 ? 0 : inFlight & missing(entry);
     }
 
     private long missing(long entry) {

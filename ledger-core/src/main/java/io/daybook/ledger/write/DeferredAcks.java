@@ -47,7 +47,7 @@ final class DeferredAcks<T> {
     private long forceTarget = -1;
     private boolean closeImmediately;
 
-    /** The adds that one bookie has accepted but not synced during its tenure of a slot. */
+    /** The adds that one bookie has accepted but not synced during one generation of a slot. */
     private static final class Slot {
         private final BookieId bookie;
         private final int tenure;
@@ -205,8 +205,8 @@ final class DeferredAcks<T> {
     }
 
     /**
-     * Returns whether {@code next} would close the ledger before an accepted entry. Such metadata must not be written
-     * (R110).
+     * Returns whether {@code next} would close the ledger at an entry below the last accepted one. Such metadata must
+     * not be written (R110).
      */
     boolean truncatesAccepted(LedgerMetadata next) {
         return next.closed() && next.lastEntry() < lastAddAccepted();
@@ -282,7 +282,8 @@ final class DeferredAcks<T> {
     }
 
     /**
-     * Sends a force to {@code slot} if none is in flight and the slot has unsynced entries for which one was requested.
+     * Sends a force to {@code slot} if no force is in flight and the slot has unsynced entries at or below
+     * {@link #forceTarget}.
      */
     private void maybeSendForce(int slot) {
         Slot state = slots[slot];

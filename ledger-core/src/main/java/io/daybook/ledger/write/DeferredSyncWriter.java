@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * A writer whose appends complete when an ack quorum has the entry in memory, and whose {@link #force} confirms them
  * (R106).
  *
- * <p>It sends adds with the deferred-sync flag and passes the responses to {@link DeferredAcks}. The superclass learns
- * of an add only when the entry is on disk. It then completes the append's promise a second time, which has no effect.
+ * <p>This writer sends adds with the deferred-sync flag and passes the responses to {@link DeferredAcks}. The
+ * superclass learns of an add only when the entry is on disk. The superclass then completes the append's promise a
+ * second time, which has no effect.
  */
 final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effects<Promise<Long>> {
     // Confined to the loop.
@@ -141,8 +142,8 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
     }
 
     /**
-     * Also starts a force. The protocol only replaces an unregistered bookie when it is idle, and a force either
-     * confirms the pending entries or reveals the failure.
+     * Also starts a force. The protocol replaces an unregistered bookie only when no entry is pending. The force either
+     * confirms the pending entries or reveals that the bookie has failed.
      */
     @Override
     void onMemberGone(BookieId gone) {

@@ -16,8 +16,8 @@ import java.util.function.Predicate;
  */
 public final class EnsembleChange {
     /**
-     * If not all failed slots can be replaced, subsets of at most this many are tried. The rest wait for the next
-     * change.
+     * If not all failed slots can be replaced, only subsets of the first {@value} failed slots are tried. The other
+     * slots wait for the next ensemble change.
      */
     private static final int SUBSET_SLOTS_MAX = 8;
 

@@ -20,11 +20,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A writer that accepts entry ids from the caller in any order (R40). It buffers each append until all lower ids have
- * arrived, and then passes it to a {@link QuorumWriter}.
+ * arrived, and then passes the append to a {@link QuorumWriter}.
  *
- * <p>An entry after a gap could not be acknowledged anyway (I10). Buffering it gives it the correct cumulative length,
- * and guarantees the outcome NOT_APPLIED if the gap is never filled. The buffer owns its payloads and is bounded in
- * entries and bytes. The threading rules are those of {@link QuorumWriter}.
+ * <p>Buffering does not delay an append, because an entry after a gap cannot be acknowledged anyway (I10). It has two
+ * benefits: the entry's header gets the correct cumulative length, and the outcome is NOT_APPLIED if the gap is never
+ * filled. The buffer owns its payloads and is bounded in entries and bytes. The threading rules are those of
+ * {@link QuorumWriter}.
  */
 final class ExplicitIdWriter implements LedgerWriter {
     private final QuorumWriter writer;

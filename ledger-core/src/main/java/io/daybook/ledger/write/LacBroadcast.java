@@ -10,7 +10,10 @@ import io.daybook.ledger.session.ClientLoop;
 import io.daybook.ledger.transport.Buffers;
 import io.netty.buffer.ByteBuf;
 
-/** Sends an explicit LAC to a ledger's bookies, for when no later entry carries it. Confined to the writer's loop. */
+/**
+ * Sends an explicit LAC (last add confirmed) to a ledger's bookies. Each entry normally carries the LAC, so this is
+ * needed only when no further entry follows. Confined to the writer's loop.
+ */
 record LacBroadcast(
         LedgerId ledger, AppendProtocol<?> protocol, EntryDigest digest, byte[] masterKey, ClientLoop clientLoop) {
 

@@ -9,13 +9,16 @@ import java.util.function.ToLongFunction;
 /**
  * Detects a bookie that lags so far behind its ensemble that its queued adds use too much memory.
  *
- * <p>The writer's window bounds the unconfirmed entries. But an entry that was confirmed without one bookie stays in
- * that bookie's connection queue, and only this class bounds that memory. A bookie is a laggard if this ledger's bytes
- * in flight to it exceed those to the fastest ack quorum by more than the budget. If all bookies are equally slow, the
- * window applies instead, and other ledgers have their own windows and budgets.
+ * <p>The writer's window limits the unconfirmed entries. But an entry that was confirmed without one bookie stays in
+ * that bookie's connection queue, and only this class limits that memory.
  *
- * <p>The check runs once per sixteenth of the budget, so a laggard can exceed the budget by that amount plus one
- * window. Not thread-safe.
+ * <p>A bookie's lag is measured in this ledger's bytes in flight: the bytes to that bookie, minus the bytes to the
+ * slowest bookie of the fastest ack quorum. A bookie whose lag exceeds the budget is a <i>laggard</i>. If all bookies
+ * are equally slow, there is no laggard, and the window limits the memory. Other ledgers have their own windows and
+ * budgets.
+ *
+ * <p>The check runs each time a sixteenth of the budget has been sent, so a laggard can exceed the budget by that
+ * amount plus one window. Not thread-safe.
  */
 final class LagWatch {
     private static final int CHECKS_PER_BUDGET = 16;

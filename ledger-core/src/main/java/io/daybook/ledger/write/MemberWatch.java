@@ -14,14 +14,18 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * Watches the registrations of a ledger's ensemble, so that a writer reacts to them without waiting for an append to
- * fail (R46e, R46g). It reports a member that stays unregistered, is read-only, or has lost data, and repeats the
- * report while that lasts. It also detects that a failed member has restarted.
+ * Watches the registrations of the bookies in a ledger's ensemble (its members), so that a writer reacts to a change
+ * without waiting for an append to fail (R46e, R46g). This class reports a member that stays unregistered, is
+ * read-only, or has lost data, and repeats the report while the condition lasts. It also detects that a failed member
+ * has restarted.
  *
- * <p>Thread safety: belongs to the writer's loop.
+ * <p>Thread safety: confined to the writer's loop.
  */
 final class MemberWatch {
-    /** Half the time that automatic recovery gives a writer to replace a lost bookie. */
+    /**
+     * How long a member may be unregistered before it is reported. This is half the time that automatic recovery gives
+     * a writer to replace a lost bookie.
+     */
     private static final Duration ABSENCE_GRACE = Duration.ofSeconds(15);
 
     private static final Duration REPORT_DELAY = Duration.ofSeconds(1);
@@ -47,7 +51,10 @@ final class MemberWatch {
     /** Failed members that were seen unregistered. */
     private final Set<BookieId> seenUnregistered = new TreeSet<>();
 
-    /** The incarnation of each member when the last fragment began. */
+    /**
+     * The incarnation of each member when the last fragment began. A bookie gets a new incarnation when it has lost
+     * data.
+     */
     private final Map<BookieId, String> incarnations = new TreeMap<>();
 
     private boolean graceRunning;
@@ -60,7 +67,9 @@ final class MemberWatch {
         this.listener = listener;
     }
 
-    /** Checks the ensemble against the bookie registry. Call it when either has changed. */
+    /**
+     * Checks the ensemble against the bookie registry. Must be called when the ensemble or the registry has changed.
+     */
     void check() {
         if (protocol.mode() == AppendProtocol.Mode.DEAD) {
             return;
@@ -78,7 +87,8 @@ final class MemberWatch {
     }
 
     /**
-     * Takes the current incarnations as the baseline, because no entry of the last fragment predates them.
+     * Takes the members' current incarnations as the new baseline. Called when the last fragment is still empty, so
+     * that an earlier data loss cannot affect its entries.
      *
      * @return whether the ensemble still has a member that lost data
      */
@@ -89,7 +99,10 @@ final class MemberWatch {
         return keepsLostMember;
     }
 
-    /** Whether a failed member has left the registry since it failed and is registered again. True only once. */
+    /**
+     * Returns whether a failed member has left the registry since it failed and is registered again. Returns true only
+     * once per restart.
+     */
     boolean returned(BookieId bookie) {
         if (membership.get().find(bookie) == null) {
             seenUnregistered.add(bookie);
@@ -136,7 +149,8 @@ final class MemberWatch {
     }
 
     /**
-     * Returns whether the protocol has marked the member as failed, in which case it already looks for a replacement.
+     * Returns whether the protocol has marked the member as failed. If so, the protocol is already looking for a
+     * replacement.
      */
     private boolean hasFailed(BookieId member) {
         return protocol.failed(protocol.ensemble().members().indexOf(member));

@@ -5,17 +5,19 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * Hands the copies that a writer knows to be missing over to repair while its ledger is still open (R46h).
+ * Makes the replicas that a writer knows to be missing available for repair while the ledger is still open (R46h).
  *
- * <p>Repair only copies entries of sealed fragments. A failed bookie that is replaced seals the fragment anyway, but
- * one that gets its slot back does not, and its missing copies would wait until the ledger is closed. After a failure
- * this class therefore checks periodically whether to seal the fragment, and stores the hints, until nothing is left to
- * do.
+ * <p>Repair copies only the entries of sealed fragments, that is, fragments other than the last. Replacing a failed
+ * bookie starts a new fragment, and so seals the previous one. But if a failed bookie gets its slot back, no new
+ * fragment starts, and its missing replicas would not be repaired until the ledger is closed.
  *
- * <p>Thread safety: belongs to the writer's loop.
+ * <p>After a bookie failure, this class therefore runs a periodic check that seals the fragment if necessary and stores
+ * the repair hints. The checks stop when all hints are stored and no further replica can go missing.
+ *
+ * <p>Thread safety: confined to the writer's loop.
  */
 final class MissingCopyWatch {
-    /** The time between checks. It also limits how fast a bookie that fails repeatedly adds fragments. */
+    /** The time between checks. It also limits the rate of new fragments when a bookie fails repeatedly. */
     private static final Duration INTERVAL = Duration.ofSeconds(30);
 
     private final Loop loop;

@@ -41,8 +41,8 @@ final class OversizedEntryDetector {
     private final Map<BookieId, Long> refused = new TreeMap<>();
 
     /**
-     * An entry that is being resent. {@code withheld} reports the failures that the writer has not seen yet, starting
-     * with that of the entry itself.
+     * An entry that is being resent. {@code withheld} holds the callbacks that report the bookie's failures to the
+     * writer and have not run yet. The first callback is for the resent entry.
      */
     private record Probe(long entry, List<Runnable> withheld) {}
 

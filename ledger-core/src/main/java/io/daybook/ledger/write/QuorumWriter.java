@@ -129,7 +129,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
                 clientLoop.entryLimit(),
                 step -> loop.schedule(OversizedEntryDetector.RESEND_DELAY.toNanos(), () -> event(step)));
         this.lacBroadcast = new LacBroadcast(ledger, protocol, digest, masterKey, clientLoop);
-        this.announcer = new LacAnnouncer(loop, clientLoop.lacPace(), lacBroadcast::send);
+        this.announcer = new LacAnnouncer(loop, clientLoop.lacRateLimiter(), lacBroadcast::send);
         this.hints = new HintRecorder(ledger, clientLoop.metadata().hints(), loop, clientLoop::closed);
         this.missingCopies = new MissingCopyWatch(loop, protocol, hints, this::event);
         this.metadataUpdater = new MetadataUpdater(ledger, protocol, clientLoop, this::event);
@@ -379,8 +379,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
      * the result.
      */
     ByteBuf pack(long entry, long lastAddConfirmed, long length, ByteBuf payload) {
-        long following = progress.queuedBytes() + progress.queued() * (EntryGroup.LENGTH_SIZE + digest.overhead());
-        return batcher.pack(digest, ledger.value(), entry, lastAddConfirmed, length, payload, following);
+        long queuedBytes = progress.queuedBytes() + progress.queued() * (EntryGroup.LENGTH_SIZE + digest.overhead());
+        return batcher.pack(digest, ledger.value(), entry, lastAddConfirmed, length, payload, queuedBytes);
     }
 
     @Override
@@ -594,9 +594,9 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
 
     @Override
     public boolean hasReturned(BookieId bookie) {
-        boolean free = clientLoop.candidates().writable().contains(bookie)
+        boolean eligible = clientLoop.candidates().writable().contains(bookie)
                 && !clientLoop.quarantine().contains(bookie);
-        return members.returned(bookie) || free;
+        return members.returned(bookie) || eligible;
     }
 
     @Override
@@ -630,7 +630,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         Fragment last = next.lastFragment();
         LOG.info("ledger={} continues from entry {} on {}", ledger, last.firstEntry(), last.bookies());
         if (idle() && protocol.lastAddConfirmed() >= 0) {
-            // Readers ask the last fragment's bookies for the LAC, and no entry is about to carry it to the new ones.
+            // Readers ask the last fragment's bookies for the LAC. The writer is idle, so no entry would carry the LAC
+            // to the new bookies.
             lacBroadcast.send(protocol.lastAddConfirmed());
         }
         resetIncarnations();
@@ -779,7 +780,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         public void onMemberLostData(BookieId member) {
             event(() -> {
                 protocol.onMemberRefusing(member, "has lost data");
-                // Has no effect if the member is being replaced, which seals the fragment too.
+                // This has no effect if the member is already being replaced, because the replacement seals the
+                // fragment too.
                 protocol.sealFragment();
                 if (protocol.mode() == AppendProtocol.Mode.RUN && protocol.lastFragmentEmpty()) {
                     resetIncarnations();

@@ -29,12 +29,12 @@ final class WriterProgress {
     // The entries and bytes in the window, whether queued or in flight.
     private volatile long entries;
     private volatile long bytes;
-    // The part that is queued for the loop.
+    // The entries and bytes that are queued for the loop.
     private volatile long entriesQueued;
     private volatile long bytesQueued;
-    // Set, permanently, when the first append reserves space.
+    // Set to true when the first append reserves space, and never cleared.
     private volatile boolean shared;
-    // The part that is in flight. Confined to the loop.
+    // The entries and bytes in flight. Confined to the loop.
     private long entriesInFlight;
     private long bytesInFlight;
 

@@ -134,12 +134,12 @@ final class V3OracleTest {
         ByteBuf frame = Messages.frame(bytes);
         try {
             if (request) {
-                Request message = byHand ? WireV3.decodeRequest(frame) : ColdMessages.decodeRequest(frame);
+                Request message = byHand ? WireV3.decodeRequest(frame) : ProtobufMessages.decodeRequest(frame);
                 String text = Messages.text(message);
                 message.release();
                 return text;
             }
-            Response message = byHand ? WireV3.decodeResponse(frame) : ColdMessages.decodeResponse(frame);
+            Response message = byHand ? WireV3.decodeResponse(frame) : ProtobufMessages.decodeResponse(frame);
             String text = Messages.text(message);
             message.release();
             return text;

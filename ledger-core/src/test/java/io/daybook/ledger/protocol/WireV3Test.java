@@ -28,7 +28,7 @@ final class WireV3Test {
 
             Request request = WireV3.decodeRequest(frame);
 
-            assertThat(Messages.text(request)).isEqualTo(Messages.text(ColdMessages.request(expected.build())));
+            assertThat(Messages.text(request)).isEqualTo(Messages.text(ProtobufMessages.request(expected.build())));
             assertThat(request.operation().v3())
                     .isEqualTo(expected.getHeader().getOperation().getNumber());
             assertThat(request.tag().txnId()).isEqualTo(expected.getHeader().getTxnId());
@@ -50,7 +50,7 @@ final class WireV3Test {
 
             Response response = WireV3.decodeResponse(frame);
 
-            assertThat(Messages.text(response)).isEqualTo(Messages.text(ColdMessages.response(expected.build())));
+            assertThat(Messages.text(response)).isEqualTo(Messages.text(ProtobufMessages.response(expected.build())));
             assertThat(WireV2Test.stockName(response.status())).isEqualTo(v.text("status"));
             assertThat(response.status().v3()).isEqualTo(v.integer("statusNumber"));
             String encoded = Messages.hex(WireV3.encode(response, Messages.ALLOCATOR));
@@ -191,7 +191,7 @@ final class WireV3Test {
         }
 
         assertThat(WireV3.decodeRequest(frame.retainedDuplicate())).isInstanceOf(Request.ReadLac.class);
-        Message kept = ColdMessages.parse(io.daybook.ledger.protocol.proto.Request.parser(), frame);
+        Message kept = ProtobufMessages.parse(io.daybook.ledger.protocol.proto.Request.parser(), frame);
         assertThat(kept.getUnknownFields().getSerializedSize()).isZero();
         frame.release();
         assertThat(frame.refCnt()).isZero();

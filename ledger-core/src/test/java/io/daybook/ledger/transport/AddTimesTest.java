@@ -15,7 +15,7 @@ final class AddTimesTest extends PoolFixture {
 
     @Test
     void aQueuedAddGetsItsFullTimeoutWhenItIsSent() {
-        pool = pool(PoolConfig.of(WireChoice.V2_HOT, DataSize.bytes(100)));
+        pool = pool(PoolConfig.of(WireChoice.V2_FOR_ADDS_AND_READS, DataSize.bytes(100)));
         bookie.script((conn, request) -> conn.loop()
                 .schedule(300_000_000, () -> ScriptedBookie.send(conn, Response.refusing(request, Status.OK))));
         add(3, 0, Duration.ofSeconds(1), 100, 100, 100, 100, 100, 100, 100, 100, 100, 100);
@@ -28,7 +28,7 @@ final class AddTimesTest extends PoolFixture {
 
     @Test
     void queuedAddsFailWithAnUnresponsiveConnection() {
-        pool = pool(PoolConfig.of(WireChoice.V2_HOT, DataSize.bytes(100)));
+        pool = pool(PoolConfig.of(WireChoice.V2_FOR_ADDS_AND_READS, DataSize.bytes(100)));
         bookie.script(null);
         add(3, 0, Duration.ofSeconds(1), 100, 100, 100);
 

@@ -53,7 +53,7 @@ final class ConnectionPoolFaultsTest {
             var server = new ScriptedBookie(rough.node("b1"));
             SimNode client = rough.node("client");
             SimLoop mine = client.loop("loop-0");
-            WireChoice wire = seed % 2 == 0 ? WireChoice.V2_HOT : WireChoice.V3;
+            WireChoice wire = seed % 2 == 0 ? WireChoice.V2_FOR_ADDS_AND_READS : WireChoice.V3;
             var lonely = new ConnectionPool(
                     client.transport(),
                     mine,

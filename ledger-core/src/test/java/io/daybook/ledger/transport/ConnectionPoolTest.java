@@ -338,7 +338,7 @@ final class ConnectionPoolTest extends PoolFixture {
 
     @Test
     void waitingRequestsAreLimitedExceptForAdds() {
-        pool = pool(PoolConfig.of(WireChoice.V2_HOT, DataSize.bytes(150)));
+        pool = pool(PoolConfig.of(WireChoice.V2_FOR_ADDS_AND_READS, DataSize.bytes(150)));
         world.network().isolate("b1");
         add(3, 0, TIMEOUT);
         add(3, 1, TIMEOUT);

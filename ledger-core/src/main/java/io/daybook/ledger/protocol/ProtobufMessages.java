@@ -29,11 +29,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The slow path of the v3 codec, which uses the generated protobuf classes. It can decode every request and response,
- * and encodes the infrequent ("cold") ones. Frequent messages are decoded here only if they have an unusual layout,
- * such as a sub-message that is split into two parts.
+ * but encodes only the infrequent ones. Frequent messages are decoded here only if they have an unusual layout, such as
+ * a sub-message that is split into two parts.
  */
-final class ColdMessages {
-    private ColdMessages() {}
+final class ProtobufMessages {
+    private ProtobufMessages() {}
 
     /**
      * Parses a message and discards its unknown fields, so that it never takes much more memory than its encoding.
@@ -223,7 +223,7 @@ final class ColdMessages {
                     ReadResponse m = in.getReadResponse();
                     return new Response.Read(
                             tag,
-                            either(outer, m.getStatus()),
+                            combinedStatus(outer, m.getStatus()),
                             m.getLedgerId(),
                             m.getEntryId(),
                             m.hasBody() ? buffer(m.getBody()) : null,
@@ -234,14 +234,14 @@ final class ColdMessages {
             case ADD -> {
                 if (in.hasAddResponse()) {
                     AddResponse m = in.getAddResponse();
-                    return new Response.Add(tag, either(outer, m.getStatus()), m.getLedgerId(), m.getEntryId());
+                    return new Response.Add(tag, combinedStatus(outer, m.getStatus()), m.getLedgerId(), m.getEntryId());
                 }
             }
             case WRITE_LAC -> {
                 if (in.hasWriteLacResponse()) {
                     return new Response.WriteLac(
                             tag,
-                            either(outer, in.getWriteLacResponse().getStatus()),
+                            combinedStatus(outer, in.getWriteLacResponse().getStatus()),
                             in.getWriteLacResponse().getLedgerId());
                 }
             }
@@ -250,7 +250,7 @@ final class ColdMessages {
                     ReadLacResponse m = in.getReadLacResponse();
                     return new Response.ReadLac(
                             tag,
-                            either(outer, m.getStatus()),
+                            combinedStatus(outer, m.getStatus()),
                             m.getLedgerId(),
                             m.hasLacBody() ? buffer(m.getLacBody()) : null,
                             m.hasLastEntryBody() ? buffer(m.getLastEntryBody()) : null);
@@ -260,7 +260,7 @@ final class ColdMessages {
                 if (in.hasForceLedgerResponse()) {
                     return new Response.Force(
                             tag,
-                            either(outer, in.getForceLedgerResponse().getStatus()),
+                            combinedStatus(outer, in.getForceLedgerResponse().getStatus()),
                             in.getForceLedgerResponse().getLedgerId());
                 }
             }
@@ -269,7 +269,7 @@ final class ColdMessages {
                     GetBookieInfoResponse m = in.getGetBookieInfoResponse();
                     return new Response.BookieInfo(
                             tag,
-                            either(outer, m.getStatus()),
+                            combinedStatus(outer, m.getStatus()),
                             m.hasTotalDiskCapacity() ? m.getTotalDiskCapacity() : -1,
                             m.hasFreeDiskSpace() ? m.getFreeDiskSpace() : -1);
                 }
@@ -279,7 +279,7 @@ final class ColdMessages {
                     GetListOfEntriesOfLedgerResponse m = in.getGetListOfEntriesOfLedgerResponse();
                     return new Response.ListEntries(
                             tag,
-                            either(outer, m.getStatus()),
+                            combinedStatus(outer, m.getStatus()),
                             m.getLedgerId(),
                             m.hasAvailabilityOfEntriesOfLedger()
                                     ? m.getAvailabilityOfEntriesOfLedger().toByteArray()
@@ -397,7 +397,7 @@ final class ColdMessages {
         return operation;
     }
 
-    private static Status either(Status outer, StatusCode inner) {
+    private static Status combinedStatus(Status outer, StatusCode inner) {
         return outer != Status.OK ? outer : status(inner);
     }
 
