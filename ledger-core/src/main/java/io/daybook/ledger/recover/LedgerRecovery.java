@@ -346,7 +346,7 @@ final class LedgerRecovery {
     /**
      * Handles the result of {@link Effects#writeBack}.
      *
-     * @param slotGeneration the value that was passed to {@link Effects#writeBack}
+     * @param tenure the value that was passed to {@link Effects#writeBack}
      * @param requestError why no response arrived, or null if one did
      */
     void onWriteBackReply(
@@ -567,7 +567,7 @@ final class LedgerRecovery {
         /**
          * Sends a recovery add. Borrows {@code body}.
          *
-         * @param slotGeneration identifies the assignment of {@code bookie} to {@code slot}, so that a late response
+         * @param tenure identifies the assignment of {@code bookie} to {@code slot}, so that a late response
          *     from a replaced bookie can be recognized
          */
         void writeBack(int attempt, BookieId bookie, int slot, int tenure, long entry, ByteBuf body);

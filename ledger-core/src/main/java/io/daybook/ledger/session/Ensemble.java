@@ -6,8 +6,8 @@ import io.daybook.ledger.Replication;
 import java.util.List;
 
 /**
- * The bookies of a ledger's last fragment, by slot. Each slot has a <i>generation</i>, a number that changes whenever a
- * bookie takes or retakes the slot. Requests carry the generation, so that responses from an earlier generation can be
+ * The bookies of a ledger's last fragment, by slot. Each slot has a <i>tenure</i>, a number that changes whenever a
+ * bookie takes or retakes the slot. Requests carry the tenure, so that responses from an earlier tenure can be
  * ignored (R42). Not thread-safe.
  */
 public final class Ensemble {

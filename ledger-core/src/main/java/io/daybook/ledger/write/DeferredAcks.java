@@ -47,7 +47,7 @@ final class DeferredAcks<T> {
     private long forceTarget = -1;
     private boolean closeImmediately;
 
-    /** The adds that one bookie has accepted but not synced during one generation of a slot. */
+    /** The adds that one bookie has accepted but not synced during one tenure of a slot. */
     private static final class Slot {
         private final BookieId bookie;
         private final int tenure;
