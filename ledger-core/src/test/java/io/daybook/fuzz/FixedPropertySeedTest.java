@@ -10,7 +10,7 @@ import net.jqwik.api.lifecycle.PropertyExecutionResult;
 final class FixedPropertySeedTest {
     @Property(tries = 1)
     @PerProperty(UsedTheFixedSeed.class)
-    void aPropertyWithoutASeedGetsTheFixedOne(@ForAll long anyValue) {
+    void usesFixedSeedForPropertyWithoutSeed(@ForAll long anyValue) {
         // The seed is known only after the run, so UsedTheFixedSeed makes the assertion.
     }
 

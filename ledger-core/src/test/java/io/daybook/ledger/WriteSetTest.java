@@ -25,7 +25,7 @@ final class WriteSetTest {
     }
 
     @Test
-    void aSlotHoldsExactlyTheEntriesThatArePlacedThere() {
+    void holdsAgreesWithSlotPlacement() {
         long[] starts = {0, Integer.MAX_VALUE - 20L, Long.MAX_VALUE - 50};
         for (int e = 1; e <= 8; e++) {
             for (int w = 1; w <= e; w++) {

@@ -106,8 +106,8 @@ public final class LedgerClientFactory {
         DataSize queueSizeMax =
                 DataSize.bytes(Math.min(overflowLimit, config.windowSize().bytes())
                         + 2 * Math.min(overflowLimit, config.bookieBudget().bytes()));
-        PoolConfig poolConfig =
-                PoolConfig.of(config.wire() == ClientConfig.Wire.V3 ? WireChoice.V3 : WireChoice.V2_FOR_ADDS_AND_READS, queueSizeMax);
+        PoolConfig poolConfig = PoolConfig.of(
+                config.wire() == ClientConfig.Wire.V3 ? WireChoice.V3 : WireChoice.V2_FOR_ADDS_AND_READS, queueSizeMax);
         return (registry, loop) -> {
             ConnectionPool pool = new ConnectionPool(
                     transport, loop, new RegistryResolver(registry, new FeatureCache(registry)), poolConfig, metrics);

@@ -237,7 +237,8 @@ final class QuorumLedgerClient implements LedgerClient {
      * Completes {@code result} with the outcome of {@code source}, and prefixes a failure's message with
      * {@code context}.
      */
-    private static <T> void forward(Promise<T> source, String context, Promise<T> result) { source.onComplete(
+    private static <T> void forward(Promise<T> source, String context, Promise<T> result) {
+        source.onComplete(
                 result::complete, failure -> result.completeExceptionally(asLedgerException(context, failure)));
     }
 

@@ -55,8 +55,8 @@ final class StridedWire {
                 + ProtoOut.number(3, m.firstEntry())
                 + ProtoOut.number(4, m.count());
         int subSize = before + (records == null ? 0 : ProtoOut.bytes(5, size));
-        ByteBuf out =
-                WireV3.response(m.tag(), m.operation(), m.status(), FIELD, subSize, subSize - size + extraCapacity, allocator);
+        ByteBuf out = WireV3.response(
+                m.tag(), m.operation(), m.status(), FIELD, subSize, subSize - size + extraCapacity, allocator);
         ProtoOut.number(out, 1, m.status().v3());
         ProtoOut.number(out, 2, m.ledgerId());
         ProtoOut.number(out, 3, m.firstEntry());

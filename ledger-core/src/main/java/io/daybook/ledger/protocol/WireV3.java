@@ -353,8 +353,8 @@ public final class WireV3 {
     static ByteBuf request(
             Tag tag, Operation operation, int field, int subSize, int extraCapacity, ByteBufAllocator allocator) {
         int header = headerSize(tag, operation, true);
-        ByteBuf out =
-                allocator.directBuffer(ProtoOut.bytes(1, header) + ProtoOut.bytes(field, subSize) - subSize + extraCapacity);
+        ByteBuf out = allocator.directBuffer(
+                ProtoOut.bytes(1, header) + ProtoOut.bytes(field, subSize) - subSize + extraCapacity);
         writeHeader(out, tag, operation, header, true);
         ProtoOut.bytesHead(out, field, subSize);
         return out;

@@ -49,7 +49,8 @@ final class LacQuery {
     private int responses;
     private long highestLac = -1;
 
-    private LacQuery(LedgerId ledger, Replication replication, long knownLac, EntryDigest digest, ClientLoop clientLoop) {
+    private LacQuery(
+            LedgerId ledger, Replication replication, long knownLac, EntryDigest digest, ClientLoop clientLoop) {
         this.ledger = ledger;
         this.replication = replication;
         this.knownLac = knownLac;

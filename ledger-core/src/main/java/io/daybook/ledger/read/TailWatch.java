@@ -359,7 +359,8 @@ final class TailWatch {
         } else {
             secondPoll = poll;
         }
-        Request request = Request.Read.poll(new Tag(Tag.V3, 0, 0), ledger.value(), knownLac, LONG_POLL_TIMEOUT.toMillis());
+        Request request =
+                Request.Read.poll(new Tag(Tag.V3, 0, 0), ledger.value(), knownLac, LONG_POLL_TIMEOUT.toMillis());
         int pollRound = round;
         long sentNanos = loop.clock().nanos();
         pollsInFlight++;
@@ -454,7 +455,8 @@ final class TailWatch {
                 sendPoll();
             } else {
                 awaitRemainingPoll(Math.max(
-                        0, sentNanos + LONG_POLL_TIMEOUT.toNanos() - loop.clock().nanos()));
+                        0,
+                        sentNanos + LONG_POLL_TIMEOUT.toNanos() - loop.clock().nanos()));
             }
         } else {
             onNoProgress(response == null);

@@ -45,7 +45,8 @@ final class TlsLayer implements AutoCloseable {
             return null;
         }
         boolean allowOldVersions = settings.files().oldVersions() || settings.mode() == TlsMode.COMPATIBLE;
-        return new TlsLayer(settings.mode(), TlsContexts.open(settings.files().withOldVersions(allowOldVersions), name));
+        return new TlsLayer(
+                settings.mode(), TlsContexts.open(settings.files().withOldVersions(allowOldVersions), name));
     }
 
     /** Called once with the result of a handshake: null on success, otherwise the failure. */

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ClientConfigTest {
 
     @Test
-    void anEmptySectionGivesTheDefaults() {
+    void usesDefaultsForEmptySection() {
         ConfigTree tree = ConfigTree.builder("f").build();
 
         assertThat(ClientConfig.from(tree.section("client"))).isEqualTo(ClientConfig.DEFAULT);
@@ -27,7 +27,7 @@ final class ClientConfigTest {
     }
 
     @Test
-    void everyKeyReachesItsField() {
+    void parsesEveryKeyIntoItsField() {
         ConfigTree tree = ConfigTree.builder("f")
                 .value("client.add-timeout", "1s", 1)
                 .value("client.read-timeout", "2s", 2)
@@ -91,7 +91,7 @@ final class ClientConfigTest {
     }
 
     @Test
-    void aProgramGivesSettingsAsTextOrAsProperties() {
+    void acceptsSettingsAsMapOrProperties() {
         Properties behind = new Properties();
         behind.setProperty("client.read-timeout", "3s");
         Properties properties = new Properties(behind);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 final class ClusterTroubleTest {
 
     @Test
-    void aWriterOutlivesARestartOfEachBookieWithoutASpareOne() {
+    void survivesRollingRestartWithoutSpareBookie() {
         ClientWorld cluster = new ClientWorld(31, 3);
         LedgerClient client = cluster.client("c");
         LedgerWriter writer = cluster.world.await(client.create(LedgerOptions.DEFAULT));
@@ -40,7 +40,7 @@ final class ClusterTroubleTest {
     }
 
     @Test
-    void aWriterOutlivesConnectionsThatAreLostNowAndThenWithoutASpareBookie() {
+    void survivesOccasionalDisconnectsWithoutSpareBookie() {
         ClientWorld cluster = new ClientWorld(34, 3);
         LedgerClient client = cluster.client("c");
         LedgerWriter writer = cluster.world.await(client.create(LedgerOptions.DEFAULT));
@@ -62,7 +62,7 @@ final class ClusterTroubleTest {
     }
 
     @Test
-    void aWriterOutlivesAnOutageOfTheMetadataStoreInWhichABookieFails() {
+    void survivesBookieFailureDuringMetadataOutage() {
         ClientWorld cluster = new ClientWorld(32, 4);
         LedgerClient client = cluster.client("c");
         LedgerWriter writer = cluster.world.await(client.create(LedgerOptions.DEFAULT));
@@ -83,7 +83,7 @@ final class ClusterTroubleTest {
     }
 
     @Test
-    void aCallerCanCloseAgainAfterCancellingAClose() {
+    void allowsCloseAfterCancelledClose() {
         ClientWorld cluster = new ClientWorld(33, 3);
         LedgerClient client = cluster.client("c");
         LedgerWriter writer = cluster.world.await(client.create(LedgerOptions.DEFAULT));

@@ -58,7 +58,7 @@ public final class FakeBookies {
         // Whether requests fail.
         public boolean down;
         // A larger add closes the connection without a response, as on an Apache BookKeeper bookie.
-        int hangsUpAbove = Integer.MAX_VALUE;
+        int disconnectAboveBytes = Integer.MAX_VALUE;
         // The number of upcoming adds that are lost together with their connection.
         int resets;
         // Whether requests time out.
@@ -66,11 +66,11 @@ public final class FakeBookies {
         // The number of upcoming fencing requests that are lost.
         public int missesFences;
         // Whether a force reports success without syncing anything.
-        public boolean forcesNothing;
+        public boolean forceSkipsSync;
         public Status addStatus = Status.OK;
         public long latencyNanos = LATENCY_NANOS;
         // The bytes of adds that were received and have no response yet.
-        public long openBytes;
+        public long inFlightBytes;
         public int reads;
         public int batchReads;
         public int stridedReads;
@@ -313,7 +313,7 @@ public final class FakeBookies {
             }
             if (request instanceof Request.Force force) {
                 fake.forces++;
-                if (!fake.forcesNothing) {
+                if (!fake.forceSkipsSync) {
                     fake.unforced.clear();
                 }
                 return new Response.Force(force.tag(), Status.OK, force.ledgerId());
@@ -367,15 +367,15 @@ public final class FakeBookies {
                                 bookie, 0, count, Status.UNKNOWN_STATE, unreachable(bookie, "is silent")));
                 return;
             }
-            fake.openBytes += size;
+            fake.inFlightBytes += size;
             fake.groups++;
             loop.schedule(fake.latencyNanos, () -> {
-                fake.openBytes -= size;
+                fake.inFlightBytes -= size;
                 if (fake.down) {
                     listener.onAdds(bookie, 0, count, Status.UNKNOWN_STATE, unreachable(bookie, "is down"));
                     return;
                 }
-                boolean tooLarge = bodies.stream().anyMatch(body -> body.length > fake.hangsUpAbove);
+                boolean tooLarge = bodies.stream().anyMatch(body -> body.length > fake.disconnectAboveBytes);
                 if (tooLarge || fake.resets-- > 0) {
                     var hungUp = new UnreachableException(true, true, bookie + " closed the connection", null);
                     listener.onAdds(bookie, 0, count, Status.UNKNOWN_STATE, hungUp);
@@ -445,7 +445,7 @@ public final class FakeBookies {
 
         @Override
         public long outstandingBytes(BookieId bookie) {
-            return fake(bookie).openBytes;
+            return fake(bookie).inFlightBytes;
         }
 
         private UnreachableException unreachable(BookieId bookie, String why) {

@@ -53,7 +53,7 @@ final class LedgerClientTest {
 
     @ParameterizedTest
     @EnumSource
-    void readsBackWhatWasAppendedAndClosed(DigestType digest) {
+    void readsBackEntriesOfClosedLedger(DigestType digest) {
         LedgerWriter writer =
                 writer(LedgerOptions.DEFAULT.withDigestType(digest).withPassword(Password.of("x")));
         cluster.fill(writer, 100);
@@ -74,7 +74,7 @@ final class LedgerClientTest {
 
     @ParameterizedTest
     @CsvSource({"3,3,2", "4,2,2", "4,3,2", "1,1,1", "2,2,1", "4,3,3"})
-    void readsBackInEveryShape(int ensemble, int writeQuorum, int ackQuorum) {
+    void readsBackWithEveryReplication(int ensemble, int writeQuorum, int ackQuorum) {
         LedgerWriter writer =
                 writer(LedgerOptions.DEFAULT.withReplication(new Replication(ensemble, writeQuorum, ackQuorum)));
         cluster.fill(writer, 50);
@@ -186,7 +186,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void appendingOncePerAcknowledgementIsNeverRefused() {
+    void acceptsOneAppendPerAcknowledgementWhenWindowIsFull() {
         LedgerWriter writer = await(smallWindowClient().create(LedgerOptions.DEFAULT));
         List<Long> acknowledged = new ArrayList<>();
         List<Throwable> refused = new ArrayList<>();
@@ -239,9 +239,9 @@ final class LedgerClientTest {
     }
 
     @Test
-    void anEntryThatDisconnectsStockBookiesEndsTheWriterAndLowersTheLimit() {
+    void endsWriterAndLowersLimitWhenBookKeeperRejectsEntrySize() {
         for (int i = 1; i <= 4; i++) {
-            cluster.bookies.fake("b" + i).hangsUpAbove = 1 << 20;
+            cluster.bookies.fake("b" + i).disconnectAboveBytes = 1 << 20;
         }
         LedgerWriter writer = await(client.create(LedgerOptions.DEFAULT));
         await(writer.append(payload("x".repeat(1_000_000))));
@@ -259,7 +259,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void connectionsThatAreLostTogetherDoNotMakeAnEntryTooLarge() {
+    void doesNotReportTooLargeAfterSimultaneousDisconnects() {
         for (int i = 1; i <= 4; i++) {
             cluster.bookies.fake("b" + i).resets = 1;
         }
@@ -273,7 +273,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void bookiesThatAreKilledTogetherWithALargeEntryInFlightAreReplaced() {
+    void replacesBookiesKilledDuringLargeAdd() {
         LedgerWriter writer = await(client.create(LedgerOptions.DEFAULT));
         List<BookieId> members = writer.metadata().lastFragment().bookies();
         for (BookieId killed : members.subList(0, 2)) {
@@ -321,7 +321,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void aWriterThatStopsOnRefusalLeavesNoHole() {
+    void leavesNoHoleWithStopOnRefusal() {
         LedgerWriter writer = await(smallWindowClient().create(LedgerOptions.DEFAULT.withStopOnRefusal(true)));
         List<CompletableFuture<Long>> appends = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
@@ -357,7 +357,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void theCloseReasonIsStoredBesideCustomMetadata() {
+    void storesCloseReasonBesideCustomMetadata() {
         LedgerOptions options = LedgerOptions.DEFAULT.withCustom(java.util.Map.of("k", new byte[] {1}));
         LedgerWriter clean = writer(options);
         LedgerWriter left = writer(options);
@@ -447,7 +447,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void anAbsenceIsIgnoredIfTheBookieCrashesBeforeSyncingItsFence() {
+    void ignoresAbsenceIfBookieCrashesBeforeSyncingFence() {
         for (String name : List.of("s1", "s2", "s3")) {
             cluster.register(name, "");
         }
@@ -478,7 +478,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void aClosedClientRejectsCalls() {
+    void rejectsCallsAfterClose() {
         client.close();
 
         assertThatThrownBy(() -> await(client.create(LedgerOptions.DEFAULT)))
@@ -501,7 +501,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void deletingAnOpenLedgerStopsItsWriterAndDeletingTwiceIsFine() {
+    void deleteStopsWriterAndIsIdempotent() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 3);
 
@@ -515,7 +515,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void anUnrecoverableLedgerIsDeletedOnlyOnRequest() {
+    void deletesUnrecoverableLedgerOnlyOnRequest() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 3);
         for (BookieId bookie : writer.metadata().lastFragment().bookies()) {
@@ -579,7 +579,7 @@ final class LedgerClientTest {
     }
 
     @Test
-    void anIdleWriterReplacesABookieThatStaysAway() {
+    void replacesUnregisteredBookieWhileIdle() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 2);
         BookieId victim = writer.metadata().lastFragment().bookies().get(2);

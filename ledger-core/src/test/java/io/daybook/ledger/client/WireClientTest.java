@@ -55,18 +55,18 @@ final class WireClientTest {
     }
 
     private LedgerClient client(String name, ClientConfig.Wire wire) {
-        ClientConfig d = ClientConfig.DEFAULT;
+        ClientConfig defaults = ClientConfig.DEFAULT;
         ClientConfig config = new ClientConfig(
                 Duration.ofSeconds(1),
                 Duration.ofSeconds(1),
-                d.windowEntries(),
+                defaults.windowEntries(),
                 WINDOW,
                 DataSize.kibibytes(64),
-                d.readAhead(),
-                d.hedgeDelay(),
-                d.quarantine(),
-                d.ensembleChangesMax(),
-                d.frameSizeMax(),
+                defaults.readAhead(),
+                defaults.hedgeDelay(),
+                defaults.quarantine(),
+                defaults.ensembleChangesMax(),
+                defaults.frameSizeMax(),
                 wire);
         SimNode node = cluster.world.node(name);
         return cluster.world.await(LedgerClientFactory.open(
@@ -79,7 +79,7 @@ final class WireClientTest {
 
     @ParameterizedTest
     @EnumSource
-    void writesTailsLosesABookieIsRecoveredAndReadsBack(ClientConfig.Wire wire) {
+    void readsLedgerAfterBookieFailureAndRecovery(ClientConfig.Wire wire) {
         List.of("b1", "b2", "b3", "b4").forEach(this::serve);
         LedgerClient client = client("c", wire);
         LedgerClient other = client("other", wire);
@@ -127,7 +127,7 @@ final class WireClientTest {
 
     @ParameterizedTest
     @EnumSource
-    void writersThatTogetherFillAConnectionKeepTheirBookies(ClientConfig.Wire wire) {
+    void keepsEnsembleWhenSendQueueIsFull(ClientConfig.Wire wire) {
         List.of("b1", "b2", "b3").forEach(this::serve);
         LedgerClient client = client("c", wire);
         List<LedgerWriter> writers = new ArrayList<>();
@@ -152,7 +152,7 @@ final class WireClientTest {
 
     @ParameterizedTest
     @EnumSource
-    void bookiesThatLoseTheirSessionsTogetherKeepTheirWriters(ClientConfig.Wire wire) {
+    void keepsEnsembleWhenAllBookieSessionsExpire(ClientConfig.Wire wire) {
         for (String bookie : List.of("b1", "b2", "b3", "b4")) {
             cluster.register(bookie, "durable-fence,group-add");
             serve(bookie);

@@ -110,7 +110,7 @@ final class EntryDigestTest {
     }
 
     @Test
-    void anEntryPackedWithAnotherPasswordFailsItsHmac() {
+    void rejectsHmacOfAnotherPassword() {
         EntryDigest ours = EntryDigest.of(DigestType.HMAC, Password.of("ours"));
         EntryDigest theirs = EntryDigest.of(DigestType.HMAC, Password.of("theirs"));
 
@@ -139,7 +139,7 @@ final class EntryDigestTest {
     }
 
     @Property(tries = 200)
-    void everyKindOfBufferGivesTheSameEntry(
+    void encodesSameEntryFromEveryKindOfBuffer(
             @ForAll DigestType type,
             @ForAll @IntRange(max = 10_000) int size,
             @ForAll @LongRange(min = 0) long entryId) {

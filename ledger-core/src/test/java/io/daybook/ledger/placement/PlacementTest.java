@@ -60,14 +60,14 @@ final class PlacementTest {
     }
 
     @Test
-    void withoutAnyBookieTheReasonIsThatNoneIsRegistered() {
+    void explainsThatNoBookieIsRegistered() {
         Choice choice = placement.newEnsemble(Replication.DEFAULT, new Candidates(List.of(), List.of()), Map.of());
 
         assertThat(choice.explained()).isEqualTo("found 0 of 3 (no other bookie is registered)");
     }
 
     @Test
-    void anExplanationIsOfBoundedLength() {
+    void limitsExplanationLength() {
         List<BookieId> many =
                 IntStream.range(100, 200).mapToObj(i -> new BookieId("b" + i)).toList();
 
@@ -79,7 +79,7 @@ final class PlacementTest {
     }
 
     @Test
-    void aBookieOfNoWeightIsChosenOnlyWhenNoOtherIsLeft() {
+    void choosesZeroWeightBookieLast() {
         Candidates candidates = new Candidates(
                 ids("b1", "b2", "b3", "b4"),
                 List.of(),
@@ -97,7 +97,7 @@ final class PlacementTest {
     }
 
     @Test
-    void weightIsTheShareOfNewFragments() {
+    void choosesBookiesInProportionToWeight() {
         Candidates candidates = new Candidates(
                 ids("b1", "b2"), List.of(), Topology.of(Map.of(new BookieId("b1"), Labels.parse("weight=9"))));
         int heavy = 0;
@@ -111,7 +111,7 @@ final class PlacementTest {
     }
 
     @Test
-    void aQuarantineExpires() {
+    void expiresQuarantine() {
         Quarantine quarantine = new Quarantine(node.clock(), Duration.ofSeconds(30));
         BookieId bookie = new BookieId("b1");
         quarantine.add(bookie, "timed out");
@@ -148,7 +148,7 @@ final class PlacementTest {
     }
 
     @Test
-    void theQuarantineLimitsItsSizeAndTheLengthOfReasons() {
+    void limitsQuarantineSizeAndReasonLength() {
         Quarantine quarantine = new Quarantine(node.clock(), Duration.ofSeconds(30));
 
         for (int i = 0; i < 2 * Quarantine.MEMBERS_MAX; i++) {
@@ -161,7 +161,7 @@ final class PlacementTest {
     }
 
     @Test
-    void aZeroDurationDisablesTheQuarantine() {
+    void disablesQuarantineWithZeroDuration() {
         Quarantine quarantine = new Quarantine(node.clock(), Duration.ZERO);
 
         quarantine.add(new BookieId("b1"), "timed out");

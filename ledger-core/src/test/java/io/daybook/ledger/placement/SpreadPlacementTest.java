@@ -21,7 +21,7 @@ import net.jqwik.api.constraints.IntRange;
 final class SpreadPlacementTest {
 
     @Property(tries = 400)
-    void aNewEnsembleSpreadsAsWellAsAnyCould(@ForAll long seed, @ForAll @IntRange(min = 1, max = 3) int minimum) {
+    void spreadsNewEnsembleOptimally(@ForAll long seed, @ForAll @IntRange(min = 1, max = 3) int minimum) {
         Case c = new Case(seed);
         int best = c.bestNew();
 
@@ -34,20 +34,19 @@ final class SpreadPlacementTest {
             return;
         }
         assertThat(preferred.bookies()).doesNotHaveDuplicates().hasSize(c.replication.ensemble());
-        assertThat(c.least(preferred.bookies())).as(c.toString()).isEqualTo(best);
+        assertThat(c.minimumSpread(preferred.bookies())).as(c.toString()).isEqualTo(best);
         assertThat(required.complete())
                 .as(c.toString())
                 .isEqualTo(best >= Math.min(minimum, c.replication.writeQuorum()));
         if (required.complete()) {
-            assertThat(c.least(required.bookies())).as(c.toString()).isEqualTo(best);
+            assertThat(c.minimumSpread(required.bookies())).as(c.toString()).isEqualTo(best);
         } else {
             assertThat(required.explained()).contains("each write set must span");
         }
     }
 
     @Property(tries = 400)
-    void aReplacementKeepsTheSpreadOfEveryWriteSetItTakesPartIn(
-            @ForAll long seed, @ForAll @IntRange(min = 1, max = 3) int minimum) {
+    void keepsSpreadOfEveryWriteSetOnReplacement(@ForAll long seed, @ForAll @IntRange(min = 1, max = 3) int minimum) {
         Case c = new Case(seed);
         if (c.bookies.size() < c.replication.ensemble()) {
             return;
@@ -129,18 +128,18 @@ final class SpreadPlacementTest {
         }
 
         /** Returns the smallest number of racks that any write set spans. */
-        int least(List<BookieId> members) {
-            int least = Integer.MAX_VALUE;
+        int minimumSpread(List<BookieId> members) {
+            int minimumSpread = Integer.MAX_VALUE;
             for (int start = 0; start < members.size(); start++) {
-                least = Math.min(least, spans(members, start));
+                minimumSpread = Math.min(minimumSpread, spans(members, start));
             }
-            return least;
+            return minimumSpread;
         }
 
         int bestNew() {
             int best = 0;
             for (List<BookieId> each : arrangements(new ArrayList<>(), replication.ensemble())) {
-                best = Math.max(best, least(each));
+                best = Math.max(best, minimumSpread(each));
             }
             return best;
         }

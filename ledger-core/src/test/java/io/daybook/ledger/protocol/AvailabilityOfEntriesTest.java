@@ -95,7 +95,7 @@ final class AvailabilityOfEntriesTest {
     }
 
     @Test
-    void aStripedLedgerTakesOneGroup() {
+    void encodesStripedLedgerAsOneGroup() {
         var encoder = new AvailabilityOfEntries.Encoder(true);
         for (long i = 0; i < 300_000; i++) {
             if (i % 3 < 2) {

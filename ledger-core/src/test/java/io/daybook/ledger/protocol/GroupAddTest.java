@@ -50,7 +50,7 @@ final class GroupAddTest {
     }
 
     @Test
-    void aRequestHasTheBytesOfTheWorkedExample() {
+    void encodesRequestAsInWorkedExample() {
         Request.GroupAdd request = group(new byte[] {(byte) 0xAA, (byte) 0xBB}, new byte[] {(byte) 0xCC, (byte) 0xDD});
 
         String encoded = Messages.hex(WireV3.encode(request, Messages.ALLOCATOR));
@@ -60,7 +60,7 @@ final class GroupAddTest {
     }
 
     @Test
-    void aResponseHasTheBytesOfTheWorkedExample() {
+    void encodesResponseAsInWorkedExample() {
         AddOutcomes outcomes = AddOutcomes.of(
                 new Status[] {Status.OK, Status.OK, Status.FENCED, Status.FENCED, Status.FENCED, null, null});
         var response = new Response.GroupAdd(TAG, Status.OK, outcomes);
@@ -73,7 +73,7 @@ final class GroupAddTest {
     }
 
     @Property(tries = 200)
-    void aGroupSurvivesARoundTrip(@ForAll @Size(min = 1, max = 40) List<byte[]> bodies) {
+    void roundTripsGroup(@ForAll @Size(min = 1, max = 40) List<byte[]> bodies) {
         byte[][] all = bodies.toArray(byte[][]::new);
         ByteBuf frame = WireV3.encode(group(all), Messages.ALLOCATOR);
 
@@ -90,7 +90,7 @@ final class GroupAddTest {
     }
 
     @Property(tries = 200)
-    void outcomesSurviveARoundTrip(@ForAll @Size(min = 1, max = 100) List<@WithNull Status> each) {
+    void roundTripsOutcomes(@ForAll @Size(min = 1, max = 100) List<@WithNull Status> each) {
         AddOutcomes outcomes = AddOutcomes.of(each.toArray(Status[]::new));
         var response = new Response.GroupAdd(TAG, Status.OK, outcomes);
 
@@ -108,7 +108,7 @@ final class GroupAddTest {
     }
 
     @Test
-    void aRequestThatIsTornAnywhereIsRefusedAndReleased() {
+    void rejectsAndReleasesTruncatedRequest() {
         byte[] whole = HexFormat.of().parseHex(REQUEST);
         for (int size = 0; size < whole.length; size++) {
             ByteBuf frame = Messages.frame(Arrays.copyOf(whole, size));
@@ -119,7 +119,7 @@ final class GroupAddTest {
     }
 
     @Test
-    void aTruncatedResponseIsNeverDecodedAsAGroupResponse() {
+    void neverDecodesTruncatedResponseAsGroupResponse() {
         ByteBuf encoded = WireV3.encode(
                 new Response.GroupAdd(TAG, Status.OK, AddOutcomes.of(new Status[] {Status.OK, null, Status.BUSY})),
                 Messages.ALLOCATOR);
@@ -134,7 +134,7 @@ final class GroupAddTest {
     }
 
     @Test
-    void entriesThatAreTornAnywhereAreNotWellFormed() {
+    void detectsTruncatedEntries() {
         ByteBuf group = entries(new byte[24], new byte[30]);
         for (int size = 0; size < group.writerIndex(); size++) {
             ByteBuf torn = Unpooled.copiedBuffer(group.slice(0, size));
@@ -152,7 +152,7 @@ final class GroupAddTest {
     }
 
     @Test
-    void anAnnouncedNumberOfEntriesOutsideTheLimitsIsRefused() {
+    void rejectsEntryCountOutOfRange() {
         for (int count : new int[] {0, -1, EntryGroup.ENTRIES_MAX + 1, Integer.MAX_VALUE}) {
             ByteBuf frame =
                     WireV3.encode(new Request.GroupAdd(TAG, KEY, count, entries(new byte[24])), Messages.ALLOCATOR);
@@ -163,7 +163,7 @@ final class GroupAddTest {
     }
 
     @Test
-    void aResponseThatReportsTooManyEntriesIsRejected() {
+    void rejectsResponseWithTooManyEntries() {
         Response tooMany =
                 new Response.GroupAdd(TAG, Status.OK, AddOutcomes.all(Status.OK, EntryGroup.ENTRIES_MAX + 1));
         ByteBuf frame = WireV3.encode(tooMany, Messages.ALLOCATOR);
@@ -173,7 +173,7 @@ final class GroupAddTest {
     }
 
     @Test
-    void anUnknownStatusIsNeitherSuccessNorAbsence() {
+    void treatsUnknownStatusAsNeitherSuccessNorAbsence() {
         ByteBuf frame = Messages.frame(
                 HexFormat.of().parseHex("0a07080310e90718071000" + "ca3e08" + "0800" + "1204" + "0100" + "017f"));
 

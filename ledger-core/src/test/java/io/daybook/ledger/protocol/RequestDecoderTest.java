@@ -14,7 +14,7 @@ final class RequestDecoderTest {
     private final RequestDecoder decoder = new RequestDecoder();
 
     @Test
-    void goesFromV3ToV2OnceAndNeverBack() {
+    void allowsSwitchFromV3ToV2ButNotBack() {
         assertThat(decoder.decode(Messages.frame(V3_READ)).tag().v3()).isTrue();
         assertThat(decoder.decode(Messages.frame(V3_READ)).tag().v3()).isTrue();
         assertThat(decoder.decode(Messages.frame(V2_READ)).tag().v3()).isFalse();
@@ -27,14 +27,14 @@ final class RequestDecoderTest {
     }
 
     @Test
-    void anEmptyFrameIsMalformed() {
+    void rejectsEmptyFrame() {
         ByteBuf empty = Messages.ALLOCATOR.buffer();
         assertThatThrownBy(() -> decoder.decode(empty)).isInstanceOf(MalformedFrameException.class);
         assertThat(empty.refCnt()).isZero();
     }
 
     @Test
-    void operationsThatDoNotExistInV2AreMalformed() {
+    void rejectsOperationsUnknownToV2() {
         for (int opcode : new int[] {0, 4, 5, 6, 8, 99}) {
             byte[] bytes = V2_READ.clone();
             bytes[1] = (byte) opcode;
@@ -45,7 +45,7 @@ final class RequestDecoderTest {
     }
 
     @Test
-    void addsWithTheSameKeyShareItsArray() {
+    void reusesArrayForRepeatedMasterKey() {
         byte[] add = HexFormat.of()
                 .parseHex("020100002e2a69d870796fe05c0e77c52a29ce5e4222b758000000000000002a0000000000000007"
                         + "000000000000000600000000000004d2");

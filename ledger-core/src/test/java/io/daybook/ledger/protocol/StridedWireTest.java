@@ -19,7 +19,7 @@ final class StridedWireTest {
     private static final String RESPONSE = "0a07080310e80718" + "071000c23e35" + "08001005180a20022a2b" + RECORDS;
 
     @Test
-    void aRequestMatchesTheGoldenBytes() {
+    void encodesRequestAsGoldenBytes() {
         var request = new Request.StridedRead(TAG, 5, 10, 3, 100, 65536);
 
         assertThat(hex(WireV3.encode(request, ByteBufAllocator.DEFAULT))).isEqualTo(REQUEST);
@@ -27,7 +27,7 @@ final class StridedWireTest {
     }
 
     @Test
-    void aResponseMatchesTheGoldenBytes() {
+    void encodesResponseAsGoldenBytes() {
         var whole = new Response.StridedRead(TAG, Status.OK, 5, 10, 2, bytes(RECORDS));
         var inTwoParts = new Response.StridedRead(TAG, Status.OK, 5, 10, 2, bytes(RECORDS));
 
@@ -39,7 +39,7 @@ final class StridedWireTest {
     }
 
     @Test
-    void aResponseIsDecodedWithoutACopy() {
+    void decodesResponseWithoutCopying() {
         ByteBuf frame = bytes(RESPONSE);
 
         var response = (Response.StridedRead) WireV3.decodeResponse(frame);
@@ -59,7 +59,7 @@ final class StridedWireTest {
     }
 
     @Test
-    void aRefusalHasNoRecords() {
+    void omitsRecordsFromErrorResponse() {
         var refused = Response.StridedRead.failed(TAG, Status.NO_SUCH_ENTRY, 5, 10);
 
         ByteBuf frame = WireV3.encode(refused, ByteBufAllocator.DEFAULT);
@@ -82,7 +82,7 @@ final class StridedWireTest {
     }
 
     @Test
-    void recordsTruncatedAtAnyByteEndWithAnException() {
+    void throwsOnTruncatedRecords() {
         for (int length = 1; length < RECORDS.length() / 2; length++) {
             ByteBuf torn = bytes(RECORDS.substring(0, 2 * length));
             Records walk = new Records(torn);
@@ -102,7 +102,7 @@ final class StridedWireTest {
     }
 
     @Test
-    void emptyOrBackwardRequestsAreRefusedAndHugeOnesAreClamped() {
+    void refusesEmptyOrBackwardRequestsAndClampsHugeOnes() {
         assertThat(decoded(-1, 1, 1, 1)).isInstanceOf(Request.Refused.class);
         assertThat(decoded(0, 0, 1, 1)).isInstanceOf(Request.Refused.class);
         assertThat(decoded(0, -3, 1, 1)).isInstanceOf(Request.Refused.class);

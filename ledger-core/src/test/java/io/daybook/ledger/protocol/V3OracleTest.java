@@ -74,7 +74,7 @@ final class V3OracleTest {
     }
 
     @Property(tries = 300)
-    void theHandWrittenEncoderMatchesProtobuf(@ForAll long seed) throws IOException {
+    void encodesSameBytesAsProtobuf(@ForAll long seed) throws IOException {
         Random random = new Random(seed);
         byte[] body = new byte[random.nextInt(300)];
         random.nextBytes(body);

@@ -22,7 +22,7 @@ public final class WireTargets {
         List<byte[]> v2Responses = frames("v2-frames", "responses");
         List<byte[]> v3Requests = frames("v3-frames", "requests");
         List<byte[]> v3Responses = frames("v3-frames", "responses");
-        v3Requests.addAll(ownRequests());
+        v3Requests.addAll(extensionRequests());
         v3Responses.addAll(ownResponses());
         List<byte[]> requests = new ArrayList<>(v2Requests);
         requests.addAll(v3Requests);
@@ -39,7 +39,7 @@ public final class WireTargets {
         boolean own;
         try {
             Request request = new RequestDecoder().decode(frame);
-            own = isOwn(request.operation());
+            own = isExtension(request.operation());
             try {
                 if (request instanceof Request.GroupAdd group
                         && EntryGroup.wellFormed(group.entries(), group.count(), 24)) {
@@ -51,7 +51,7 @@ public final class WireTargets {
                     entries.rewind();
                     check(count == group.count(), "a well-formed group has another number of entries");
                 }
-                repeats(request);
+                checkRoundTrip(request);
             } finally {
                 request.release();
             }
@@ -64,12 +64,12 @@ public final class WireTargets {
     }
 
     /** Returns whether the operation is a Daybook extension, which the generated protobuf classes do not know. */
-    private static boolean isOwn(Operation operation) {
+    private static boolean isExtension(Operation operation) {
         return operation == Operation.GROUP_ADD || operation == Operation.STRIDED_READ;
     }
 
     /** Checks that a decoded request survives another round trip unchanged. */
-    private static void repeats(Request request) {
+    private static void checkRoundTrip(Request request) {
         // A v2 AUTH message does not encode the priority.
         boolean priorityIsLost =
                 request instanceof Request.Auth && request.tag().highPriority();
@@ -163,7 +163,7 @@ public final class WireTargets {
     }
 
     /** Returns seed requests for Daybook's extensions. */
-    private static List<byte[]> ownRequests() {
+    private static List<byte[]> extensionRequests() {
         Tag tag = new Tag(Tag.V3, 5, 0);
         byte[] key = "twenty bytes of key!".getBytes(UTF_8);
         ByteBuf entries = Unpooled.buffer();

@@ -141,7 +141,7 @@ final class WireV2Test {
     }
 
     @Test
-    void anAddEncodedAsHeadAndBodyEqualsOneEncodedWhole() {
+    void encodesAddIdenticallyInOneOrTwoBuffers() {
         byte[] key = Vector.payload(20);
         byte[] body = Vector.payload(50);
         Request.Add add = new Request.Add(Tag.V2_HIGH, 1, 2, key, Unpooled.copiedBuffer(body), true, false);
@@ -159,7 +159,7 @@ final class WireV2Test {
     }
 
     @Test
-    void aHigherVersionIsRefusedInTheMatchingResponse() {
+    void refusesHigherVersionWithMatchingResponseType() {
         byte[] read = HexFormat.of().parseHex("03020000000000000013d6260000000000000007");
 
         Request request = WireV2.decodeRequest(Messages.frame(read));
@@ -181,7 +181,7 @@ final class WireV2Test {
     }
 
     @Test
-    void aFenceReadOfVersionOneHasNoKey() {
+    void decodesVersionOneFencingReadWithoutKey() {
         byte[] read = HexFormat.of().parseHex("01020001000000000013d6260000000000000000");
 
         Request.Read request = (Request.Read) WireV2.decodeRequest(Messages.frame(read));
@@ -209,7 +209,7 @@ final class WireV2Test {
     }
 
     @Test
-    void everyFrameCutAnywhereIsEitherReadOrMalformedAndNeverLeaks() {
+    void decodesOrRejectsTruncatedFramesWithoutLeaks() {
         for (String part : List.of("requests", "responses")) {
             for (Vector v : FILE.objects(part)) {
                 byte[] bytes = Messages.withoutLength(v.hex("frameHex"));
@@ -221,7 +221,7 @@ final class WireV2Test {
     }
 
     @Property(tries = 400)
-    void garbageIsEitherReadOrMalformedAndNeverLeaks(@ForAll byte[] garbage, @ForAll @IntRange(max = 8) int opcode) {
+    void decodesOrRejectsGarbageWithoutLeaks(@ForAll byte[] garbage, @ForAll @IntRange(max = 8) int opcode) {
         byte[] framed = new byte[garbage.length + 4];
         System.arraycopy(garbage, 0, framed, 4, garbage.length);
         framed[0] = 2;

@@ -92,7 +92,7 @@ final class WireV3Test {
     }
 
     @Test
-    void aMessageEncodedAsHeadAndBodyDecodesLikeOneEncodedWhole() {
+    void decodesSameMessageFromOneOrTwoBuffers() {
         byte[] key = Vector.payload(20);
         byte[] body = Vector.payload(300);
         Tag tag = new Tag(Tag.V3, 77, 100);
@@ -111,7 +111,7 @@ final class WireV3Test {
     }
 
     @Test
-    void aMissingSubMessageAndAnUnhandledOperationAreRefused() {
+    void refusesMissingSubMessageAndUnsupportedOperation() {
         refused("0a070803100318" + "9209", Operation.RANGE_READ, Status.BAD_REQUEST, "0a0708031003189209109403");
         refused("0a070803100c189409", Operation.BATCH_READ, Status.BAD_REQUEST, "0a070803100c189409109403");
         refused("0a0708031009189b09", Operation.START_TLS, Status.BAD_REQUEST, "0a0708031009189b09109403");
@@ -128,7 +128,7 @@ final class WireV3Test {
     }
 
     @Test
-    void aLowerVersionIsRefusedWithItsIds() {
+    void refusesLowerVersionAndKeepsRequestIds() {
         refused(
                 "0a0708021001189d09a2060608a0ac4f1000",
                 Operation.READ,
@@ -146,7 +146,7 @@ final class WireV3Test {
     }
 
     @Test
-    void anUnknownVersionOrOperationIsMalformed() {
+    void rejectsUnknownVersionOrOperation() {
         for (String hex : List.of("0a0608031063" + "1801", "0a06080910011801", "0a04080310011801", "12021801")) {
             ByteBuf frame = Messages.frame(HexFormat.of().parseHex(hex));
             assertThatThrownBy(() -> WireV3.decodeRequest(frame)).isInstanceOf(MalformedFrameException.class);
@@ -155,7 +155,7 @@ final class WireV3Test {
     }
 
     @Test
-    void anUnknownStatusIsNeverSuccessOrAbsence() {
+    void treatsUnknownStatusAsNeitherSuccessNorAbsence() {
         // Both the outer and the inner status are 999.
         byte[] add = HexFormat.of().parseHex("0a060803100218081" + "0e707aa060708e707102a1807");
 
@@ -165,14 +165,14 @@ final class WireV3Test {
     }
 
     @Test
-    void theInnerStatusCountsWhenTheOuterIsOk() {
+    void usesInnerStatusWhenOuterStatusIsOk() {
         byte[] add = HexFormat.of().parseHex("0a060803100218081000aa060708f803102a1807");
 
         assertThat(WireV3.decodeResponse(Messages.frame(add)).status()).isEqualTo(Status.FENCED);
     }
 
     @Test
-    void aBatchReadDoesNotExistInV3() {
+    void rejectsBatchReadInV3() {
         var batch = new Request.BatchRead(new Tag(Tag.V3, 1, 0), 1, 2, 3, 4, 5, false, null);
 
         assertThatThrownBy(() -> WireV3.encode(batch, Messages.ALLOCATOR))
@@ -181,7 +181,7 @@ final class WireV3Test {
     }
 
     @Test
-    void thousandsOfContextPairsCostNothing() throws Exception {
+    void discardsThousandsOfUnknownFields() throws Exception {
         byte[] pair = HexFormat.of().parseHex("c20c060a01611201" + "62");
         byte[] start = HexFormat.of().parseHex("0a06080310071801" + "c20602082a");
         ByteBuf frame = Messages.ALLOCATOR.buffer();
@@ -198,7 +198,7 @@ final class WireV3Test {
     }
 
     @Test
-    void everyFrameCutAnywhereIsEitherReadOrMalformedAndNeverLeaks() {
+    void decodesOrRejectsTruncatedFramesWithoutLeaks() {
         for (String part : List.of("requests", "responses")) {
             for (Vector v : FILE.objects(part)) {
                 byte[] bytes = Messages.withoutLength(v.hex("frameHex"));

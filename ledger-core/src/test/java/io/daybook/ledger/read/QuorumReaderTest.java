@@ -63,7 +63,7 @@ final class QuorumReaderTest {
     }
 
     @Test
-    void anIdlePollTimesOutAndSendsFewRequests() {
+    void timesOutIdlePollWithFewRequests() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 1);
         LedgerReader reader = await(client.open(writer.ledger(), OpenOptions.DEFAULT));
@@ -81,7 +81,7 @@ final class QuorumReaderTest {
     }
 
     @Test
-    void pollingALedgerUnknownToItsBookiesRarelyReadsMetadata() {
+    void rarelyReadsMetadataWhenBookiesDoNotKnowPolledLedger() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         LedgerReader reader = await(client.open(writer.ledger(), OpenOptions.DEFAULT));
         cluster.world.runUntilIdle();
@@ -95,7 +95,7 @@ final class QuorumReaderTest {
     }
 
     @Test
-    void everyPollOfADeletedLedgerFailsImmediately() {
+    void failsPollsOfDeletedLedgerImmediately() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 1);
         LedgerReader reader = await(cluster.client("r").open(writer.ledger(), OpenOptions.DEFAULT));
@@ -131,7 +131,7 @@ final class QuorumReaderTest {
     }
 
     @Test
-    void damageIsCountedAndNamedAndNeverTakenForAbsence() {
+    void reportsCorruptCopyAsDamageNotAbsence() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         cluster.fill(writer, 10);
         await(writer.close());

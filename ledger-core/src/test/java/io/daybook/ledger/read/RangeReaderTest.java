@@ -61,7 +61,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void aStockBookieOfAStripedLedgerIsAskedForOneEntryAtATime() {
+    void readsStripedLedgerEntryByEntryFromBookKeeper() {
         cluster.register("b1", STRIDED);
         cluster.register("b2", STRIDED);
         cluster.register("b3", "");
@@ -74,7 +74,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void aStockBookieOfAnotherLedgerGetsStockBatches() {
+    void readsUnstripedLedgerInBatchesFromBookKeeper() {
         cluster.register("b1", STRIDED);
         cluster.register("b2", "");
         cluster.register("b3", "");
@@ -92,7 +92,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void aDamagedEntryAmongOthersComesFromAnotherReplica() {
+    void readsCorruptEntryOfRangeFromAnotherReplica() {
         LedgerReader reader = reader(3, new Replication(3, 3, 2), 200);
         for (String bookie : List.of("b1", "b2")) {
             cluster.bookies.fake(bookie).damage(reader.ledger().value(), 90);
@@ -102,7 +102,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void aBatchOfAStripedLedgerEndsBeforeALostEntry() {
+    void endsStripedBatchBeforeLostEntry() {
         LedgerReader reader = reader(3, new Replication(3, 2, 2), 20);
         cluster.bookies
                 .fakes
@@ -115,7 +115,7 @@ final class RangeReaderTest {
 
     /** The simulator fails the test if an exception reaches a loop. */
     @Test
-    void anUnexpectedExceptionEndsOnlyItsReader() {
+    void closesOnlyAffectedReaderOnUnexpectedException() {
         LedgerReader reader = reader(3, new Replication(3, 3, 2), 20);
         cluster.bookies.fakes.values().forEach(fake -> fake.silent = true);
         CompletableFuture<LedgerEntries> read = reader.read(0, 0);
@@ -130,7 +130,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void anEntryThatIsDamagedEverywhereIsNotReportedAsAbsent() {
+    void doesNotReportEntryWithOnlyCorruptCopiesAsAbsent() {
         LedgerReader reader = reader(3, new Replication(3, 2, 2), 200);
         for (String bookie : List.of("b1", "b2", "b3")) {
             var entries = cluster.bookies.fake(bookie).ledger(reader.ledger().value()).entries;
@@ -146,7 +146,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void aTruncatedResponseInvalidatesOnlyItsLastEntry() {
+    void discardsOnlyLastEntryOfTruncatedResponse() {
         LedgerReader reader = reader(3, new Replication(3, 3, 2), 200);
         cluster.bookies.fake("b1").truncateResponsesBy = 3;
         cluster.bookies.fake("b2").truncateResponsesBy = 25;
@@ -155,7 +155,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void entriesThatABookieLacksComeFromAnother() {
+    void readsMissingEntriesFromAnotherBookie() {
         LedgerReader reader = reader(3, new Replication(3, 2, 2), 200);
         for (long entry = 20; entry < 40; entry++) {
             cluster.bookies.fake("b1").forget(reader.ledger().value(), entry);
@@ -198,7 +198,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void aCancelledReadReleasesItsEntries() {
+    void releasesEntriesOfCancelledRead() {
         LedgerReader reader = reader(3, new Replication(3, 2, 2), 200);
         cluster.bookies.fake("b2").latencyNanos *= 10;
         cluster.bookies.fake("b3").latencyNanos *= 20;
@@ -216,7 +216,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void aSilentBookieIsOvertakenLongBeforeItsTimeOut() {
+    void hedgesReadLongBeforeReadTimeout() {
         LedgerReader reader = reader(3, new Replication(3, 3, 2), 200);
         for (int i = 0; i < 100; i++) {
             // Warm up the latency histogram.
@@ -233,7 +233,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void anUnresponsiveBookieDelaysOneReadAndIsThenTriedLast() {
+    void triesUnresponsiveBookieLastAfterOneSlowRead() {
         LedgerReader reader = reader(3, new Replication(3, 3, 2), 3000);
         FakeBookies.Fake hung = preferred(reader);
         hung.silent = true;
@@ -247,7 +247,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void noRangeWaitsMuchLongerThanTheHedgeDelayWhenTooManyWereHedgedAlready() {
+    void hedgesAfterMaximumDelayWhenBudgetIsExhausted() {
         LedgerReader reader = reader(3, new Replication(3, 3, 2), 3000);
         FakeBookies.Fake hung = preferred(reader);
         // Warm up the latency histogram.
@@ -262,7 +262,7 @@ final class RangeReaderTest {
     }
 
     @Test
-    void aTimeoutMarksABookieAsSlowEvenIfAnotherResponded() {
+    void marksTimedOutBookieAsSlowEvenIfAnotherResponded() {
         LedgerReader reader = reader(3, new Replication(3, 3, 2), 3000);
         FakeBookies.Fake hung = preferred(reader);
         scan(reader, 100);

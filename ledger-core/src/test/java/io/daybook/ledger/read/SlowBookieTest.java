@@ -37,7 +37,7 @@ final class SlowBookieTest {
                 last = writer.append(payload("x".repeat(ENTRY)));
             }
             cluster.world.await(last);
-            most = Math.max(most, cluster.bookies.fake(slow).openBytes);
+            most = Math.max(most, cluster.bookies.fake(slow).inFlightBytes);
         }
         return most;
     }
@@ -68,7 +68,7 @@ final class SlowBookieTest {
     }
 
     @Test
-    void theLaggardIsReplacedAndEveryEntryGetsAllItsCopies() {
+    void replacesLaggingBookieAndKeepsAllReplicas() {
         ClientWorld cluster = new ClientWorld(3, 4);
         LedgerClient client = client(cluster);
         LedgerWriter writer = cluster.world.await(client.create(LedgerOptions.DEFAULT));
@@ -88,7 +88,7 @@ final class SlowBookieTest {
     }
 
     @Test
-    void aBookieThatLagsOnlyOnAnotherLedgerIsNotReplaced() {
+    void keepsBookieThatLagsOnlyOnAnotherLedger() {
         ClientWorld cluster = new ClientWorld(5, 5);
         LedgerClient client = client(cluster);
         LedgerWriter slow = cluster.world.await(client.create(LedgerOptions.DEFAULT));
@@ -118,7 +118,7 @@ final class SlowBookieTest {
     }
 
     @Test
-    void withoutASpareEveryMissingCopyBecomesAHint() {
+    void recordsHintForEveryMissingCopyWithoutSpareBookie() {
         ClientWorld cluster = new ClientWorld(4, 3);
         LedgerClient client = client(cluster);
         LedgerWriter writer = cluster.world.await(client.create(LedgerOptions.DEFAULT));

@@ -95,7 +95,7 @@ final class TailWatchTest {
     }
 
     @Test
-    void seesACloseWhoseVersionWasAlreadyUsedBeforeARestore() {
+    void seesCloseWithReusedVersionAfterMetadataRestore() {
         SimWorld world = cluster.world;
         LedgerWriter writer = world.await(cluster.client("w").create(LedgerOptions.DEFAULT));
         SimMetadata.Backup backup = world.metadata().backup();
@@ -118,7 +118,7 @@ final class TailWatchTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void hardlyNoticesThatOneBookieOfThreeIsDead(boolean inCallback) {
+    void keepsLatencyLowWithOneDeadBookie(boolean inCallback) {
         List<Duration> delays = delays(inCallback, PAUSE, () -> cluster.kill("b2"));
 
         assertThat(delays.get(delays.size() - 1)).isLessThan(Duration.ofMillis(3));
@@ -136,7 +136,7 @@ final class TailWatchTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void pollsOtherBookiesWhenOneNeverFinishesAPollOfAnIdleLedger(boolean inCallback) {
+    void pollsOtherBookiesWhenLongPollOfIdleLedgerHangs(boolean inCallback) {
         List<Duration> delays = delays(inCallback, LONG_PAUSE, () -> cluster.bookies.fake("b2").silent = true);
 
         assertThat(delays.get(delays.size() - 1)).isLessThan(Duration.ofMillis(70));

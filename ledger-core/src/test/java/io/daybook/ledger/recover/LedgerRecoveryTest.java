@@ -33,7 +33,7 @@ final class LedgerRecoveryTest {
     // ---- claiming
 
     @Test
-    void aClosedLedgerNeedsNoRecovery() {
+    void skipsRecoveryOfClosedLedger() {
         r.start(open.withClosed(4, 50));
 
         assertThat(r.sealed).isEqualTo(open.withClosed(4, 50));
@@ -41,7 +41,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void anOpenLedgerIsClaimedFirstOneInRecoveryIsJoined() {
+    void claimsOpenLedgerButJoinsRecoveryInProgress() {
         r.recovery.onMetadata(open, 5);
         assertThat(r.lastWrite().state()).isEqualTo(LedgerState.IN_RECOVERY);
         assertThat(r.expectedVersion).isEqualTo(5);
@@ -56,7 +56,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void aLostClaimIsReadAgainSoThatTheWritersNewFragmentIsFenced() {
+    void fencesWritersNewFragmentAfterClaimConflict() {
         r.recovery.onMetadata(open, 5);
 
         r.recovery.onConflict(open.withLastFragment(new Fragment(3, ids("b4", "b2", "b3"))), 6);
@@ -67,7 +67,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void aDeletedLedgerCannotBeRecovered() {
+    void failsOnDeletedLedger() {
         r.recovery.onMetadata(open, 5);
 
         r.recovery.onDeleted();
@@ -90,7 +90,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void aCoveringSetWaitsAMomentForTheRest() {
+    void waitsGracePeriodForRemainingFenceResponses() {
         r.start(open);
         r.fenced(0, 5, 4);
         r.fenced(1, 5, 4);
@@ -111,7 +111,7 @@ final class LedgerRecoveryTest {
     @EnumSource(
             value = Status.class,
             names = {"OK", "IO_ERROR", "UNKNOWN_STATE", "BUSY", "READ_ONLY", "BAD_REQUEST", "FENCED"})
-    void aReplyWithoutCertaintyDoesNotCoverItsSlot(Status status) {
+    void doesNotCountIndefiniteResponseAsFenced(Status status) {
         r.start(open);
         r.fencedEmpty(0);
         r.fenceFailed(1, status);
@@ -125,7 +125,7 @@ final class LedgerRecoveryTest {
     @EnumSource(
             value = Status.class,
             names = {"NO_SUCH_ENTRY", "NO_SUCH_LEDGER"})
-    void aCertainNegativeCoversItsSlot(Status status) {
+    void countsDefiniteAbsenceAsFenced(Status status) {
         r.start(open);
         r.fenceFailed(0, status);
         r.fenceFailed(1, status);
@@ -136,7 +136,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void aWrongPasswordOrVersionFailsTheRecoveryImmediately() {
+    void failsImmediatelyOnWrongPasswordOrVersion() {
         r.start(open);
         r.fenceFailed(0, Status.UNAUTHORIZED);
         assertThat(r.failure).isInstanceOf(LedgerException.Unauthorized.class);
@@ -154,7 +154,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void withAnAckQuorumOfOneEveryBookieMustBeFenced() {
+    void requiresAllBookiesFencedWithAckQuorumOne() {
         LedgerMetadata fragile = RecoveryHarness.open(new Replication(3, 3, 1), "b1", "b2", "b3");
         r.start(fragile);
         r.fencedEmpty(0);
@@ -183,11 +183,11 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void x10ReadsComeFromTheSnapshotThoughWriteBacksGoElsewhere() {
+    void x10ReadsFromFencedBookiesEvenAfterReplacement() {
         r.spares.addAll(ids("b4"));
         r.start(open).fencedAllEmpty();
         r.found(2, 0, -1);
-        r.lose("b1", 0);
+        r.failWriteBack("b1", 0);
         assertThat(r.adds).extracting(a -> a.bookie().value()).endsWith("b4");
 
         for (int entry = 1; entry < 10; entry++) {
@@ -224,7 +224,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void x13ABookieThatWasReadFromMustStillAcknowledgeTheWriteBack() {
+    void x13RequiresWriteBackAckFromSourceBookieToo() {
         r.start(open).fencedAllEmpty();
         r.found(0, 0, -1);
         r.absentEverywhere(1);
@@ -237,7 +237,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void x14WriteBacksAreTheBytesThatWereRead() {
+    void x14WritesBackEntryUnchanged() {
         r.start(open).fencedAllEmpty();
         r.found(0, 0, -1);
         // The entry carries the writer's LAC, not the recovery's.
@@ -252,7 +252,7 @@ final class LedgerRecoveryTest {
     // ---- write-backs and unpublished ensemble changes
 
     @Test
-    void aWriteBackIsFinishedAtTheAckQuorumAndTheLengthIsThatOfTheLastEntry() {
+    void closesWithLastEntryLengthOnceWriteBackHasAckQuorum() {
         r.start(open);
         r.fenced(0, 4, 3);
         r.fenced(1, 4, 3);
@@ -268,7 +268,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void theLengthComesFromTheFenceWhenNothingIsWrittenBack() {
+    void takesLengthFromFenceResponseWithoutWriteBack() {
         r.start(open);
         r.fenced(0, 4, 3);
         r.fenced(1, 5, 4);
@@ -281,7 +281,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void withoutAnyCopyOfTheLastEntryTheRecoveryStops() {
+    void failsWithoutAnyCopyOfLastEntry() {
         r.start(open);
         r.fenced(0, 9, 4);
         r.fenced(1, 9, 4);
@@ -296,7 +296,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void aFailedSlotIsReplacedLocallyFromTheFirstUnfinishedEntryOn() {
+    void replacesFailedBookieLocallyFromFirstPendingEntry() {
         r.spares.addAll(ids("b4"));
         r.start(open).fencedAllEmpty();
         r.found(0, 0, -1);
@@ -317,12 +317,12 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void aLateResponseOfAReplacedBookieIsIgnored() {
+    void ignoresLateResponseOfReplacedBookie() {
         r.spares.addAll(ids("b4"));
         r.start(open).fencedAllEmpty();
         r.found(0, 0, -1);
         r.absentEverywhere(1);
-        r.lose("b3", 0);
+        r.failWriteBack("b3", 0);
         r.ok("b3", 0);
         r.ok("b1", 0);
 
@@ -330,17 +330,17 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void withoutASpareTwoOfThreeBookiesSufficeButOneDoesNot() {
+    void needsTwoOfThreeBookiesWithoutSpare() {
         r.start(open).fencedAllEmpty();
         r.found(0, 0, -1);
         r.found(0, 1, -1);
         r.absentEverywhere(2);
-        r.lose("b3", 0);
+        r.failWriteBack("b3", 0);
         r.ok("b1", 0);
         r.ok("b2", 0);
         assertThat(r.failure).isNull();
 
-        r.lose("b2", 1);
+        r.failWriteBack("b2", 1);
 
         assertThat(r.failure)
                 .isInstanceOf(LedgerException.RecoveryUndecided.class)
@@ -348,7 +348,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void aBusyBookieIsAskedAgain() {
+    void retriesBusyBookie() {
         r.start(open).fencedAllEmpty();
         r.found(0, 0, -1);
         r.answer("b1", 0, Status.BUSY);
@@ -361,7 +361,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void aBookieThatRefusesTheKeyEndsTheRecovery() {
+    void failsWhenBookieRejectsMasterKey() {
         r.start(open).fencedAllEmpty();
         r.found(0, 0, -1);
 
@@ -373,7 +373,7 @@ final class LedgerRecoveryTest {
     // ---- closing (R48)
 
     @Test
-    void anotherClientsCloseIsAdopted() {
+    void adoptsCloseByAnotherClient() {
         r.start(open).fencedAllEmpty();
         r.absentEverywhere(0);
 
@@ -383,7 +383,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void aRepairedSealedFragmentIsKeptWhenTheCloseIsTriedAgain() {
+    void keepsRepairedFragmentWhenRetryingClose() {
         LedgerMetadata two =
                 open.withLastFragment(new Fragment(10, ids("b4", "b2", "b3"))).withState(LedgerState.IN_RECOVERY);
         r.start(two);
@@ -406,7 +406,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void aChangedLastFragmentMeansStartingOver() {
+    void restartsWhenLastFragmentChanges() {
         r.start(open).fencedAllEmpty();
         r.absentEverywhere(0);
         LedgerMetadata other =
@@ -423,7 +423,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void metadataThatIsOpenAgainIsNeverOverwritten() {
+    void neverOverwritesReopenedMetadata() {
         r.start(open).fencedAllEmpty();
         r.absentEverywhere(0);
 
@@ -434,7 +434,7 @@ final class LedgerRecoveryTest {
     }
 
     @Test
-    void theTraceListsEachVerdict() {
+    void tracesEachVerdict() {
         r.start(open).fencedAllEmpty();
         r.found(0, 0, -1);
         r.absentEverywhere(1);

@@ -66,7 +66,7 @@ final class ModelCall {
 
     /** Returns whether the caller no longer waits for the response. */
     private boolean callerDone() {
-        return delivered || caller.ended() || world.leavesOutIdle() && caller.ignoresResponse(this);
+        return delivered || caller.ended() || world.skipsNoOps() && caller.ignoresResponse(this);
     }
 
     private boolean executed() {
@@ -78,8 +78,8 @@ final class ModelCall {
         return switch (kind) {
             case LENGTH -> true;
             case FENCE, READ -> at.fenced;
-            case WRITE_BACK -> world.leavesOutIdle() && at.entries.containsKey(entry);
-            case ADD -> world.leavesOutIdle() && at.fenced;
+            case WRITE_BACK -> world.skipsNoOps() && at.entries.containsKey(entry);
+            case ADD -> world.skipsNoOps() && at.fenced;
         };
     }
 

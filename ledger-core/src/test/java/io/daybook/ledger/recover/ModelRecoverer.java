@@ -88,7 +88,7 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
 
     private boolean moot(int attempt, LedgerRecovery.TimerKind pause, long number) {
         return ended()
-                || world.leavesOutIdle()
+                || world.skipsNoOps()
                         && (attempt < lastAttempt
                                 || pause == LedgerRecovery.TimerKind.FENCE && reading
                                 || pause == LedgerRecovery.TimerKind.ABSENCE
@@ -108,7 +108,7 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
      * quorum.
      */
     private boolean pastWriteBack(long entry) {
-        return shape.recoverersUntroubled()
+        return shape.recoverersAlwaysGetResponses()
                 && shape.window() == 1
                 && stored[(int) entry] >= shape.replication().ackQuorum();
     }
@@ -142,7 +142,7 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
     /** Adds the state that can affect later events to {@code print}. */
     void addTo(Fingerprint print) {
         print.add(alive).add(started).add(recovery.phase());
-        if (!world.leavesOutIdle()) {
+        if (!world.skipsNoOps()) {
             print.add(recovery);
         } else if (!ended()) {
             forget(print);
@@ -169,7 +169,7 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
     @Override
     public void compareAndSet(LedgerMetadata next, int expected) {
         sealing = next.closed();
-        ModelRecord record = world.record();
+        ModelMetadata record = world.record();
         record.compareAndSet(
                 this,
                 next,

@@ -13,11 +13,11 @@ enum ModelReduction {
      * <p>Such an event only changes data that no later event reads, so every behavior after it is also possible without
      * it.
      */
-    IDLE,
+    SKIP_NO_OPS,
 
     /**
-     * Merges states that differ only by a permutation ({@link ModelPrint#ofClass}). This always applies to recoverers,
+     * Merges states that differ only by a permutation ({@link ModelHash#ofClass}). This always applies to recoverers,
      * and to bookies if they all have the same role in the ledger.
      */
-    NAMES
+    SYMMETRY
 }

@@ -25,7 +25,7 @@ final class ModelReductionTest {
     private static final long STATES_MAX = 10_000_000;
 
     private static final Set<ModelReduction> NONE = EnumSet.noneOf(ModelReduction.class);
-    private static final Set<ModelReduction> IDLE = EnumSet.of(ModelReduction.IDLE);
+    private static final Set<ModelReduction> IDLE = EnumSet.of(ModelReduction.SKIP_NO_OPS);
     private static final Set<ModelReduction> ALL = EnumSet.allOf(ModelReduction.class);
 
     /** One entry, a live writer that may close the ledger, and one recoverer. */
@@ -57,13 +57,13 @@ final class ModelReductionTest {
     }
 
     @Test
-    void statesAreOfOneClassExactlyIfRenamingTurnsOneIntoTheOther() {
+    void mergesExactlyThePermutedStates() {
         assertClassesAreRenamings(crashedWriter(TWO, 1, 0));
     }
 
     @Test
     @Tag("long")
-    void statesOfLargerModelsAreOfOneClassExactlyIfRenamingTurnsOneIntoTheOther() {
+    void mergesExactlyThePermutedStatesOfLargerModels() {
         assertClassesAreRenamings(crashedWriter(TWO, 2, 0));
         assertClassesAreRenamings(crashedWriter(TWO, 1, 1));
         assertClassesAreRenamings(crashedWriter(THREE, 1, 0));
@@ -71,7 +71,7 @@ final class ModelReductionTest {
 
     @Test
     @Tag("long")
-    void statesOfThreeBookiesAndTwoRecoverersAreOfOneClassExactlyIfRenamingTurnsOneIntoTheOther() {
+    void mergesExactlyThePermutedStatesOfThreeBookiesAndTwoRecoverers() {
         assertClassesAreRenamings(crashedWriter(THREE, 2, 0));
     }
 
@@ -96,17 +96,17 @@ final class ModelReductionTest {
         StateSearch search = search(shape, IDLE);
 
         assertThat(search.run(STATES_MAX, world -> {
-                    long type = ModelPrint.ofClass(world);
+                    long type = ModelHash.ofClass(world);
                     if (!renamings.containsKey(type)) {
                         Set<Long> renamed = new HashSet<>();
                         for (Renaming renaming : all) {
                             ModelWorld twin = renaming.replay(shape, search.path());
-                            assertThat(ModelPrint.ofClass(twin)).isEqualTo(type);
-                            renamed.add(ModelPrint.ofState(twin));
+                            assertThat(ModelHash.ofClass(twin)).isEqualTo(type);
+                            renamed.add(ModelHash.ofState(twin));
                         }
                         renamings.put(type, renamed);
                     }
-                    assertThat(renamings.get(type)).contains(ModelPrint.ofState(world));
+                    assertThat(renamings.get(type)).contains(ModelHash.ofState(world));
                 }))
                 .isNull();
 

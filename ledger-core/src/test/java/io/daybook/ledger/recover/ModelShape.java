@@ -33,12 +33,12 @@ record ModelShape(
      * Returns whether the bookies are interchangeable: every bookie stores every entry, entries are read one at a time,
      * and no bookie is ever replaced.
      */
-    boolean bookiesAlike() {
+    boolean bookiesInterchangeable() {
         return ghost && window == 1 && bookies == replication.ensemble() && bookies == replication.writeQuorum();
     }
 
     /** Returns whether every request of a recoverer eventually gets a response. */
-    boolean recoverersUntroubled() {
+    boolean recoverersAlwaysGetResponses() {
         return crashes == 0 && (failures == 0 || onlyAddsFail);
     }
 }

@@ -32,21 +32,21 @@ final class ModelWorld {
     private final TreeMap<BookieId, ModelBookie> bookies = new TreeMap<>();
     private final List<BookieId> names;
     private final ModelCalls calls = new ModelCalls();
-    private final ModelRecord record;
+    private final ModelMetadata record;
     private final ModelWriter writer;
     private final List<ModelRecoverer> recoverers = new ArrayList<>();
-    private final boolean leavesOutIdle;
+    private final boolean skipsNoOps;
 
     ModelWorld(ModelShape shape, Set<ModelReduction> reductions) {
         this.shape = shape;
-        this.leavesOutIdle = reductions.contains(ModelReduction.IDLE);
+        this.skipsNoOps = reductions.contains(ModelReduction.SKIP_NO_OPS);
         this.budget = new ModelBudget(shape);
         for (int i = 1; i <= shape.bookies(); i++) {
             bookies.put(new BookieId("b" + i), new ModelBookie());
         }
         this.names = List.copyOf(bookies.keySet());
         List<BookieId> first = names.subList(0, shape.replication().ensemble());
-        this.record = new ModelRecord(
+        this.record = new ModelMetadata(
                 LedgerMetadata.open(shape.replication(), DigestType.CRC32C, Password.EMPTY, first, 0, 1, Map.of()));
         this.writer = new ModelWriter(this);
         for (int i = 1; i <= shape.recoverers(); i++) {
@@ -172,9 +172,9 @@ final class ModelWorld {
         return shape;
     }
 
-    /** See {@link ModelReduction#IDLE}. */
-    boolean leavesOutIdle() {
-        return leavesOutIdle;
+    /** See {@link ModelReduction#SKIP_NO_OPS}. */
+    boolean skipsNoOps() {
+        return skipsNoOps;
     }
 
     ModelBudget budget() {
@@ -185,7 +185,7 @@ final class ModelWorld {
         return calls;
     }
 
-    ModelRecord record() {
+    ModelMetadata record() {
         return record;
     }
 

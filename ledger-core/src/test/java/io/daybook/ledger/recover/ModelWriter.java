@@ -186,7 +186,7 @@ final class ModelWriter implements ModelActor, AppendEffects<Long> {
 
     @Override
     public void compareAndSet(LedgerMetadata next, int expected) {
-        ModelRecord record = world.record();
+        ModelMetadata record = world.record();
         record.compareAndSet(
                 this,
                 next,

@@ -181,7 +181,7 @@ final class RecovererSituation implements StateMachine.Driven {
                     s.slot = 2;
                 }));
         m.situation("writing back", RecovererSituation::writingBack);
-        m.situation("degraded", () -> writingBack().then(s -> s.h.lose("b3", 5)));
+        m.situation("degraded", () -> writingBack().then(s -> s.h.failWriteBack("b3", 5)));
         m.situation("end known", RecovererSituation::endKnown);
         m.situation("length", RecovererSituation::length);
         m.situation(

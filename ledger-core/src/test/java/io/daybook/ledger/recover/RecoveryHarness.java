@@ -152,7 +152,7 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
         }
     }
 
-    void lose(String bookie, long entry) {
+    void failWriteBack(String bookie, long entry) {
         Add add = newest(bookie, entry);
         recovery.onWriteBackReply(attempt, add.bookie, add.slot, add.tenure, entry, Status.OK, "timed out");
     }

@@ -23,7 +23,7 @@ final class RecoveryRunTest {
     private final LedgerWriter writer = cluster.world.await(cluster.client("w").create(LedgerOptions.DEFAULT));
 
     @Test
-    void aBookieThatIsDownDoesNotCountAsLackingTheEntry() {
+    void doesNotTreatUnreachableBookieAsLackingEntry() {
         for (int i = 0; i < 3; i++) {
             cluster.world.await(writer.append(payload("entry")));
         }
@@ -37,7 +37,7 @@ final class RecoveryRunTest {
     }
 
     @Test
-    void readsFenceABookieThatTheFirstRoundMissed() {
+    void fencesMissedBookieWithRecoveryReads() {
         cluster.bookies.fake("b3").missesFences = 1;
 
         recover();
@@ -47,7 +47,7 @@ final class RecoveryRunTest {
     }
 
     @Test
-    void writeBacksConfirmNothingThatTheWriterDidNot() {
+    void doesNotAdvanceLacThroughWriteBacks() {
         for (int i = 0; i < 300; i++) {
             // All entries are sent together, so none of them carries a LAC.
             writer.append(payload("entry"));

@@ -26,7 +26,7 @@ final class RecoveryScanTest {
     // ---- single reads (R47)
 
     @Test
-    void anEmptyLedgerIsSealedEmpty() {
+    void closesEmptyLedgerAsEmpty() {
         r.start(open).fencedAllEmpty();
         r.absentEverywhere(0);
 
@@ -36,7 +36,7 @@ final class RecoveryScanTest {
     }
 
     @Test
-    void oneCopyOutweighsAnyNumberOfEarlierAbsences() {
+    void recoversEntryFromOneCopyDespiteEarlierAbsences() {
         r.start(open).fencedAllEmpty();
         r.absent(0, 0);
         r.absent(1, 0);
@@ -49,7 +49,7 @@ final class RecoveryScanTest {
     }
 
     @Test
-    void enoughAbsencesDecideWhenTheGracePeriodExpires() {
+    void decidesAbsenceWhenGracePeriodExpires() {
         r.start(open).fencedAllEmpty();
         r.absent(0, 0);
         r.absent(1, 0);
@@ -60,7 +60,7 @@ final class RecoveryScanTest {
     }
 
     @Test
-    void oneNegativeIsNotEnough() {
+    void doesNotDecideAbsenceFromOneBookie() {
         r.start(open).fencedAllEmpty();
         r.absent(0, 0);
         r.readFailed(1, 0, Status.IO_ERROR);
@@ -89,7 +89,7 @@ final class RecoveryScanTest {
     }
 
     @Test
-    void aGapEndsTheLedgerWhateverLiesBeyond() {
+    void endsLedgerAtFirstGap() {
         r.start(open).fencedAllEmpty();
         r.found(0, 1, -1);
         r.absentEverywhere(0);
@@ -99,7 +99,7 @@ final class RecoveryScanTest {
     }
 
     @Test
-    void readsAheadTwiceAsFarAsItHasFound() {
+    void growsReadAheadWithEntriesFound() {
         r.start(open).fencedAllEmpty();
         assertThat(r.reads).hasSize(3 * 4);
         for (int entry = 0; entry < 8; entry++) {
@@ -155,7 +155,7 @@ final class RecoveryScanTest {
     }
 
     @Test
-    void anEndIsNeverConcludedFromABulkRead() {
+    void neverInfersAbsenceFromBulkRead() {
         fenceAllWithLastEntry(9);
         // Either the response is full or b1 lacks the next entry.
         r.delivered(3);
@@ -190,7 +190,7 @@ final class RecoveryScanTest {
     }
 
     @Test
-    void withoutBulkReadsEachEntryIsAskedForAlone() {
+    void readsEntriesIndividuallyWithoutBulkReads() {
         r.start(open);
         for (int slot = 0; slot < 3; slot++) {
             r.fenced(slot, 9, -1);
@@ -201,7 +201,7 @@ final class RecoveryScanTest {
     }
 
     @Test
-    void aStripedLedgerIsNotReadInBulk() {
+    void doesNotReadStripedLedgerInBulk() {
         r.bulk = true;
         r.start(RecoveryHarness.open(new Replication(4, 3, 2), "b1", "b2", "b3", "b4"));
         for (int slot = 0; slot < 4; slot++) {
@@ -213,7 +213,7 @@ final class RecoveryScanTest {
     }
 
     @Test
-    void copiesThatComeInBulkAfterTheEndAreReleased() {
+    void releasesLateBulkResponse() {
         fenceAllWithLastEntry(9);
         RecoveryHarness.Bulk pending = r.bulks.get(0);
         r.found(0, 0, -1);

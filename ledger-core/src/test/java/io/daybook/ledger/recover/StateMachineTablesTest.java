@@ -34,7 +34,7 @@ final class StateMachineTablesTest {
     }
 
     @Test
-    void everyMethodThatTakesAnEventIsInTheTablesInEverySituation() throws IOException {
+    void coversEveryEventMethodInEverySituation() throws IOException {
         assertThat(new TreeSet<>(new StateTable(page(), WRITER).events().values()))
                 .isEqualTo(WriterSituation.machine().eventMethods());
         assertThat(new TreeSet<>(new StateTable(page(), RECOVERER).events().values()))
@@ -60,7 +60,7 @@ final class StateMachineTablesTest {
     }
 
     @Test
-    void aRowThatIsAlteredOrMissingIsFound() throws IOException {
+    void detectsAlteredOrMissingRow() throws IOException {
         String row = rowOf("degraded", "pause before a change over, a spare there");
 
         assertThat(differences(row, row.replace("`compareAndSet(members)`", "`compareAndSet(close)`")))

@@ -80,7 +80,7 @@ final class StateSearch {
     }
 
     private long print(ModelWorld world) {
-        return reductions.contains(ModelReduction.NAMES) ? ModelPrint.ofClass(world) : ModelPrint.ofState(world);
+        return reductions.contains(ModelReduction.SYMMETRY) ? ModelHash.ofClass(world) : ModelHash.ofState(world);
     }
 
     /** Returns the events that led to the state that is being visited. */

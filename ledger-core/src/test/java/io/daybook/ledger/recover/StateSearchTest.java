@@ -26,41 +26,41 @@ final class StateSearchTest {
     private static final ModelShape CRASHED_WRITER = crashedWriter(THREE, 1, 0);
 
     @Test
-    void noOrderOfOneEntryOneChangeAndOneRecovererBreaksAnything() {
+    void holdsInvariantsWithOneEntryAndEnsembleChange() {
         assertThat(search(CHANGE)).isNull();
     }
 
     @Test
     @Tag("long")
-    void noOrderOfTwoEntriesOneChangeAndOneRecovererBreaksAnything() {
+    void holdsInvariantsWithTwoEntriesAndEnsembleChange() {
         assertThat(search(TWO_ENTRIES)).isNull();
     }
 
     @Test
-    void noOrderOfADeadWritersAddsAndOneRecovererBreaksAnything() {
+    void holdsInvariantsWithCrashedWriterAndOneRecoverer() {
         assertThat(search(CRASHED_WRITER)).isNull();
     }
 
     @Test
-    void noOrderOfADeadWritersAddsAndTwoRecoverersBreaksAnything() {
+    void holdsInvariantsWithCrashedWriterAndTwoRecoverers() {
         assertThat(search(crashedWriter(TWO, 2, 0))).isNull();
     }
 
     @Test
     @Tag("long")
-    void noOrderOfADeadWritersAddsToThreeBookiesAndTwoRecoverersBreaksAnything() {
+    void holdsInvariantsWithCrashedWriterThreeBookiesAndTwoRecoverers() {
         assertThat(search(crashedWriter(THREE, 2, 0))).isNull();
     }
 
     @Test
     @Tag("long")
-    void noOrderOfADeadWritersAddsTwoRecoverersAndOneMoreCrashBreaksAnything() {
+    void holdsInvariantsWithCrashedWriterTwoRecoverersAndSecondCrash() {
         assertThat(search(crashedWriter(THREE, 2, 1))).isNull();
     }
 
     @Test
     @Tag("long")
-    void noOrderOfALivingWriterAndTwoRecoverersBreaksAnything() {
+    void holdsInvariantsWithLiveWriterAndTwoRecoverers() {
         assertThat(search(new ModelShape(THREE, 3, 1, false, false, 2, 1, 0, true, 0)))
                 .isNull();
     }
@@ -68,7 +68,7 @@ final class StateSearchTest {
     // ---- planted bugs
 
     /** Searches the model, and fails if an invariant is violated. */
-    private static void searched(ModelShape shape) {
+    private static void assertNoViolation(ModelShape shape) {
         String violated = search(shape);
         if (violated != null) {
             throw new AssertionError(violated);
@@ -78,33 +78,33 @@ final class StateSearchTest {
     static final class DeadWriter implements Runnable {
         @Override
         public void run() {
-            searched(CRASHED_WRITER);
+            assertNoViolation(CRASHED_WRITER);
         }
     }
 
     static final class DeadWriterAndTwoRecoverers implements Runnable {
         @Override
         public void run() {
-            searched(crashedWriter(THREE, 2, 0));
+            assertNoViolation(crashedWriter(THREE, 2, 0));
         }
     }
 
     static final class SilentBookie implements Runnable {
         @Override
         public void run() {
-            searched(new ModelShape(TWO, 2, 1, false, false, 1, 1, 1, false, 0));
+            assertNoViolation(new ModelShape(TWO, 2, 1, false, false, 1, 1, 1, false, 0));
         }
     }
 
     static final class TwoEntries implements Runnable {
         @Override
         public void run() {
-            searched(TWO_ENTRIES);
+            assertNoViolation(TWO_ENTRIES);
         }
     }
 
     @Test
-    void aRecoveryWithABugIsFound() {
+    void findsPlantedRecoveryBug() {
         assertFound("READS_DO_NOT_FENCE", DeadWriter.class, "(I1)");
         assertFound("ONE_NEGATIVE", DeadWriter.class, "(I1)");
         assertFound("UNKNOWN_IS_NEGATIVE", SilentBookie.class, "(I1)");
@@ -113,7 +113,7 @@ final class StateSearchTest {
 
     @Test
     @Tag("long")
-    void aWriterThatKeepsTheAcknowledgementsOfAReplacedBookieIsFound() {
+    void findsPlantedBugThatKeepsAcksOfReplacedBookie() {
         assertFound("KEEPS_ACKS", TwoEntries.class, "(I");
     }
 

@@ -31,12 +31,12 @@ final class ReplicaSelectorTest {
     }
 
     @Test
-    void aRunOfEntriesPrefersOneBookieAndTheNextRunAnother() {
+    void rotatesPreferredBookieBetweenRuns() {
         assertThat(next(search(0, true))).isEqualTo(next(search(4000, true))).isNotEqualTo(next(search(5000, true)));
     }
 
     @Test
-    void aBookieThatFailedRecentlyIsTriedLast() {
+    void triesRecentlyFailedBookieLast() {
         BookieId best = next(search(0, false));
         slow.add(best, "failed");
 
@@ -48,7 +48,7 @@ final class ReplicaSelectorTest {
     }
 
     @Test
-    void anEntryIsMissingOnlyIfEveryResponseIsDefinite() {
+    void reportsEntryMissingOnlyIfEveryResponseIsDefinite() {
         ReplicaSelector.Search search = search(0, false);
         search.absent(next(search));
         search.damaged(next(search));
@@ -92,7 +92,7 @@ final class ReplicaSelectorTest {
     }
 
     @Test
-    void staysWithinItsBounds() {
+    void keepsHedgeDelayWithinBounds() {
         answers(1000, 1);
         assertThat(hedgedAfter(false)).isEqualTo(2);
 
@@ -114,7 +114,7 @@ final class ReplicaSelectorTest {
     }
 
     @Test
-    void afterTheMaximumDelayItAlwaysHedgesAndMarksTheBookieAsSlow() {
+    void hedgesAndMarksBookieSlowAfterMaximumDelay() {
         for (int i = 0; i < 100; i++) {
             ReplicaSelector.Search search = search(0, false);
             BookieId first = next(search);

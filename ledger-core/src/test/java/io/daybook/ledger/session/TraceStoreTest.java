@@ -41,7 +41,7 @@ final class TraceStoreTest {
     }
 
     @Test
-    void aNormalCloseStoresNoTrace() {
+    void storesNoTraceForNormalClose() {
         await(writer.append(payload("a")));
         await(writer.close());
 
@@ -49,7 +49,7 @@ final class TraceStoreTest {
     }
 
     @Test
-    void aWriterThatChangedItsEnsembleStoresATrace() {
+    void storesTraceAfterEnsembleChange() {
         await(writer.append(payload("a")));
         cluster.kill(writer.metadata().lastFragment().bookies().get(0).value());
         await(writer.append(payload("b")));
@@ -63,7 +63,7 @@ final class TraceStoreTest {
     }
 
     @Test
-    void theTracesOfRecoveriesAndTheFencedWriterAreCombined() {
+    void combinesTracesOfRecoveriesAndFencedWriter() {
         await(writer.append(payload("a")));
         await(client.openAndRecover(writer.ledger(), OpenOptions.DEFAULT)).close();
         var refused = writer.append(payload("b"));
@@ -78,7 +78,7 @@ final class TraceStoreTest {
     }
 
     @Test
-    void aDeletedLedgerLeavesNothing() {
+    void removesTraceOfDeletedLedger() {
         await(writer.append(payload("a")));
         await(client.openAndRecover(writer.ledger(), OpenOptions.DEFAULT)).close();
         assertThat(decisions()).isNotEmpty();
@@ -89,7 +89,7 @@ final class TraceStoreTest {
     }
 
     @Test
-    void theOldestLinesAreDropped() {
+    void dropsOldestLines() {
         byte[] kept = new byte[0];
         for (int i = 0; i < 10; i++) {
             kept = TraceStore.merged(kept, Collections.nCopies(10, "  decision of round " + i));

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class AddTimesTest extends PoolFixture {
 
     @Test
-    void aQueuedAddGetsItsFullTimeoutWhenItIsSent() {
+    void startsTimeoutOfQueuedAddWhenSent() {
         pool = pool(PoolConfig.of(WireChoice.V2_FOR_ADDS_AND_READS, DataSize.bytes(100)));
         bookie.script((conn, request) -> conn.loop()
                 .schedule(300_000_000, () -> ScriptedBookie.send(conn, Response.refusing(request, Status.OK))));
@@ -27,7 +27,7 @@ final class AddTimesTest extends PoolFixture {
     }
 
     @Test
-    void queuedAddsFailWithAnUnresponsiveConnection() {
+    void failsQueuedAddsWhenConnectionIsUnresponsive() {
         pool = pool(PoolConfig.of(WireChoice.V2_FOR_ADDS_AND_READS, DataSize.bytes(100)));
         bookie.script(null);
         add(3, 0, Duration.ofSeconds(1), 100, 100, 100);
@@ -52,7 +52,7 @@ final class AddTimesTest extends PoolFixture {
 
     @ParameterizedTest
     @EnumSource(WireChoice.class)
-    void aQueuedAddKeepsWaitingWhileEarlierAddsGetResponses(WireChoice wire) {
+    void extendsTimeoutWhileEarlierAddsGetResponses(WireChoice wire) {
         pool = pool(PoolConfig.of(wire));
         answerOneEvery(300);
         add(3, 0, Duration.ofSeconds(1), 100, 100, 100, 100, 100, 100, 100, 100, 100, 100);
@@ -63,7 +63,7 @@ final class AddTimesTest extends PoolFixture {
     }
 
     @Test
-    void anAddTimesOutIfOnlyLaterAddsGetResponses() {
+    void timesOutAddIfOnlyLaterAddsGetResponses() {
         bookie.script((conn, request) -> {
             if (bookie.requests.size() > 1) {
                 ScriptedBookie.send(conn, Response.refusing(request, Status.OK));
@@ -94,7 +94,7 @@ final class AddTimesTest extends PoolFixture {
     }
 
     @Test
-    void aTimedOutAddCountsAsInFlightUntilItsLateResponse() {
+    void countsTimedOutAddAsInFlightUntilLateResponse() {
         bookie.script(null);
         add(3, 0, Duration.ofMillis(100));
         until(1);

@@ -20,7 +20,7 @@ final class ConnectionPoolFaultsTest {
     private static final BookieId BOOKIE = new BookieId("b1");
 
     @Test
-    void anImmediateConnectFailureIsNotReportedInsideTheCall() {
+    void reportsImmediateConnectFailureAsynchronously() {
         SimWorld world = new SimWorld(1);
         SimNode client = world.node("client");
         SimLoop loop = client.loop("loop-0");

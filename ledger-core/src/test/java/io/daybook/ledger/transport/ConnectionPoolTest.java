@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class ConnectionPoolTest extends PoolFixture {
     @Test
-    void aBookieWithoutGroupAddsGetsEachEntrySeparately() {
+    void sendsEntriesSeparatelyWithoutGroupAddSupport() {
         add(3, 0, TIMEOUT, 100, 30, 5_000);
         for (long entry = 3; entry < 10; entry++) {
             add(3, entry, TIMEOUT);
@@ -43,7 +43,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void everythingGoesOverV3IfSoChosen() {
+    void usesV3ForAllRequestsIfConfigured() {
         pool = pool(PoolConfig.of(WireChoice.V3));
         add(3, 0, TIMEOUT);
         add(3, 1, TIMEOUT);
@@ -81,7 +81,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void r107AForceUsesOnlyTheConnectionThatCarriedTheResponses() {
+    void r107SendsForceOnlyOverConnectionOfEarlierResponses() {
         List<Integer> numbers = new ArrayList<>();
         addDeferred(0, numbers);
         addDeferred(1, numbers);
@@ -124,7 +124,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void aRequestToABookieThatDoesNotListenIsNotSent() {
+    void reportsNotSentWhenBookieIsNotListening() {
         pool = new ConnectionPool(
                 node.transport(),
                 loop,
@@ -144,7 +144,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void aRequestToAnUnregisteredBookieIsNotSent() {
+    void reportsNotSentWhenBookieIsUnregistered() {
         Promise<Response.Read> promise =
                 onLoopGet(() -> pool.call(new BookieId("b9"), read(1), Response.Read.class, TIMEOUT));
 
@@ -154,7 +154,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void aFailedConnectIsRetriedAfterABackoff() {
+    void retriesConnectAfterBackoff() {
         world.network().isolate("b1");
         assertThat(failure(call(read(1), Response.Read.class, TIMEOUT)).sent()).isFalse();
         world.network().healAll();
@@ -169,7 +169,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void requestsOnALostConnectionHaveAnUnknownOutcomeAndTheNextReconnects() {
+    void reportsUnknownOutcomeAndReconnectsAfterLostConnection() {
         bookie.script(null);
         add(3, 0, TIMEOUT);
         Promise<Response.Read> read = call(read(1), Response.Read.class, TIMEOUT);
@@ -204,7 +204,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void rg22_aConnectionThatHasFallenSilentIsReplacedAfterTheFirstTimeOut() {
+    void rg22_replacesSilentConnectionAfterFirstTimeout() {
         bookie.script(null);
         assertThat(failure(call(read(1), Response.Read.class, TIMEOUT))).hasMessageContaining("in time");
         bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.refusing(request, Status.OK)));
@@ -218,7 +218,7 @@ final class ConnectionPoolTest extends PoolFixture {
 
     /** The opposite case: the connection is slow but alive. */
     @Test
-    void rg22_aConnectionThatStillDeliversResponsesIsKept() {
+    void rg22_keepsConnectionThatStillDeliversResponses() {
         bookie.script((conn, request) -> {
             if (request.operation() == Operation.READ_LAC) {
                 ScriptedBookie.send(conn, Response.refusing(request, Status.OK));
@@ -236,7 +236,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void aLateV2ResponseIsNotMatchedToAnotherRequest() {
+    void doesNotMatchLateV2ResponseToAnotherRequest() {
         bookie.script(null);
         Promise<Response.Read> plain = call(read(5), Response.Read.class, Duration.ofMillis(100));
         failure(plain);
@@ -271,7 +271,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void aLateV3ResponseIsDropped() {
+    void dropsLateV3Response() {
         bookie.script(null);
         failure(call(new Request.Force(Tag.V2, 3), Response.Force.class, Duration.ofMillis(100)));
 
@@ -296,7 +296,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void anUnsolicitedResponseClosesTheConnection() {
+    void closesConnectionOnUnsolicitedResponse() {
         for (Response wrong : List.of(
                 new Response.Add(Tag.V2, Status.OK, 99, 0),
                 new Response.Read(
@@ -314,7 +314,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void aResponseWithTheWrongLedgerOrTypeClosesTheConnection() {
+    void closesConnectionOnResponseWithWrongLedgerOrType() {
         bookie.script((conn, request) -> ScriptedBookie.send(conn, new Response.Force(request.tag(), Status.OK, 4)));
         assertThat(failure(call(new Request.Force(Tag.V2, 3), Response.Force.class, TIMEOUT)))
                 .hasMessageContaining("responded with FORCE of ledger 4 to FORCE of ledger 3");
@@ -326,7 +326,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void aHeaderOnlyResponseIsConvertedToTheRequestedType() {
+    void convertsHeaderOnlyResponseToRequestedType() {
         bookie.script((conn, request) ->
                 ScriptedBookie.send(conn, new Response.Plain(request.tag(), request.operation(), Status.UNAUTHORIZED)));
 
@@ -355,7 +355,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void aCallThatCouldNotBeSentInTimeWasCertainlyNotSent() {
+    void reportsNotSentWhenRequestTimesOutInQueue() {
         world.network().isolate("b1");
 
         UnreachableException failure = failure(call(read(1), Response.Read.class, Duration.ofMillis(100)));
@@ -383,7 +383,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void aMalformedResponseClosesTheConnection() {
+    void closesConnectionOnMalformedResponse() {
         bookie.script((conn, request) -> conn.send(Unpooled.buffer().writeZero(3)));
 
         assertThat(failure(call(read(1), Response.Read.class, TIMEOUT)).sent()).isTrue();
@@ -413,7 +413,7 @@ final class ConnectionPoolTest extends PoolFixture {
 
     @ParameterizedTest
     @ValueSource(longs = {Long.MAX_VALUE, 1 << 20})
-    void onlyTheLargestEntryIsSuspectedAfterADisconnectAndOnlyWithoutAKnownLimit(long frameBytesMax) {
+    void suspectsOnlyLargestEntryAfterDisconnectIfLimitIsUnknown(long frameBytesMax) {
         pool = poolWithFramesOf(frameBytesMax);
         bookie.script(null);
         add(1, 0, TIMEOUT);
@@ -432,7 +432,7 @@ final class ConnectionPoolTest extends PoolFixture {
     }
 
     @Test
-    void anOversizedEntryIsNotSentAndTheConnectionStaysOpen() {
+    void refusesOversizedEntryAndKeepsConnection() {
         pool = poolWithFramesOf(1_000);
         add(1, 0, TIMEOUT);
         world.runFor(Duration.ofSeconds(1));

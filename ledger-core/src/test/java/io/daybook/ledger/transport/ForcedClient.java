@@ -42,13 +42,15 @@ public final class ForcedClient implements AutoCloseable {
     /**
      * Starts TLS on an open socket.
      *
-     * @param shown the certificate to present, or null for none
+     * @param certificate the certificate to present, or null for none
      * @param versions the protocol versions, such as {@code TLSv1.3}
      */
-    public static SSLSocket over(Socket open, HostPort to, @Nullable TlsCredentials shown, String... versions)
+    public static SSLSocket over(Socket open, HostPort to, @Nullable TlsCredentials certificate, String... versions)
             throws IOException, GeneralSecurityException {
         SSLContext context = SSLContext.getInstance("TLS");
-        KeyManager[] keys = shown == null ? null : new KeyManager[] {new FixedKeyManager(shown.key(), shown.chain())};
+        KeyManager[] keys = certificate == null
+                ? null
+                : new KeyManager[] {new FixedKeyManager(certificate.key(), certificate.chain())};
         context.init(keys, new TrustManager[] {new TrustAll()}, null);
         SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket(open, to.host(), to.port(), true);
         socket.setEnabledProtocols(versions);
@@ -56,9 +58,9 @@ public final class ForcedClient implements AutoCloseable {
         return socket;
     }
 
-    public static ForcedClient connect(HostPort to, @Nullable TlsCredentials shown, String... versions)
+    public static ForcedClient connect(HostPort to, @Nullable TlsCredentials certificate, String... versions)
             throws IOException, GeneralSecurityException {
-        return new ForcedClient(over(new Socket(to.host(), to.port()), to, shown, versions));
+        return new ForcedClient(over(new Socket(to.host(), to.port()), to, certificate, versions));
     }
 
     /**

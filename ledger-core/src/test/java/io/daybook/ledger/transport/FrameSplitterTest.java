@@ -118,7 +118,7 @@ final class FrameSplitterTest {
     }
 
     @Test
-    void refusesALengthAsSoonAsItIsKnown() {
+    void rejectsInvalidLengthImmediately() {
         for (int length : new int[] {0, -1, FRAME_SIZE_MAX - 3, Integer.MAX_VALUE, Integer.MIN_VALUE}) {
             ByteBuf whole = Unpooled.buffer().writeInt(length);
             assertThatThrownBy(() -> splitter.next(whole)).isInstanceOf(TransportException.class);

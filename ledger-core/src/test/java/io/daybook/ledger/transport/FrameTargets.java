@@ -15,9 +15,10 @@ public final class FrameTargets {
     private FrameTargets() {}
 
     public static List<Target> all() {
-        byte[] two = {0, 0, 0, 2, 5, 6, 0, 0, 0, 1, 9};
-        byte[] begun = {16, 0, 1, 0, 0, 7, 7, 7, 7};
-        return List.of(Target.of("frames", FrameTargets::split, TransportException.class, List.of(two, begun)));
+        byte[] twoFrames = {0, 0, 0, 2, 5, 6, 0, 0, 0, 1, 9};
+        byte[] incompleteFrame = {16, 0, 1, 0, 0, 7, 7, 7, 7};
+        return List.of(Target.of(
+                "frames", FrameTargets::split, TransportException.class, List.of(twoFrames, incompleteFrame)));
     }
 
     /**
@@ -28,7 +29,7 @@ public final class FrameTargets {
         String whole = frames(input, Math.max(1, input.length));
         String pieces = frames(input, Math.max(1 + input.length / 256, input.length == 0 ? 0 : input[0] & 0xFF));
         if (!whole.equals(pieces)) {
-            throw new AssertionError("frames %s became %s in pieces".formatted(whole, pieces));
+            throw new AssertionError("whole input gave %s, but chunked input gave %s".formatted(whole, pieces));
         }
     }
 
@@ -49,7 +50,7 @@ public final class FrameTargets {
                 }
                 in.release();
                 if (splitter.heldBytes() > 16 * input.length + 1024) {
-                    throw new AssertionError("%d bytes are held for a frame of which at most %d came"
+                    throw new AssertionError("the splitter buffers %d bytes, but received at most %d"
                             .formatted(splitter.heldBytes(), input.length));
                 }
             }

@@ -106,7 +106,7 @@ final class GroupTransportTest {
     }
 
     @Test
-    void aGroupGoesOverV3AndBringsTheOutcomeOfEachEntry() {
+    void sendsGroupOverV3AndReportsEachOutcome() {
         AddOutcomes mixed = AddOutcomes.of(new Status[] {Status.OK, Status.BUSY, Status.OK});
         bookie.script((conn, request) -> answer(conn, request, mixed));
 
@@ -120,7 +120,7 @@ final class GroupTransportTest {
     }
 
     @Test
-    void aRefusalOfTheGroupAppliesToEachEntry() {
+    void appliesGroupRefusalToEachEntry() {
         bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.refusing(request, Status.READ_ONLY)));
 
         send(4);
@@ -130,7 +130,7 @@ final class GroupTransportTest {
     }
 
     @Test
-    void aConnectionThatIsCutLeavesEachEntryUnknownOnceAndTheNextGroupGoesOverANewOne() {
+    void failsEachEntryOnceAndReconnectsAfterDisconnect() {
         bookie.script(null);
         send(5);
         send(2);
@@ -149,7 +149,7 @@ final class GroupTransportTest {
     }
 
     @Test
-    void aTimedOutGroupCountsAsInFlightUntilItsLateResponseIsDropped() {
+    void countsTimedOutGroupAsInFlightUntilLateResponse() {
         List<Runnable> late = new ArrayList<>();
         bookie.script((conn, request) -> {
             if (request.operation() == Operation.GROUP_ADD) {
@@ -176,7 +176,7 @@ final class GroupTransportTest {
     }
 
     @Test
-    void aResponseWithTheWrongEntryCountClosesTheConnection() {
+    void closesConnectionOnWrongEntryCount() {
         bookie.script((conn, request) -> answer(conn, request, AddOutcomes.all(Status.OK, 4)));
 
         send(5);
@@ -223,7 +223,7 @@ final class GroupTransportTest {
     }
 
     @Test
-    void aRefusalAfterAPartialResponseAppliesToTheRemainingEntries() {
+    void appliesRefusalToEntriesLeftByPartialResponse() {
         bookie.script((conn, request) -> {
             answer(conn, request, outcomes(Status.OK, null, null));
             ScriptedBookie.send(
@@ -237,7 +237,7 @@ final class GroupTransportTest {
     }
 
     @Test
-    void aPartialResponseThatRepeatsAnEntryOrIsEmptyClosesTheConnection() {
+    void closesConnectionOnEmptyOrRepeatedPartialResponse() {
         bookie.script((conn, request) -> {
             answer(conn, request, outcomes(Status.OK, null, null));
             answer(conn, request, outcomes(Status.OK, Status.OK, null));

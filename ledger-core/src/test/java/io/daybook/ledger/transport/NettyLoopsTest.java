@@ -59,7 +59,7 @@ final class NettyLoopsTest extends LoopContract {
     }
 
     @Test
-    void anUnhandledExceptionStopsTheLoopAndIsReportedOnce() {
+    void stopsLoopAndReportsUnhandledExceptionOnce() {
         var bug = new IllegalStateException("a bug");
 
         loop().execute(() -> {
@@ -74,7 +74,7 @@ final class NettyLoopsTest extends LoopContract {
     }
 
     @Test
-    void openPromisesFailWhenABugStopsTheLoop() {
+    void failsOpenPromisesWhenExceptionStopsLoop() {
         var bug = new IllegalStateException("a bug");
         Promise<String> fromElsewhere = loop().promise();
         CompletableFuture<Promise<String>> fromTheLoop = new CompletableFuture<>();
@@ -93,7 +93,7 @@ final class NettyLoopsTest extends LoopContract {
     }
 
     @Test
-    void openPromisesFailWhenTheLoopIsClosed() {
+    void failsOpenPromisesWhenLoopIsClosed() {
         Promise<String> waiting = loop().promise();
         Promise<String> done = loop().promise();
         done.complete("in time");
@@ -129,7 +129,7 @@ final class NettyLoopsTest extends LoopContract {
     }
 
     @Test
-    void timersAndConnectionsHaveTheirTurnWhileTasksKeepComing() {
+    void doesNotLetTasksStarveTimersAndConnections() {
         NettyTransport transport = NettyTransport.open(loops, DataSize.kibibytes(1));
         HostPort anywhere = new HostPort("127.0.0.1", 0);
         CompletableFuture<Integer> firstFramePass = new CompletableFuture<>();

@@ -144,7 +144,7 @@ final class NettyTransportTest extends TransportContract {
     }
 
     @Test
-    void aDeclaredLengthAllocatesNothingAndAnInvalidOneClosesTheConnection() throws Exception {
+    void allocatesNothingForDeclaredLengthAndClosesOnInvalidLength() throws Exception {
         for (int length : new int[] {Integer.MAX_VALUE, FRAME_SIZE_MAX - 3, 0, -1, Integer.MIN_VALUE}) {
             var receiver = new FrameCounter();
             Transport.Listener listener = await(server.listen(anyAddress(), conn -> receiver, serverLoop()));
@@ -162,7 +162,7 @@ final class NettyTransportTest extends TransportContract {
     }
 
     @Test
-    void aBurstOfConnectionsIsCutOffAtTheListener() throws Exception {
+    void limitsConnectionBurstAtListener() throws Exception {
         try (NettyTransport few =
                 NettyTransport.open(loops, DataSize.bytes(FRAME_SIZE_MAX), DataSize.mebibytes(1), 8)) {
             // The listener allows two more in a burst.

@@ -75,7 +75,7 @@ final class TlsNegativesTest {
         authority = new TestAuthority(directory, "authority");
         foreign = new TestAuthority(Files.createDirectory(directory.resolve("foreign")), "foreign");
         server = transport(TlsMode.REQUIRED, authority.peer("bookie/b1"));
-        bookie = listen(server, new Echoing());
+        bookie = listen(server, new EchoAcceptor());
         client = transport(TlsMode.REQUIRED, authority.peer("client/app"));
     }
 
@@ -97,10 +97,10 @@ final class TlsNegativesTest {
 
     /** Starts a server that echoes every frame and records its refusals, and returns its address. */
     private static HostPort bookie(TlsMode mode, TlsConfig files) {
-        return listen(transport(mode, files), new Echoing());
+        return listen(transport(mode, files), new EchoAcceptor());
     }
 
-    private static HostPort listen(NettyTransport transport, Echoing acceptor) {
+    private static HostPort listen(NettyTransport transport, EchoAcceptor acceptor) {
         return Awaiting.real(transport.listen(ANY, acceptor, loop())).address();
     }
 
@@ -157,7 +157,7 @@ final class TlsNegativesTest {
      * refused.
      */
     private static void refused(String reason, Attempt attempt) {
-        Echoing acceptor = new Echoing();
+        EchoAcceptor acceptor = new EchoAcceptor();
         HostPort address = listen(server, acceptor);
         assertThatThrownBy(() -> attempt.run(address))
                 .isInstanceOf(IOException.class)
@@ -187,7 +187,7 @@ final class TlsNegativesTest {
 
     private static DynamicTest raw(String name, String reason, byte[] bytes) {
         return DynamicTest.dynamicTest(name, () -> {
-            Echoing acceptor = new Echoing();
+            EchoAcceptor acceptor = new EchoAcceptor();
             HostPort address = listen(server, acceptor);
             try (Socket socket = new Socket(address.host(), address.port())) {
                 socket.getOutputStream().write(bytes);
@@ -239,10 +239,11 @@ final class TlsNegativesTest {
     }
 
     @Test
-    void aClientThatRequiresTlsSendsNoDataToAPlaintextBookie() {
+    void sendsNoDataToPlaintextBookieWhenTlsIsRequired() {
         NettyTransport plain = NettyTransport.open(loops, FRAME_MAX);
         transports.add(plain);
-        HostPort echo = Awaiting.real(plain.listen(ANY, new Echoing(), loop())).address();
+        HostPort echo =
+                Awaiting.real(plain.listen(ANY, new EchoAcceptor(), loop())).address();
 
         // The echo is not a valid response to the STARTTLS request.
         assertThatThrownBy(() -> ask(client, echo, false)).isInstanceOf(TransportException.class);
@@ -262,7 +263,7 @@ final class TlsNegativesTest {
     }
 
     private static String ask(NettyTransport from, HostPort at, boolean tls) throws Exception {
-        Asking asking = new Asking();
+        ResponseCapture asking = new ResponseCapture();
         Conn conn = Awaiting.real(from.connect(new Transport.Peer(at, "b1", tls), loop(), asking, CONNECT_TIMEOUT));
         loop().execute(() -> conn.send(Unpooled.copiedBuffer("hello", StandardCharsets.US_ASCII)));
         try {
@@ -272,7 +273,7 @@ final class TlsNegativesTest {
         }
     }
 
-    private static final class Echoing implements Transport.Acceptor {
+    private static final class EchoAcceptor implements Transport.Acceptor {
         // Not shared between tests: a refusal may be reported after the client has seen it.
         private final CompletableFuture<String> refusal = new CompletableFuture<>();
 
@@ -301,7 +302,7 @@ final class TlsNegativesTest {
     }
 
     /** Captures the response to one frame. */
-    private static final class Asking extends Echo {
+    private static final class ResponseCapture extends Echo {
         private final CompletableFuture<String> response = new CompletableFuture<>();
 
         @Override

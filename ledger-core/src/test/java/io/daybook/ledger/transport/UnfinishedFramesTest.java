@@ -16,7 +16,7 @@ class UnfinishedFramesTest {
     private final List<Integer> evicted = new ArrayList<>();
 
     @Test
-    void theOldestPartialFrameIsEvicted() {
+    void evictsOldestPartialFrame() {
         FrameSplitter slow = splitter(1);
         FrameSplitter slower = splitter(2);
         FrameSplitter quick = splitter(3);
@@ -34,7 +34,7 @@ class UnfinishedFramesTest {
     }
 
     @Test
-    void aSingleFrameIsAllowedAboveTheLimit() {
+    void allowsSingleFrameAboveLimit() {
         UnfinishedFrames none = new UnfinishedFrames(1);
         FrameSplitter only =
                 new FrameSplitter(FRAME_SIZE_MAX, PooledByteBufAllocator.DEFAULT, none, b -> evicted.add(1));

@@ -21,7 +21,7 @@ final class UnsentFramesTest {
     }
 
     @Test
-    void aboveTheLimitOnlyStalledPeersAreEvicted() {
+    void evictsOnlyStalledPeersAboveLimit() {
         Peer still = new Peer();
         Peer taking = new Peer();
         unsent.grew(taking, 60, 0);
@@ -37,7 +37,7 @@ final class UnsentFramesTest {
     }
 
     @Test
-    void aboveTwiceTheLimitActivePeersAreEvictedToo() {
+    void evictsActivePeersAboveTwiceTheLimit() {
         Peer first = new Peer();
         Peer second = new Peer();
         unsent.grew(first, 100, 0);
@@ -50,7 +50,7 @@ final class UnsentFramesTest {
     }
 
     @Test
-    void aSingleConnectionIsAllowedAboveTheLimit() {
+    void allowsSingleConnectionAboveLimit() {
         unsent.grew(new Peer(), 1_000, 0);
 
         assertThat(evicted).isEmpty();

@@ -97,7 +97,8 @@ public class AppendHarness implements AppendEffects<String> {
         }
     }
 
-    void lose(String bookie, long entry) {
+    /** Fails the latest add of the entry to the bookie, without a response. */
+    void failAdd(String bookie, long entry) {
         Send send = newest(bookie, entry);
         reply(send, Status.OK, "timed out");
     }

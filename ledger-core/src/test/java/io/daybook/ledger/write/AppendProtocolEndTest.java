@@ -31,16 +31,16 @@ final class AppendProtocolEndTest {
     // ---- conflicts (R46b, R9, R10)
 
     @Test
-    void aChangeIsRetriedAfterARepairOfASealedFragment() {
+    void retriesEnsembleChangeAfterRepairOfEarlierFragment() {
         w.append();
         w.ok("b1", 0);
         w.ok("b2", 0);
         w.append();
-        w.lose("b1", 1);
+        w.failAdd("b1", 1);
         // There are now fragments at entries 0 and 1.
         w.commit();
         w.append();
-        w.lose("b2", 2);
+        w.failAdd("b2", 2);
         LedgerMetadata repaired = w.protocol
                 .metadata()
                 .withFragments(List.of(
@@ -57,9 +57,9 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void x24AConflictWithOurOwnWriteIsSuccess() {
+    void x24TreatsConflictWithOwnWriteAsSuccess() {
         w.append();
-        w.lose("b1", 0);
+        w.failAdd("b1", 0);
 
         w.protocol.onConflict(w.lastWrite(), 1);
 
@@ -68,9 +68,9 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void aChangeThatMeetsARecoveryStopsTheWriter() {
+    void stopsWhenEnsembleChangeFindsRecovery() {
         w.append();
-        w.lose("b1", 0);
+        w.failAdd("b1", 0);
 
         w.protocol.onConflict(w.created.withState(LedgerState.IN_RECOVERY), 1);
 
@@ -82,10 +82,10 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void aChangeThatFindsTheLedgerClosedReportsTheOutcomeOfEachAppend() {
+    void reportsEachOutcomeWhenEnsembleChangeFindsLedgerClosed() {
         w.append();
         w.append();
-        w.lose("b1", 0);
+        w.failAdd("b1", 0);
 
         w.protocol.onConflict(w.created.withClosed(0, 10), 2);
 
@@ -97,9 +97,9 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void aForeignLastFragmentIsABug() {
+    void reportsProtocolViolationForForeignLastFragment() {
         w.append();
-        w.lose("b1", 0);
+        w.failAdd("b1", 0);
 
         w.protocol.onConflict(w.created.withLastFragment(new Fragment(0, ids("x", "y", "z"))), 1);
 
@@ -107,9 +107,9 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void aDeletedLedgerStopsTheWriter() {
+    void stopsWhenLedgerIsDeleted() {
         w.append();
-        w.lose("b1", 0);
+        w.failAdd("b1", 0);
 
         w.protocol.onDeleted();
 
@@ -117,9 +117,9 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void metadataThatCannotBeWrittenEndsTheWriter() {
+    void stopsWhenMetadataWriteFails() {
         w.append();
-        w.lose("b1", 0);
+        w.failAdd("b1", 0);
 
         w.protocol.onMetadataRefused("closed", null);
 
@@ -136,7 +136,7 @@ final class AppendProtocolEndTest {
     @EnumSource(
             value = Status.class,
             names = {"FENCED", "UNAUTHORIZED", "BAD_REQUEST", "BAD_VERSION"})
-    void aFatalResponseEndsTheWriterImmediately(Status status) {
+    void stopsImmediatelyOnFatalResponse(Status status) {
         w.append();
         w.append();
 
@@ -157,7 +157,7 @@ final class AppendProtocolEndTest {
     @EnumSource(
             value = Status.class,
             names = {"IO_ERROR", "READ_ONLY", "UNKNOWN_STATE", "NO_SUCH_LEDGER", "NO_SUCH_ENTRY"})
-    void anyOtherRefusalReplacesTheBookie(Status status) {
+    void replacesBookieOnNonFatalError(Status status) {
         w.append();
 
         w.answer("b2", 0, status);
@@ -166,7 +166,7 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void aBusyBookieIsRetriedWithBackoffAndThenReplaced() {
+    void retriesBusyBookieWithBackoffThenReplacesIt() {
         w.append();
         for (int round = 0; round < 7; round++) {
             w.answer("b1", 0, Status.BUSY);
@@ -183,7 +183,7 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void oneBackoffCoversAllEntriesThatABusyBookieRefused() {
+    void usesOneBackoffForAllEntriesOfBusyBookie() {
         w.append();
         w.append();
         w.answer("b1", 0, Status.BUSY);
@@ -243,7 +243,7 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void aCloseThatFindsTheSameEndSucceedsAnotherEndDoesNot() {
+    void acceptsConcurrentCloseOnlyAtSameLastEntry() {
         w.append();
         w.ok("b1", 0);
         w.ok("b2", 0);
@@ -260,7 +260,7 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void aCloseThatMeetsARecoveryDoesNotOverwriteIt() {
+    void doesNotOverwriteRecoveryOnClose() {
         w.protocol.close();
 
         w.protocol.onConflict(w.created.withState(LedgerState.IN_RECOVERY), 1);
@@ -270,7 +270,7 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void aSealBelowAnAcknowledgedEntryIsABug() {
+    void reportsViolationIfLedgerWasClosedBelowAcknowledgedEntry() {
         w.append();
         w.ok("b1", 0);
         w.ok("b2", 0);
@@ -281,10 +281,10 @@ final class AppendProtocolEndTest {
     }
 
     @Test
-    void aCloseWaitsForTheChangeInFlight() {
+    void waitsForEnsembleChangeBeforeClosing() {
         w.append();
         w.protocol.close();
-        w.lose("b1", 0);
+        w.failAdd("b1", 0);
         w.ok("b2", 0);
         w.ok("b3", 0);
         assertThat(w.writes).hasSize(1);
@@ -312,7 +312,7 @@ final class AppendProtocolEndTest {
     // ---- repair hints (R45) and the decision trace (R98)
 
     @Test
-    void onlyACopyThatNeverArrivesBecomesAHint() {
+    void recordsHintOnlyForCopyThatNeverArrives() {
         for (int i = 0; i < 10; i++) {
             long entry = w.append();
             w.ok("b1", entry);
@@ -323,16 +323,16 @@ final class AppendProtocolEndTest {
 
         w.protocol.close();
         w.commit();
-        w.lose("b3", 4);
+        w.failAdd("b3", 4);
 
         assertThat(w.protocol.repairHints()).containsExactly(new RepairHint(0, 2, id("b3"), 4, 4));
         assertThat(w.protocol.copiesSettled()).isTrue();
     }
 
     @Test
-    void theTraceListsTheWritersDecisions() {
+    void tracesWriterDecisions() {
         w.append();
-        w.lose("b1", 0);
+        w.failAdd("b1", 0);
         w.commit();
         w.ok("b2", 0);
         w.ok("b3", 0);

@@ -43,7 +43,7 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void x1AnEntryIsNeverAcknowledgedBeforeTheOneBelowIt() {
+    void x1AcknowledgesEntriesInOrder() {
         w.append();
         w.append();
 
@@ -59,7 +59,7 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void aDuplicateAckFromOneBookieCountsOnce() {
+    void countsDuplicateAckOnce() {
         w.append();
 
         w.ok("b1", 0);
@@ -69,7 +69,7 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void anAppendMadeWhileAnotherIsBeingAcknowledgedGetsTheNextId() {
+    void assignsNextIdToAppendFromAckCallback() {
         w.onAcknowledged = () -> {
             if (w.protocol.nextEntry() < 3) {
                 w.append();
@@ -94,7 +94,7 @@ final class AppendProtocolTest {
         }
         w.ok("b2", 0, 1, 2, 3, 4);
         w.ok("b3", 0, 1, 2, 3, 4);
-        w.lose("b1", 5);
+        w.failAdd("b1", 5);
         assertThat(w.protocol.mode()).isEqualTo(Mode.CHANGING);
         assertThat(w.lastWrite().lastFragment()).isEqualTo(new Fragment(5, ids("b4", "b2", "b3")));
 
@@ -108,11 +108,11 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void x3NothingIsSentToABookieThatIsNotInTheCommittedList() {
+    void x3SendsOnlyToCommittedEnsemble() {
         w.append();
-        w.lose("b1", 0);
-        w.lose("b2", 0);
-        w.lose("b3", 0);
+        w.failAdd("b1", 0);
+        w.failAdd("b2", 0);
+        w.failAdd("b3", 0);
         w.append();
 
         assertThat(w.writes).hasSize(1);
@@ -131,13 +131,13 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void x4TheAckOfAReplacedBookieIsWithdrawn() {
+    void x4DiscardsAckOfReplacedBookie() {
         w.append();
         w.append();
         w.ok("b1", 1);
         // Entry 1 has two acks, but must wait for entry 0.
         w.ok("b2", 1);
-        w.lose("b1", 0);
+        w.failAdd("b1", 0);
         w.commit();
 
         w.ok("b2", 0);
@@ -151,12 +151,12 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void x5AReplacedBookiesLateResponseIsDropped() {
+    void x5DropsLateResponseOfReplacedBookie() {
         w.append();
         w.append();
         AppendHarness.Send early = w.newest("b1", 1);
         w.ok("b2", 0);
-        w.lose("b1", 0);
+        w.failAdd("b1", 0);
         w.commit();
 
         w.reply(early, Status.OK, null);
@@ -170,16 +170,16 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void responsesFromAnEarlierTenureDoNotCountWhenABookieReturns() {
+    void ignoresStaleResponsesAfterBookieRetakesSlot() {
         w.append();
         AppendHarness.Send first = w.newest("b1", 0);
-        w.lose("b1", 0);
+        w.failAdd("b1", 0);
         // b4 replaces b1.
         w.commit();
         w.suspects.clear();
         w.spares.clear();
         w.spare("b1");
-        w.lose("b4", 0);
+        w.failAdd("b4", 0);
         // b1 replaces b4.
         w.commit();
 
@@ -194,10 +194,10 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void aSecondFailureDuringAChangeIsTheNextRound() {
+    void defersSecondFailureToNextEnsembleChange() {
         w.append();
-        w.lose("b1", 0);
-        w.lose("b2", 0);
+        w.failAdd("b1", 0);
+        w.failAdd("b2", 0);
         assertThat(w.writes).hasSize(1);
 
         w.commit();
@@ -207,15 +207,15 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void aChangeAtTheStartOfTheFragmentReplacesItALaterOneAppends() {
+    void replacesEmptyFragmentAndOtherwiseAddsFragment() {
         w.append();
-        w.lose("b1", 0);
+        w.failAdd("b1", 0);
         w.commit();
         assertThat(w.protocol.metadata().fragments()).containsExactly(new Fragment(0, ids("b4", "b2", "b3")));
         w.ok("b2", 0);
         w.ok("b3", 0);
         w.append();
-        w.lose("b2", 1);
+        w.failAdd("b2", 1);
         w.commit();
 
         assertThat(w.protocol.metadata().fragments())
@@ -229,20 +229,20 @@ final class AppendProtocolTest {
         }
         w.ok("b2", 0, 1);
         w.ok("b3", 0, 1);
-        w.lose("b1", 0);
+        w.failAdd("b1", 0);
         w.commit();
 
         assertThat(w.sentTo("b4")).containsExactly("e2");
-        w.lose("b1", 1);
+        w.failAdd("b1", 1);
         assertThat(w.protocol.repairHints()).containsExactly(new RepairHint(0, 0, id("b1"), 0, 1));
     }
 
     @Test
-    void aPartialReplacementSufficesIfEveryWriteSetKeepsItsQuorum() {
+    void acceptsPartialReplacementIfEveryWriteSetKeepsQuorum() {
         AppendHarness wide = new AppendHarness(new Replication(4, 3, 1), "b1", "b2", "b3", "b4").spare("b5");
         wide.append();
-        wide.lose("b1", 0);
-        wide.lose("b2", 0);
+        wide.failAdd("b1", 0);
+        wide.failAdd("b2", 0);
         wide.commit();
         assertThat(wide.protocol.ensemble().members()).isEqualTo(ids("b5", "b2", "b3", "b4"));
         assertThat(wide.protocol.mode()).isEqualTo(Mode.RUN);
@@ -256,27 +256,27 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void aPartialReplacementChoosesTheSlotsThatAnAckQuorumNeeds() {
+    void replacesSlotsNeededForAckQuorumFirst() {
         AppendHarness wide = new AppendHarness(new Replication(6, 3, 2), "b1", "b2", "b3", "b4", "b5", "b6");
         wide.append();
         wide.append();
         wide.append();
         wide.append();
         // No write set contains the slots of both b1 and b4.
-        wide.lose("b1", 0);
-        wide.lose("b4", 3);
+        wide.failAdd("b1", 0);
+        wide.failAdd("b4", 3);
         assertThat(wide.protocol.mode()).isEqualTo(Mode.RUN);
         wide.spare("b7");
-        wide.lose("b2", 1);
+        wide.failAdd("b2", 1);
 
         assertThat(wide.lastWrite().lastFragment().bookies()).isEqualTo(ids("b1", "b7", "b3", "b4", "b5", "b6"));
     }
 
     @Test
-    void degradedModeCarriesOnWithoutTheFailedSlotAndTriesAgain() {
+    void continuesWithoutFailedSlotAndRetriesReplacement() {
         w.spares.clear();
         w.append();
-        w.lose("b1", 0);
+        w.failAdd("b1", 0);
 
         assertThat(w.writes).isEmpty();
         assertThat(w.changeRetries).isEqualTo(1);
@@ -296,12 +296,12 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void aFailedBookieThatReturnsGetsItsSlotAndThePendingEntries() {
+    void resendsPendingEntriesToReturnedBookie() {
         AppendHarness alone = new AppendHarness(Replication.DEFAULT, "b1", "b2", "b3");
         alone.append();
         AppendHarness.Send early = alone.newest("b1", 0);
         alone.ok("b1", 0);
-        alone.lose("b1", 0);
+        alone.failAdd("b1", 0);
         alone.protocol.onBookiesReturned();
         assertThat(alone.sentTo("b1")).containsExactly("e0");
 
@@ -313,18 +313,18 @@ final class AppendProtocolTest {
         alone.ok("b2", 0);
         // Its acks from before the failure do not count.
         assertThat(alone.acknowledged).isEmpty();
-        alone.lose("b3", 0);
+        alone.failAdd("b3", 0);
         alone.ok("b1", 0);
         assertThat(alone.acknowledged).containsExactly("e0");
     }
 
     @Test
-    void tooFewBookiesEndTheWriterWithUnknownOutcomes() {
+    void stopsWithUnknownOutcomesWhenTooFewBookiesRemain() {
         w.spares.clear();
         w.append();
         w.append();
-        w.lose("b1", 0);
-        w.lose("b2", 0);
+        w.failAdd("b1", 0);
+        w.failAdd("b2", 0);
 
         assertThat(w.failures).hasSize(2).allSatisfy(e -> {
             assertThat(e).isInstanceOf(LedgerException.NotEnoughBookies.class);
@@ -336,15 +336,15 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void afterTheMaximumOfChangesTheWriterClosesTheLedger() {
+    void closesLedgerAfterTooManyEnsembleChanges() {
         AppendHarness few = new AppendHarness(Replication.DEFAULT, 1, "b1", "b2", "b3").spare("b4", "b5");
         few.append();
         few.append();
-        few.lose("b1", 0);
+        few.failAdd("b1", 0);
         few.commit();
         few.ok("b2", 0);
         few.ok("b4", 0);
-        few.lose("b2", 1);
+        few.failAdd("b2", 1);
 
         assertThat(few.lastWrite().state()).isEqualTo(LedgerState.CLOSED);
         assertThat(few.lastWrite().lastEntry()).isZero();
@@ -358,7 +358,7 @@ final class AppendProtocolTest {
     // ---- lagging bookies
 
     @Test
-    void aBookieTooFarBehindTheOthersIsReplaced() {
+    void replacesLaggingBookie() {
         w.outstanding.put(id("b3"), AppendHarness.BUDGET + 1);
 
         w.append();
@@ -381,7 +381,7 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void aLaggardWithoutReplacementGetsNoMoreAndItsMissingCopiesAreHints() {
+    void skipsIrreplaceableLaggingBookieAndRecordsHints() {
         w.spares.clear();
         w.append();
         w.outstanding.put(id("b3"), AppendHarness.BUDGET + 1);
@@ -400,16 +400,16 @@ final class AppendProtocolTest {
         // The ack is late, but the copy exists.
         w.ok("b3", 0);
         assertThat(w.protocol.copiesSettled()).isFalse();
-        w.lose("b3", 1);
+        w.failAdd("b3", 1);
         assertThat(w.protocol.copiesSettled()).isTrue();
         assertThat(w.protocol.repairHints()).containsExactly(new RepairHint(0, 2, id("b3"), 1, 4));
     }
 
     @Test
-    void aLaggardThatAWriteSetCannotDoWithoutStays() {
+    void keepsLaggingBookieNeededForAckQuorum() {
         w.spares.clear();
         w.append();
-        w.lose("b1", 0);
+        w.failAdd("b1", 0);
         w.outstanding.put(id("b3"), AppendHarness.BUDGET + 1);
 
         w.append();
@@ -419,19 +419,19 @@ final class AppendProtocolTest {
     }
 
     @Test
-    void lateAcksOfAReplacedBookieCountAsCopiesAndItsFailuresBecomeHints() {
+    void recordsHintsOnlyForFailedAddsOfReplacedBookie() {
         for (int i = 0; i < 5; i++) {
             w.append();
         }
         w.ok("b1", 0, 1, 2, 3);
         w.ok("b2", 0, 1, 2, 3);
-        w.lose("b3", 4);
+        w.failAdd("b3", 4);
         // b4 replaces b3 from entry 4.
         w.commit();
         assertThat(w.protocol.repairHints()).isEmpty();
 
         w.ok("b3", 0, 1);
-        w.lose("b3", 2);
+        w.failAdd("b3", 2);
         assertThat(w.protocol.repairHints()).containsExactly(new RepairHint(0, 2, id("b3"), 2, 2));
         w.protocol.abandon("left");
         assertThat(w.protocol.copiesSettled()).isFalse();

@@ -30,7 +30,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r106AnAckFromMemoryCompletesTheAppendAndConfirmsNothing() {
+    void r106CompletesAppendWithoutAdvancingLacOnUnsyncedAck() {
         assertThat(w.acknowledged).containsExactly("e0", "e1");
         assertThat(w.acks.lastAddAccepted()).isEqualTo(1);
         assertThat(w.protocol.lastAddConfirmed()).isEqualTo(-1);
@@ -52,7 +52,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r107AnAckOverAnotherConnectionInvalidatesEarlierAcks() {
+    void r107DiscardsUnsyncedAcksAfterReconnect() {
         w.append();
 
         w.accept("b1", 21, 2);
@@ -66,7 +66,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r107AConnectionThatChangesWhenNothingIsUnsyncedVoidsNothing() {
+    void r107ToleratesReconnectWhenAllEntriesAreSynced() {
         w.force("f");
         w.synced("b1");
         w.synced("b2");
@@ -80,7 +80,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r108AForceConfirmsEntriesThatAnAckQuorumAcceptedAndThenSynced() {
+    void r108ConfirmsEntriesOnceAckQuorumHasSynced() {
         w.force("f");
         assertThat(w.forcesSent()).containsExactly("b1@11", "b2@12");
 
@@ -95,7 +95,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r108AForceCoversOnlyEntriesThatTheSlotAcceptedEarlier() {
+    void r108CountsForceOnlyForEntriesAcceptedBeforeIt() {
         w.force("f");
         w.append();
         w.accept("b1", 11, 2);
@@ -116,7 +116,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r108AForceWantedWhileOneIsInFlightFollowsIt() {
+    void r108QueuesForceBehindForceInFlight() {
         w.force("f");
         w.append();
         w.accept("b1", 11, 2);
@@ -134,7 +134,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r108ASlotThatAcceptsLateIsForcedLate() {
+    void r108ForcesSlowBookieWhenItsAckArrives() {
         w.accept("b3", 13, 0);
         w.force("f");
         w.synced("b1");
@@ -147,7 +147,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void aForceOfConfirmedEntriesCompletesWithoutARequest() {
+    void sendsNoForceForConfirmedEntries() {
         w.force("f");
         w.synced("b1");
         w.synced("b2");
@@ -160,7 +160,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void x23AForceThatFindsTheConnectionGoneCountsNothingAndReplacesTheBookie() {
+    void x23ReplacesBookieWhenConnectionIsLostBeforeForce() {
         w.force("f");
         w.synced("b2");
         w.loseForce("b1");
@@ -176,7 +176,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r109AChangeStartsAboveTheLastConfirmedIdAndSendsEverythingAboveAgain() {
+    void r109StartsNewFragmentAfterLacAndResendsUnconfirmedEntries() {
         w.force("f");
         w.synced("b1");
         w.synced("b2");
@@ -185,7 +185,7 @@ final class DeferredAcksTest {
         w.accept("b1", 11, 2, 3);
         w.accept("b2", 12, 2, 3);
 
-        w.lose("b2", 3);
+        w.failAdd("b2", 3);
         assertThat(w.lastWrite().lastFragment()).isEqualTo(new Fragment(2, ids("b1", "b4", "b3")));
         w.commit();
 
@@ -201,10 +201,10 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r42ALateForceResponseOfAReplacedBookieIsIgnored() {
+    void r42IgnoresLateForceResponseOfReplacedBookie() {
         w.force("f");
         DeferredHarness.Force late = w.forces.get(0);
-        w.lose("b1", 1);
+        w.failAdd("b1", 1);
         w.commit();
         w.accept("b4", 14, 0, 1);
 
@@ -220,7 +220,7 @@ final class DeferredAcksTest {
     @Test
     void theLacDoesNotAdvanceWhileAChangeIsCommitted() {
         w.force("f");
-        w.lose("b3", 1);
+        w.failAdd("b3", 1);
         w.synced("b1");
         w.synced("b2");
         assertThat(w.protocol.lastAddConfirmed()).isEqualTo(-1);
@@ -258,7 +258,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void r110ACloseThatDoesNotWaitStillForcesAcceptedEntries() {
+    void r110CloseNowForcesAcceptedEntries() {
         w.append();
         w.close(true);
         assertThat(w.writes).isEmpty();
@@ -273,7 +273,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void rg13ACloseWhoseForceCannotSucceedFailsAndDoesNotSeal() {
+    void rg13LeavesLedgerOpenWhenForceOnCloseFails() {
         w.spares.clear();
         w.close(false);
         w.loseForce("b1");
@@ -286,18 +286,18 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void rg13TooManyChangesDoNotSealBelowTheAcceptedEntries() {
+    void rg13NeverClosesBelowAcceptedEntriesAfterTooManyChanges() {
         w = harness(0, "b4");
         twoEntriesInMemory();
 
-        w.lose("b3", 0);
+        w.failAdd("b3", 0);
 
         assertThat(w.writes).isEmpty();
         assertThat(w.ended).isNotNull();
     }
 
     @Test
-    void aForceFailsWithTheHandleAndItsOutcomeIsUnknown() {
+    void failsForceWithUnknownOutcomeWhenWriterEnds() {
         w.force("f");
         w.append();
         w.answer("b3", 0, Status.FENCED);
@@ -311,7 +311,7 @@ final class DeferredAcksTest {
     }
 
     @Test
-    void confirmedEntriesOutliveTheWindowTheyWereIn() {
+    void confirmsEntriesWhileWindowWrapsAround() {
         for (int round = 0; round < 20; round++) {
             // Wrap around the window's ring, both before and after it has grown.
             int burst = round % 3 == 0 ? 300 : 50;

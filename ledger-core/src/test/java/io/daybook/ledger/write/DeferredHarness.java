@@ -43,8 +43,8 @@ final class DeferredHarness extends AppendHarness implements DeferredAcks.Effect
     }
 
     @Override
-    void lose(String bookie, long entry) {
-        after(() -> super.lose(bookie, entry));
+    void failAdd(String bookie, long entry) {
+        after(() -> super.failAdd(bookie, entry));
     }
 
     @Override

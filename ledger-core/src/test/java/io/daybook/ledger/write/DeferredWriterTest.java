@@ -103,7 +103,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void aForceWithoutDeferredSyncHasNothingToDo() {
+    void completesForceImmediatelyWithoutDeferredSync() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         fill(writer, 3);
 
@@ -112,7 +112,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void x23AForceReplacesACrashedBookieAndConfirmsOnlyEntriesOnOtherBookies() {
+    void x23ReplacesCrashedBookieOnForceAndDiscardsItsAcks() {
         LedgerWriter writer = writer(DEFERRED);
         fill(writer, 10);
         List<BookieId> members = writer.metadata().lastFragment().bookies();
@@ -128,7 +128,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void r109TwoBookiesThatLoseUnsyncedEntriesAreReplacedInTurnWithoutLoss() {
+    void r109LosesNoEntryWhenTwoBookiesCrashInTurn() {
         cluster.register("b5");
         LedgerWriter writer = writer(DEFERRED);
         fill(writer, 5);
@@ -165,7 +165,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void r109AWindowThatFillsUpForcesByItself() {
+    void r109ForcesAutomaticallyWhenWindowFills() {
         useWindowOf(8);
         LedgerWriter writer = writer(DEFERRED);
         for (int i = 0; i < 100; i++) {
@@ -183,7 +183,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void r109AWindowOfOneEntryBecomesWritableWithoutAnExplicitForce() {
+    void r109ForcesAutomaticallyWithWindowOfOneEntry() {
         useWindowOf(1);
         LedgerWriter writer = writer(DEFERRED.withReplication(new Replication(2, 2, 2)));
         AtomicInteger reported = new AtomicInteger();
@@ -199,7 +199,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void aBookieThatIsBusyNowAndThenIsNotReplaced() {
+    void keepsOccasionallyBusyBookie() {
         LedgerWriter writer = writer(DEFERRED);
         List<BookieId> members = writer.metadata().lastFragment().bookies();
         FakeBookies.Fake busy = cluster.bookies.fake(members.get(0));
@@ -265,7 +265,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void r40ADuplicateIdIsRefusedAndTheWriterStaysUsable() {
+    void r40RefusesDuplicateIdAndStaysUsable() {
         LedgerWriter writer = writer(EXPLICIT);
         await(writer.append(0, payload("a")));
         CompletableFuture<Long> held = writer.append(2, payload("c"));
@@ -306,7 +306,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void idsTooFarAboveAMissingOneAreRefusedUntilItArrives() {
+    void limitsEntriesWaitingForMissingId() {
         client.close();
         ClientConfig d = ClientConfig.DEFAULT;
         client = cluster.client(
@@ -339,7 +339,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void theFormOfAppendMustMatchTheExplicitIdsOption() {
+    void rejectsAppendThatContradictsExplicitIdsOption() {
         LedgerWriter explicit = writer(EXPLICIT);
         LedgerWriter plain = writer(LedgerOptions.DEFAULT);
         ByteBuf payload = payload("x");
@@ -352,7 +352,7 @@ final class DeferredWriterTest {
     }
 
     @Test
-    void explicitIdsAndDeferredSyncGoTogether() {
+    void supportsExplicitIdsWithDeferredSync() {
         LedgerWriter writer = writer(EXPLICIT.withDeferredSync(true));
         CompletableFuture<Long> second = writer.append(1, payload("b"));
         await(writer.append(0, payload("a")));
@@ -365,7 +365,7 @@ final class DeferredWriterTest {
     // ---- outcomes
 
     @Test
-    void r58AnUnknownAppendIsResolvedByRecovery() {
+    void r58ResolvesUnknownOutcomeByRecovery() {
         LedgerWriter writer = writer(LedgerOptions.DEFAULT);
         fill(writer, 3);
         CompletableFuture<Long> unknown = writer.append(payload("entry 3"));

@@ -74,7 +74,7 @@ final class GroupWritesTest {
     }
 
     @Test
-    void aBurstIsOneGroupForEachBookie() {
+    void sendsBurstAsOneGroupPerBookie() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
         LedgerWriter writer = writer(cluster, client, "3/3/2");
@@ -89,7 +89,7 @@ final class GroupWritesTest {
     }
 
     @Test
-    void aLargeBurstIsSplitIntoSeveralGroups() {
+    void splitsLargeBurstIntoSeveralGroups() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
         LedgerWriter writer = writer(cluster, client, "3/3/2");
@@ -104,7 +104,7 @@ final class GroupWritesTest {
     }
 
     @Test
-    void inAStripedLedgerEachBookieGetsAGroupOfItsOwnEntries() {
+    void sendsEachBookieOnlyItsEntriesOfStripedLedger() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
         LedgerWriter writer = writer(cluster, client, "4/3/2");
@@ -139,7 +139,7 @@ final class GroupWritesTest {
     }
 
     @Test
-    void entriesThatABookieRefusesInAGroupAreResentOrSentElsewhere() {
+    void resendsRefusedEntriesOfGroup() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
         LedgerWriter writer = writer(cluster, client, "3/3/3");
@@ -160,7 +160,7 @@ final class GroupWritesTest {
     }
 
     /** Creates {@code count} writers that run on the same loop. */
-    private static List<LedgerWriter> neighbours(int count, Supplier<LedgerWriter> more) {
+    private static List<LedgerWriter> writersOnSameLoop(int count, Supplier<LedgerWriter> more) {
         List<LedgerWriter> found = new ArrayList<>();
         while (found.size() < count) {
             LedgerWriter next = more.get();
@@ -176,12 +176,12 @@ final class GroupWritesTest {
     void appendsOfManyWritersShareOneGroupPerBookie(String replication) {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
-        List<LedgerWriter> writers = neighbours(12, () -> writer(cluster, client, replication));
+        List<LedgerWriter> writers = writersOnSameLoop(12, () -> writer(cluster, client, replication));
 
         // This pass lets the batcher learn the size of a pass.
-        together(cluster, writers);
+        appendInOnePass(cluster, writers);
         List<Integer> before = groups(cluster);
-        together(cluster, writers);
+        appendInOnePass(cluster, writers);
 
         assertThat(groups(cluster)).isEqualTo(before.stream().map(x -> x + 1).toList());
         writers.forEach(writer -> readsBack(cluster, client, writer, 6));
@@ -194,14 +194,14 @@ final class GroupWritesTest {
         LedgerClient client = cluster.client("c");
         Iterator<String> passwords = Stream.iterate("one", before -> before.equals("one") ? "two" : "one")
                 .iterator();
-        List<LedgerWriter> writers = neighbours(
+        List<LedgerWriter> writers = writersOnSameLoop(
                 4,
                 () -> cluster.world.await(
                         client.create(LedgerOptions.DEFAULT.withPassword(Password.of(passwords.next())))));
 
-        together(cluster, writers);
+        appendInOnePass(cluster, writers);
         List<Integer> before = groups(cluster);
-        together(cluster, writers);
+        appendInOnePass(cluster, writers);
 
         int keys = 1;
         for (int i = 1; i < writers.size(); i++) {
@@ -214,7 +214,7 @@ final class GroupWritesTest {
     }
 
     /** Appends three entries to each writer in one pass of their loop. */
-    private static void together(ClientWorld cluster, List<LedgerWriter> writers) {
+    private static void appendInOnePass(ClientWorld cluster, List<LedgerWriter> writers) {
         List<CompletableFuture<Long>> all = new ArrayList<>();
         ((SimLoop) writers.get(0).loop())
                 .enter(() -> writers.forEach(writer -> {
@@ -234,7 +234,7 @@ final class GroupWritesTest {
     }
 
     @Test
-    void aFailingListenerDoesNotAffectOtherWriters() {
+    void isolatesFailingListenerFromOtherWriters() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS);
         ClientConfig d = ClientConfig.DEFAULT;
         LedgerClient client = cluster.client(
@@ -251,7 +251,7 @@ final class GroupWritesTest {
                         d.ensembleChangesMax(),
                         d.frameSizeMax(),
                         d.wire()));
-        List<LedgerWriter> writers = neighbours(2, () -> writer(cluster, client, "3/3/3"));
+        List<LedgerWriter> writers = writersOnSameLoop(2, () -> writer(cluster, client, "3/3/3"));
         int[] reported = {0};
         writers.get(0).onWritable(() -> {
             reported[0]++;
@@ -284,7 +284,7 @@ final class GroupWritesTest {
             }
         }
         // This makes the batcher allocate large chunks.
-        together(cluster, others);
+        appendInOnePass(cluster, others);
 
         long before = Buffers.POOL.pinnedDirectMemory();
         List<CompletableFuture<Long>> all = new ArrayList<>();
@@ -306,14 +306,14 @@ final class GroupWritesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"3/3/2", "4/3/2"})
-    void r96OnlyTheWritersWhoseGroupCannotBeSentEnd(String replication) {
+    void r96EndsOnlyWritersOfUnsentGroup(String replication) {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
-        List<LedgerWriter> writers = neighbours(3, () -> writer(cluster, client, replication));
+        List<LedgerWriter> writers = writersOnSameLoop(3, () -> writer(cluster, client, replication));
         LedgerWriter broken = writers.get(0);
         LedgerWriter with = writers.get(1);
         LedgerWriter other = writers.get(2);
-        together(cluster, List.of(broken, with));
+        appendInOnePass(cluster, List.of(broken, with));
         cluster.bookies.throwsFor = broken.ledger().value();
 
         List<CompletableFuture<Long>> lost = new ArrayList<>();
@@ -328,13 +328,13 @@ final class GroupWritesTest {
 
         assertThat(cluster.world.await(broken.ended())).hasMessageContaining("planted");
         assertThat(cluster.world.await(with.ended())).hasMessageContaining("planted");
-        nothingIsKept(cluster);
+        assertNoBufferIsRetained(cluster);
         readsBack(cluster, client, other, 20);
         client.close();
     }
 
     @Test
-    void r96AnEntryThatTriggersAFailingFlushFailsWithTheOthers() {
+    void r96FailsEntryThatTriggersFailedFlush() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
         LedgerWriter broken = writer(cluster, client, "3/3/2");
@@ -344,11 +344,11 @@ final class GroupWritesTest {
             assertThatThrownBy(() -> cluster.world.await(append)).isInstanceOf(LedgerException.class);
         }
 
-        nothingIsKept(cluster);
+        assertNoBufferIsRetained(cluster);
         client.close();
     }
 
-    private static void nothingIsKept(ClientWorld cluster) {
+    private static void assertNoBufferIsRetained(ClientWorld cluster) {
         assertThat(cluster.bookies.thrown).isNotEmpty();
         List<ByteBuf> chunks = new ArrayList<>();
         for (ByteBuf group : cluster.bookies.thrown) {
@@ -365,7 +365,7 @@ final class GroupWritesTest {
     }
 
     @Test
-    void aGroupWithoutAResponseAcknowledgesNoEntry() {
+    void acknowledgesNoEntryWithoutGroupResponse() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS, GROUPS);
         LedgerClient client = cluster.client("c");
         LedgerWriter writer = writer(cluster, client, "3/3/3");

@@ -53,7 +53,7 @@ final class WriterPartsTest {
     }
 
     @Test
-    void aDequeuedEntryIsAlwaysCountedOnce() {
+    void countsDequeuedEntryOnce() {
         WriterProgress progress = new WriterProgress(2, 100);
         assertThat(progress.reserve(40)).isTrue();
 
@@ -71,7 +71,7 @@ final class WriterPartsTest {
 
     /** An entry that the loop dequeues while other threads are appending must not be counted twice. */
     @Test
-    void aWindowWithSpaceRefusesNoAppendWhileTheLoopDequeues() throws Exception {
+    void refusesNoAppendSpuriouslyWhileLoopDequeues() throws Exception {
         int entries = 200_000;
         WriterProgress progress = new WriterProgress(entries, entries);
         try (ThreadLoop caller = ThreadLoop.start("caller", SystemClock.INSTANCE)) {
@@ -97,7 +97,7 @@ final class WriterPartsTest {
     }
 
     @Test
-    void anEntryLargerThanTheWindowPassesAlone() {
+    void admitsOversizedEntryIntoEmptyWindow() {
         WriterProgress progress = new WriterProgress(3, 100);
 
         assertThat(progress.admits(500)).isTrue();
@@ -134,7 +134,7 @@ final class WriterPartsTest {
     }
 
     @Test
-    void anIdleWriterSendsItsLacImmediatelyButRateLimited() {
+    void sendsLacImmediatelyWhenIdleWithinRateLimit() {
         SimWorld world = new SimWorld(5);
         SimLoop loop = world.node("n").loop("db");
         List<Long> announced = new ArrayList<>();
@@ -177,7 +177,7 @@ final class WriterPartsTest {
     }
 
     @Test
-    void mostWritersThatBecomeIdleTogetherSendTheirLacOnlyIfTheyStayIdle() {
+    void defersLacWhenManyWritersBecomeIdleTogether() {
         SimWorld world = new SimWorld(6);
         SimLoop loop = world.node("n").loop("db");
         LacAnnouncer.RateLimiter pace = new LacAnnouncer.RateLimiter(loop);
@@ -230,7 +230,7 @@ final class WriterPartsTest {
     }
 
     @Test
-    void theTraceKeepsTheLatestDecisionsAndCountsTheRest() {
+    void keepsLatestDecisionsAndCountsDroppedOnes() {
         DecisionTrace trace = new DecisionTrace(new LedgerId(7));
         for (int i = 1; i <= 300; i++) {
             trace.note("decision %s", i);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
  */
 final class WriterRulesTest {
 
-    private static void needed(String bug, Class<? extends Runnable> schedule, String harm) {
+    private static void assertRuleIsNeeded(String bug, Class<? extends Runnable> schedule, String harm) {
         RegressionCheck.<String>of(name -> PlantedProgram.play(name, schedule))
                 .passesWith("")
                 .failsWith(bug, bug, harm);
@@ -35,9 +35,9 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutWithdrawalOneListedCopyIsEnoughForAnAcknowledgement() {
+    void mustDiscardAcksOfReplacedBookie() {
         // Counterexample X4.
-        needed("KEEPS_ACKS", ReplacedAfterItsAck.class, "acknowledged");
+        assertRuleIsNeeded("KEEPS_ACKS", ReplacedAfterItsAck.class, "acknowledged");
     }
 
     static final class ReplacedAfterItsAck extends Schedule {
@@ -45,7 +45,7 @@ final class WriterRulesTest {
         public void run() {
             w.append();
             w.ok("b1", 0);
-            w.lose("b1", 0);
+            w.failAdd("b1", 0);
             // b4 replaces b1.
             w.commit();
             w.ok("b2", 0);
@@ -54,9 +54,9 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutTenureTheLateAckOfAReplacedBookieCounts() {
+    void mustIgnoreLateAckOfReplacedBookie() {
         // Counterexample X5.
-        needed("COUNTS_LATE_ACKS", LateAck.class, "acknowledged");
+        assertRuleIsNeeded("COUNTS_LATE_ACKS", LateAck.class, "acknowledged");
     }
 
     static final class LateAck extends Schedule {
@@ -64,7 +64,7 @@ final class WriterRulesTest {
         public void run() {
             w.append();
             AppendHarness.Send early = w.newest("b1", 0);
-            w.lose("b1", 0);
+            w.failAdd("b1", 0);
             w.commit();
             w.reply(early, Status.OK, null);
             w.ok("b2", 0);
@@ -73,9 +73,9 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutOrderTheConfirmedIdJumpsAGap() {
+    void mustConfirmEntriesInOrder() {
         // Counterexample X1.
-        needed("JUMPS_GAPS", Gap.class, "acknowledged");
+        assertRuleIsNeeded("JUMPS_GAPS", Gap.class, "acknowledged");
     }
 
     static final class Gap extends Schedule {
@@ -91,9 +91,9 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutFreezingTheLacEntriesAreConfirmedOnTheOldEnsemble() {
+    void mustFreezeLacDuringEnsembleChange() {
         // Counterexample X2.
-        needed("CONFIRMS_DURING_CHANGE", AcksDuringChange.class, "acknowledged");
+        assertRuleIsNeeded("CONFIRMS_DURING_CHANGE", AcksDuringChange.class, "acknowledged");
     }
 
     static final class AcksDuringChange extends Schedule {
@@ -101,7 +101,7 @@ final class WriterRulesTest {
         public void run() {
             w.append();
             // The new fragment starts at entry 0.
-            w.lose("b1", 0);
+            w.failAdd("b1", 0);
             w.ok("b2", 0);
             w.ok("b3", 0);
             nothingIsAcknowledged();
@@ -109,16 +109,16 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutWaitingForTheCommitEntriesAreAcknowledgedWhereMetadataDoesNotSendReaders() {
+    void mustCommitEnsembleBeforeUsingIt() {
         // Counterexample X3.
-        needed("LIST_BEFORE_COMMIT", AcksBeforeCommit.class, "acknowledged");
+        assertRuleIsNeeded("LIST_BEFORE_COMMIT", AcksBeforeCommit.class, "acknowledged");
     }
 
     static final class AcksBeforeCommit extends Schedule {
         @Override
         public void run() {
             w.append();
-            w.lose("b1", 0);
+            w.failAdd("b1", 0);
             if (w.protocol.ensemble().members().contains(id("b4"))) {
                 w.ok("b4", 0);
             }
@@ -128,8 +128,8 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutClosingAtTheLacTheLedgerIncludesEntriesWithOneCopy() {
-        needed("CLOSES_AT_LAST_PUSHED", ClosedAtOnce.class, "last entry");
+    void mustCloseAtLac() {
+        assertRuleIsNeeded("CLOSES_AT_LAST_PUSHED", ClosedAtOnce.class, "last entry");
     }
 
     static final class ClosedAtOnce extends Schedule {
@@ -153,9 +153,9 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutTheStateCheckACloseOverwritesARecoveryOrAnotherClose() {
-        needed("CLOSES_OVER_RECOVERY", CloseMeetsRecovery.class, "writes");
-        needed("CLOSES_OVER_RECOVERY", CloseMeetsSeal.class, "writes");
+    void mustCheckLedgerStateBeforeClose() {
+        assertRuleIsNeeded("CLOSES_OVER_RECOVERY", CloseMeetsRecovery.class, "writes");
+        assertRuleIsNeeded("CLOSES_OVER_RECOVERY", CloseMeetsSeal.class, "writes");
     }
 
     static final class CloseMeetsRecovery extends Schedule {
@@ -181,15 +181,15 @@ final class WriterRulesTest {
     }
 
     @Test
-    void withoutTheStateCheckAChangeOverwritesARecovery() {
-        needed("CHANGES_OVER_RECOVERY", ChangeMeetsRecovery.class, "writes");
+    void mustCheckLedgerStateBeforeEnsembleChange() {
+        assertRuleIsNeeded("CHANGES_OVER_RECOVERY", ChangeMeetsRecovery.class, "writes");
     }
 
     static final class ChangeMeetsRecovery extends Schedule {
         @Override
         public void run() {
             w.append();
-            w.lose("b1", 0);
+            w.failAdd("b1", 0);
             w.protocol.onConflict(w.created.withState(LedgerState.IN_RECOVERY), 1);
             assertThat(w.writes).as("writes").hasSize(1);
             assertThat(w.protocol.mode()).isEqualTo(Mode.DEAD);

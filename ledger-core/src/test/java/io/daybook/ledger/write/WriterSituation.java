@@ -31,7 +31,7 @@ public final class WriterSituation implements StateMachine.Driven {
         h = new AppendHarness(Replication.DEFAULT, changesMax, "b1", "b2", "b0").spare("b3");
         writer = h.protocol;
         h.append();
-        h.lose("b0", 0);
+        h.failAdd("b0", 0);
         h.commit();
         h.ok("b1", 0);
         h.ok("b2", 0);
@@ -63,7 +63,7 @@ public final class WriterSituation implements StateMachine.Driven {
 
     private WriterSituation changing() {
         h.spare("b4");
-        h.lose("b3", 1);
+        h.failAdd("b3", 1);
         return this;
     }
 
@@ -72,13 +72,13 @@ public final class WriterSituation implements StateMachine.Driven {
         m.situation("idle", WriterSituation::idle);
         m.situation("running", () -> run(32));
         m.situation("running, last change used", () -> run(1));
-        m.situation("degraded", () -> run(32).then(s -> s.h.lose("b3", 1)));
+        m.situation("degraded", () -> run(32).then(s -> s.h.failAdd("b3", 1)));
         m.situation("draining", () -> run(32).then(s -> s.writer.close()));
         m.situation("changing", () -> run(32).changing());
         m.situation("changing, close asked", () -> run(32).changing().then(s -> s.writer.close()));
         m.situation("closing", () -> idle().then(s -> s.writer.close()));
         m.situation("closing at once", () -> run(32).then(s -> s.writer.closeNow()));
-        m.situation("closing by itself", () -> run(1).then(s -> s.h.lose("b3", 1)));
+        m.situation("closing by itself", () -> run(1).then(s -> s.h.failAdd("b3", 1)));
         m.situation("dead", () -> run(32).then(s -> s.writer.abandon("no more")));
         appends(m);
         replies(m);

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks that an entry's encoding and digest do not depend on the kind of buffer that holds its payload. */
-final class DigestLessonsTest {
+final class DigestRegressionTest {
     private static final PooledByteBufAllocator ALLOCATOR = PooledByteBufAllocator.DEFAULT;
     private static final Password PASSWORD = Password.of("secret");
     private static final int[] SIZES = {0, 1, 7, 100, 4_095, 4_096, 4_097, 70_000};
@@ -110,7 +110,7 @@ final class DigestLessonsTest {
      */
     @ParameterizedTest
     @EnumSource
-    void rg18EveryShapeOfBufferGivesTheSameBytesAndIsVerified(DigestType type) {
+    void rg18EncodesAndVerifiesEveryKindOfBuffer(DigestType type) {
         RegressionCheck.<Handling>of(handling -> {
                     for (Shape shape : Shape.values()) {
                         for (int size : SIZES) {
@@ -146,7 +146,9 @@ final class DigestLessonsTest {
         packed.release();
 
         assertThat(given.refCnt()).as("given away").isZero();
-        assertThat(bytes).as("payload of %d bytes in a %s buffer", size, shape).isEqualTo(byHand(type, payload));
+        assertThat(bytes)
+                .as("payload of %d bytes in a %s buffer", size, shape)
+                .isEqualTo(encodeWithArrays(type, payload));
         ByteBuf stored = shape.of(bytes);
         try (LedgerEntry entry = digest.unpack(3, 5, stored)) {
             assertThat(entry.bytes()).isEqualTo(payload);
@@ -155,7 +157,7 @@ final class DigestLessonsTest {
     }
 
     /** Encodes an entry with plain arrays, as an independent reference. */
-    private static byte[] byHand(DigestType type, byte[] payload) {
+    private static byte[] encodeWithArrays(DigestType type, byte[] payload) {
         byte[] header = ByteBuffer.allocate(32)
                 .putLong(3)
                 .putLong(5)

@@ -47,51 +47,52 @@ import org.junit.jupiter.api.Test;
  * Regression tests for known classes of writer bugs. Each scenario must pass with the real code, and fail with the
  * corresponding bug planted.
  */
-final class WriterLessonsTest {
+final class WriterRegressionTest {
 
     /** A writer, the entries that its bookies store, and the metadata that readers would use. */
     private static final class Scenario {
-        final AppendHarness w;
+        final AppendHarness writer;
         private final Map<Long, TreeSet<String>> copies = new LinkedHashMap<>();
-        private LedgerMetadata record;
+        private LedgerMetadata committedMetadata;
         private int committed;
 
         Scenario() {
-            w = new AppendHarness(Replication.DEFAULT, "b1", "b2", "b3").spare("b4", "b5", "b6");
-            record = w.created;
+            writer = new AppendHarness(Replication.DEFAULT, "b1", "b2", "b3").spare("b4", "b5", "b6");
+            committedMetadata = writer.created;
         }
 
         /** Lets the bookie store and acknowledge the entry, if it was sent to that bookie. */
         void stores(String bookie, long entry) {
-            if (w.sentTo(bookie).contains("e" + entry)) {
+            if (writer.sentTo(bookie).contains("e" + entry)) {
                 copies.computeIfAbsent(entry, none -> new TreeSet<>()).add(bookie);
-                w.ok(bookie, entry);
+                writer.ok(bookie, entry);
                 checkCopies();
             }
         }
 
         /** Lets the writer's pending metadata writes succeed. */
         void commits() {
-            while (committed < w.writes.size()) {
-                committed = w.writes.size();
-                record = w.lastWrite();
-                w.commit();
+            while (committed < writer.writes.size()) {
+                committed = writer.writes.size();
+                committedMetadata = writer.lastWrite();
+                writer.commit();
                 checkCopies();
             }
         }
 
         /** Checks that every acknowledged entry has its copies on the bookies that the metadata lists (I7). */
         private void checkCopies() {
-            for (String waiter : w.acknowledged) {
-                long entry = Long.parseLong(waiter.substring(1));
-                Fragment fragment = record.fragments().stream()
+            for (String entryLabel : writer.acknowledged) {
+                long entry = Long.parseLong(entryLabel.substring(1));
+                Fragment fragment = committedMetadata.fragments().stream()
                         .filter(each -> each.firstEntry() <= entry)
                         .reduce((first, second) -> second)
                         .orElseThrow();
                 assertThat(copies.getOrDefault(entry, new TreeSet<>()).stream()
                                 .filter(bookie -> fragment.bookies().contains(id(bookie))))
                         .as("acknowledged copies of entry %d on %s", entry, fragment)
-                        .hasSizeGreaterThanOrEqualTo(record.replication().ackQuorum());
+                        .hasSizeGreaterThanOrEqualTo(
+                                committedMetadata.replication().ackQuorum());
             }
         }
     }
@@ -101,7 +102,7 @@ final class WriterLessonsTest {
      * Planted bug: a new ensemble is used before it is committed (R46a).
      */
     @Test
-    void rg06AReplacementIsCommittedBeforeItReceivesEntries() {
+    void rg06CommitsReplacementBeforeSendingToIt() {
         RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, FailureAfterTheAckQuorum.class))
                 .passesWith("")
                 .failsWith("R46a is violated", "LIST_BEFORE_COMMIT", "acknowledged copies of entry 1");
@@ -111,23 +112,23 @@ final class WriterLessonsTest {
         @Override
         public void run() {
             Scenario scenario = new Scenario();
-            scenario.w.append();
+            scenario.writer.append();
             scenario.stores("b2", 0);
             scenario.stores("b3", 0);
             // The first bookie fails after the ack quorum was reached.
-            scenario.w.lose("b1", 0);
-            scenario.w.append();
+            scenario.writer.failAdd("b1", 0);
+            scenario.writer.append();
             scenario.stores("b4", 1);
             scenario.stores("b2", 1);
             scenario.commits();
             // Then a second bookie fails.
-            scenario.w.lose("b3", 1);
+            scenario.writer.failAdd("b3", 1);
             scenario.commits();
             scenario.stores("b4", 1);
             scenario.stores("b5", 1);
 
-            assertThat(scenario.w.acknowledged).containsExactly("e0", "e1");
-            assertThat(scenario.record.fragments())
+            assertThat(scenario.writer.acknowledged).containsExactly("e0", "e1");
+            assertThat(scenario.committedMetadata.fragments())
                     .containsExactly(new Fragment(0, ids("b1", "b2", "b3")), new Fragment(1, ids("b4", "b2", "b5")));
         }
     }
@@ -137,29 +138,29 @@ final class WriterLessonsTest {
      * the acknowledgements of a replaced bookie are kept (R46).
      */
     @Test
-    void rg07AfterTwoFailuresInOneMomentNothingIsAcknowledgedWithTooFewCopies() {
-        RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, TwoFailuresInOneMoment.class))
+    void rg07KeepsAckQuorumAfterTwoSimultaneousFailures() {
+        RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, TwoSimultaneousFailures.class))
                 .passesWith("")
                 .failsWith("R46 step 6 is violated", "KEEPS_ACKS", "acknowledged copies of entry 1");
     }
 
-    static final class TwoFailuresInOneMoment implements Runnable {
+    static final class TwoSimultaneousFailures implements Runnable {
         @Override
         public void run() {
             Scenario scenario = new Scenario();
-            scenario.w.append();
-            scenario.w.append();
+            scenario.writer.append();
+            scenario.writer.append();
             scenario.stores("b1", 1);
             scenario.stores("b2", 1);
-            scenario.w.lose("b1", 0);
-            scenario.w.lose("b2", 0);
+            scenario.writer.failAdd("b1", 0);
+            scenario.writer.failAdd("b2", 0);
             scenario.commits();
             scenario.stores("b4", 0);
             scenario.stores("b5", 0);
             scenario.stores("b4", 1);
             scenario.stores("b5", 1);
 
-            assertThat(scenario.w.acknowledged).containsExactly("e0", "e1");
+            assertThat(scenario.writer.acknowledged).containsExactly("e0", "e1");
         }
     }
 
@@ -168,7 +169,7 @@ final class WriterLessonsTest {
      * race is not retried (R10).
      */
     @Test
-    void rg08AChangeThatLostARaceIsRetried() {
+    void rg08RetriesEnsembleChangeAfterVersionConflict() {
         RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, LostRace.class))
                 .passesWith("")
                 .failsWith("R10 is violated", "GIVES_UP_AFTER_A_LOST_RACE", "acknowledged after the change");
@@ -178,27 +179,27 @@ final class WriterLessonsTest {
         @Override
         public void run() {
             Scenario scenario = new Scenario();
-            scenario.w.append();
+            scenario.writer.append();
             scenario.stores("b2", 0);
             scenario.stores("b3", 0);
-            scenario.w.append();
-            scenario.w.lose("b1", 1);
+            scenario.writer.append();
+            scenario.writer.failAdd("b1", 1);
             // Only the version differs.
-            scenario.w.protocol.onConflict(scenario.w.created, 3);
+            scenario.writer.protocol.onConflict(scenario.writer.created, 3);
             scenario.commits();
             scenario.stores("b2", 1);
             scenario.stores("b4", 1);
-            assertThat(scenario.w.acknowledged)
+            assertThat(scenario.writer.acknowledged)
                     .as("acknowledged after the change")
                     .containsExactly("e0", "e1");
 
-            scenario.w.append();
+            scenario.writer.append();
             // A second change shows that the first left no state behind.
-            scenario.w.lose("b2", 2);
+            scenario.writer.failAdd("b2", 2);
             scenario.commits();
             scenario.stores("b4", 2);
             scenario.stores("b5", 2);
-            assertThat(scenario.w.acknowledged).endsWith("e2");
+            assertThat(scenario.writer.acknowledged).endsWith("e2");
         }
     }
 
@@ -209,7 +210,7 @@ final class WriterLessonsTest {
      * arrive on a loop other than the writer's.
      */
     @Test
-    void rg11CompletionsComeOnTheLoopOfTheWriterOnly() {
+    void rg11CompletesAppendsOnlyOnWritersLoop() {
         RegressionCheck.<Boolean>of(confined -> {
                     ClientWorld cluster = new ClientWorld(11, 4);
                     SimNode node = cluster.world.node("c");
@@ -247,11 +248,11 @@ final class WriterLessonsTest {
      * a successful force without syncing.
      */
     @Test
-    void rg13AnOrdinaryCloseForcesEntriesWrittenWithDeferredSync() {
-        RegressionCheck.<Boolean>of(honest -> {
+    void rg13ForcesDeferredSyncEntriesOnClose() {
+        RegressionCheck.<Boolean>of(bookiesSync -> {
                     ClientWorld cluster = new ClientWorld(13, 4);
                     for (int i = 1; i <= 4; i++) {
-                        cluster.bookies.fake("b" + i).forcesNothing = !honest;
+                        cluster.bookies.fake("b" + i).forceSkipsSync = !bookiesSync;
                     }
                     LedgerClient client = cluster.client("c");
                     LedgerWriter writer =
@@ -284,7 +285,7 @@ final class WriterLessonsTest {
 
     /** An application's strategy for retrying a failed append. */
     private interface Retry {
-        void with(ClientWorld cluster, LedgerWriter writer, String text);
+        void retryAppend(ClientWorld cluster, LedgerWriter writer, String text);
     }
 
     /**
@@ -292,7 +293,7 @@ final class WriterLessonsTest {
      * payload.
      */
     @Test
-    void rg15AFailedAppendIsNeverFollowedByAnotherEntryUnderItsId() {
+    void rg15NeverReusesIdOfFailedAppend() {
         RegressionCheck.<Retry>of(retry -> {
                     ClientWorld cluster = new ClientWorld(15, 3);
                     LedgerWriter writer =
@@ -306,30 +307,30 @@ final class WriterLessonsTest {
                     cluster.bookies.fake(members.get(1)).down = false;
                     cluster.bookies.fake(members.get(2)).down = false;
 
-                    retry.with(cluster, writer, "third");
-                    oneContentPerId(cluster, writer);
+                    retry.retryAppend(cluster, writer, "third");
+                    assertReplicasAgree(cluster, writer);
                     LedgerReader reader = cluster.world.await(
                             cluster.client("r").openAndRecover(writer.ledger(), OpenOptions.DEFAULT));
 
-                    oneContentPerId(cluster, writer);
+                    assertReplicasAgree(cluster, writer);
                     assertThat(reader.lastAddConfirmed()).isBetween(0L, 1L);
                     reader.close();
                 })
                 .passesWith((cluster, writer, text) -> assertThat(outcome(cluster, writer.append(payload(text))))
                         .isEqualTo(Outcome.NOT_APPLIED))
                 .failsWith(
-                        "the retry has the id of what failed",
+                        "the retry reuses the failed append's entry id",
                         (cluster, writer, text) -> {
                             for (BookieId member :
                                     writer.metadata().lastFragment().bookies().subList(1, 3)) {
-                                again(cluster, writer, member, text);
+                                sendAddWithReusedEntryId(cluster, writer, member, text);
                             }
                             cluster.world.runFor(Duration.ofSeconds(1));
                         },
                         "contents of entry 1");
     }
 
-    private static void oneContentPerId(ClientWorld cluster, LedgerWriter writer) {
+    private static void assertReplicasAgree(ClientWorld cluster, LedgerWriter writer) {
         for (long entry = 0; entry <= 1; entry++) {
             TreeSet<String> texts = new TreeSet<>();
             for (FakeBookies.Fake fake : cluster.bookies.fakes.values()) {
@@ -342,7 +343,8 @@ final class WriterLessonsTest {
         }
     }
 
-    private static void again(ClientWorld cluster, LedgerWriter writer, BookieId member, String text) {
+    private static void sendAddWithReusedEntryId(
+            ClientWorld cluster, LedgerWriter writer, BookieId member, String text) {
         EntryDigest digest = EntryDigest.of(DigestType.CRC32C, Password.EMPTY);
         var add = new Request.Add(
                 Tag.V2,
@@ -366,7 +368,7 @@ final class WriterLessonsTest {
                 found.add(reported.outcome());
             }
         });
-        assertThat(found).as("typed failures").hasSize(1);
+        assertThat(found).as("LedgerExceptions").hasSize(1);
         return found.get(0);
     }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The ledger's metadata in a linearizable store that never loses a response. This class also holds the other steps that
  * actors wait for, apart from bookie requests, such as timers.
  */
-final class ModelRecord {
+final class ModelMetadata {
     // All steps ever created, indexed by number.
     private final List<ModelStep> all = new ArrayList<>();
     // The pending steps.
@@ -20,7 +20,7 @@ final class ModelRecord {
     // The first closed metadata that was written.
     private @Nullable LedgerMetadata sealed;
 
-    ModelRecord(LedgerMetadata record) {
+    ModelMetadata(LedgerMetadata record) {
         this.record = record;
     }
 

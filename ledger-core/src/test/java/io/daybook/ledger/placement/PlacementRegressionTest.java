@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
  * Regression tests for known classes of placement bugs. Each test also runs the faulty approach, to show that the test
  * would detect it.
  */
-final class PlacementLessonsTest {
+final class PlacementRegressionTest {
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final Replication FIVE = new Replication(5, 3, 2);
 
@@ -45,13 +45,13 @@ final class PlacementLessonsTest {
     @Test
     void rg10FailedSlotsNeverGetTheSameBookie() {
         for (PlacementPolicy policy : policies()) {
-            assertThat(twice((slots, candidates) -> {
+            assertThat(choosesAnyBookieTwice((slots, candidates) -> {
                         Choice choice = policy.replacements(
                                 FIVE, ids("b1", "b2", "b3", "b4", "b5"), slots, candidates, Map.of());
                         return choice.bookies();
                     }))
                     .isFalse();
-            assertThat(twice((slots, candidates) -> {
+            assertThat(choosesAnyBookieTwice((slots, candidates) -> {
                         // The faulty approach replaces each slot independently.
                         List<BookieId> chosen = new ArrayList<>();
                         for (int slot : slots) {
@@ -74,7 +74,7 @@ final class PlacementLessonsTest {
      * Returns whether any of many placements names a bookie twice, when three of five slots have failed and few spares
      * remain.
      */
-    private static boolean twice(BiFunction<List<Integer>, Candidates, List<BookieId>> replace) {
+    private static boolean choosesAnyBookieTwice(BiFunction<List<Integer>, Candidates, List<BookieId>> replace) {
         Candidates candidates = new Candidates(ids("b1", "b2", "b3", "b4", "b5", "b6", "b7", "b8"), List.of());
         for (int i = 0; i < 100; i++) {
             List<BookieId> chosen = replace.apply(List.of(0, 1, 3), candidates);
@@ -103,7 +103,7 @@ final class PlacementLessonsTest {
 
         for (Map<BookieId, Labels> labels : List.of(weightless, skewed)) {
             Candidates candidates = new Candidates(bookies, List.of(), Topology.of(labels));
-            Counted entropy = new Counted(node.entropy());
+            LimitedEntropy entropy = new LimitedEntropy(node.entropy());
             for (PlacementPolicy policy : List.of(
                     new RandomPlacement(entropy),
                     new SpreadPlacement(FailureDomain.RACK, Strictness.PREFER, 2, entropy),
@@ -118,7 +118,7 @@ final class PlacementLessonsTest {
         }
         Candidates candidates = new Candidates(bookies, List.of(), Topology.of(skewed));
         // This is the faulty approach.
-        assertThatThrownBy(() -> drawnByTrial(candidates, new Counted(node.entropy())))
+        assertThatThrownBy(() -> drawByRejectionSampling(candidates, new LimitedEntropy(node.entropy())))
                 .hasMessageContaining("no end");
     }
 
@@ -126,7 +126,7 @@ final class PlacementLessonsTest {
      * Draws five bookies by rejection sampling: each draw repeats until it finds an unused bookie with a positive
      * weight.
      */
-    private static List<BookieId> drawnByTrial(Candidates candidates, Entropy entropy) {
+    private static List<BookieId> drawByRejectionSampling(Candidates candidates, Entropy entropy) {
         List<BookieId> drawn = new ArrayList<>();
         while (drawn.size() < 5) {
             BookieId next = candidates
@@ -140,7 +140,7 @@ final class PlacementLessonsTest {
     }
 
     @Test
-    void rg21AClusterTooLargeToSearchIsSearchedWithinBounds() {
+    void rg21BoundsTheSearchInLargeCluster() {
         TreeMap<BookieId, Labels> labels = new TreeMap<>();
         List<BookieId> bookies = new ArrayList<>();
         for (int i = 0; i < 5000; i++) {
@@ -163,7 +163,7 @@ final class PlacementLessonsTest {
     // were refused or moved needlessly.
 
     @Test
-    void rg23ABookieThatReturnsInAnotherRackUsesItsNewRack() {
+    void rg23UsesNewRackOfReregisteredBookie() {
         MetadataUri uri = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
         ClusterLayout cluster =
                 world.await(ClusterLayout.init(node.metaStore(), uri, node.entropy(), node.loop("meta")));
@@ -257,11 +257,11 @@ final class PlacementLessonsTest {
     }
 
     /** A source of randomness that fails after too many draws, which stops an endless loop. */
-    private static final class Counted implements Entropy {
+    private static final class LimitedEntropy implements Entropy {
         private final Entropy source;
         private int numbers;
 
-        Counted(Entropy source) {
+        LimitedEntropy(Entropy source) {
             this.source = source;
         }
 

@@ -7,7 +7,7 @@ import java.util.List;
  * Hashes the state of a {@link ModelWorld}.
  *
  * <p>{@link #ofClass} applies symmetry reduction. It gives the same hash to states that differ only by a permutation of
- * the recoverers, or of the bookies if they are interchangeable ({@link ModelShape#bookiesAlike}). One state can
+ * the recoverers, or of the bookies if they are interchangeable ({@link ModelShape#bookiesInterchangeable}). One state can
  * represent such a class, because neither the transitions nor the invariants depend on identities.
  *
  * <p>A state consists of shared data, each recoverer's general data, and per-bookie data: the bookie's entries, the
@@ -15,7 +15,7 @@ import java.util.List;
  * result independent of the order of the bookies. For recoverers, all permutations are hashed and the smallest hash is
  * used. {@code ModelReductionTest} checks the classes against explicitly permuted worlds.
  */
-final class ModelPrint {
+final class ModelHash {
     private final ModelWorld world;
     private final boolean alike;
     // The state machine of each recoverer.
@@ -23,25 +23,25 @@ final class ModelPrint {
     // Each recoverer's state and pending steps, apart from per-bookie data.
     private final long[] general;
     // Each bookie's state, and the writer's requests to it.
-    private final long[] own;
+    private final long[] bookieHashes;
     // The requests of each recoverer to each bookie.
     private final long[][] calls;
     private long common;
 
-    private ModelPrint(ModelWorld world, boolean alike) {
+    private ModelHash(ModelWorld world, boolean alike) {
         this.world = world;
         this.alike = alike;
         int recoverers = world.recoverers().size();
         int bookies = world.bookies().size();
         this.machines = new Fingerprint[recoverers];
         this.general = new long[recoverers];
-        this.own = new long[bookies];
+        this.bookieHashes = new long[bookies];
         this.calls = new long[recoverers][bookies];
     }
 
     /** Returns a hash that identifies exactly this state. */
     static long ofState(ModelWorld world) {
-        ModelPrint print = new ModelPrint(world, false);
+        ModelHash print = new ModelHash(world, false);
         print.hashParts();
         int[] asNamed = new int[print.machines.length];
         Arrays.setAll(asNamed, i -> i);
@@ -50,7 +50,7 @@ final class ModelPrint {
 
     /** Returns a hash that is shared by exactly the states that are permutations of this one. */
     static long ofClass(ModelWorld world) {
-        ModelPrint print = new ModelPrint(world, world.shape().bookiesAlike());
+        ModelHash print = new ModelHash(world, world.shape().bookiesInterchangeable());
         print.hashParts();
         return permutations(print.machines.length).stream()
                 .mapToLong(print::inOrder)
@@ -71,12 +71,12 @@ final class ModelPrint {
         world.writer().addTo(shared);
         common = shared.value();
         for (int i = 0; i < machines.length; i++) {
-            machines[i] = alike ? Fingerprint.ofSlots(own.length) : new Fingerprint();
+            machines[i] = alike ? Fingerprint.ofSlots(bookieHashes.length) : new Fingerprint();
             world.recoverers().get(i).addTo(machines[i]);
             general[i] = machines[i].value();
         }
-        for (int i = 0; i < own.length; i++) {
-            own[i] = new Fingerprint().add(world.bookie(i)).value();
+        for (int i = 0; i < bookieHashes.length; i++) {
+            bookieHashes[i] = new Fingerprint().add(world.bookie(i)).value();
         }
         for (ModelStep step : world.record().steps()) {
             if (step.over()) {
@@ -96,7 +96,7 @@ final class ModelPrint {
             int caller = world.recoverers().indexOf(call.caller);
             int bookie = world.indexOf(call.bookie);
             if (caller < 0) {
-                own[bookie] += call.fingerprint();
+                bookieHashes[bookie] += call.fingerprint();
             } else {
                 calls[caller][bookie] += call.fingerprint();
             }
@@ -105,7 +105,7 @@ final class ModelPrint {
 
     /** Returns the hash of the state with the recoverers in the given order. */
     private long inOrder(int[] order) {
-        long[] bookies = own.clone();
+        long[] bookies = bookieHashes.clone();
         for (int i = 0; i < bookies.length; i++) {
             for (int recoverer : order) {
                 long known = alike ? machines[recoverer].ofSlot(i) : 0;

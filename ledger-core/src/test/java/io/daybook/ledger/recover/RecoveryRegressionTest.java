@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
  * Regression tests for known classes of recovery bugs. Each scenario must pass with the real code, and fail with the
  * corresponding bug planted.
  */
-final class RecoveryLessonsTest {
+final class RecoveryRegressionTest {
 
     // ---- RG-03: A recovery started before the last fragment because it had seen a stale LAC, and wrote fragments out
     // of order.
@@ -45,8 +45,8 @@ final class RecoveryLessonsTest {
      * fragment (R48).
      */
     @Test
-    void rg03AStaleConfirmedIdNeverLeadsARecoveryBelowTheLastFragment() {
-        RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, StaleConfirmedId.class))
+    void rg03NeverStartsBeforeLastFragmentDespiteStaleLac() {
+        RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, StaleLac.class))
                 .passesWith("")
                 .failsWith("R48 step 4 is violated", "STARTS_BELOW", "a fragment at 0 would start below 5");
     }
@@ -55,7 +55,7 @@ final class RecoveryLessonsTest {
      * Entries 0 to 4 are on b1, b2 and b3, and entry 5 is on b2 and b3. None of them carries a LAC. The replacement
      * bookie b4 then fails.
      */
-    static final class StaleConfirmedId implements Runnable {
+    static final class StaleLac implements Runnable {
         @Override
         public void run() {
             List<BookieId> members = ids("b4", "b2", "b3");
@@ -85,7 +85,7 @@ final class RecoveryLessonsTest {
                 for (; added < r.adds.size(); added++) {
                     RecoveryHarness.Add add = r.adds.get(added);
                     if (add.bookie().value().equals("b4")) {
-                        r.lose("b4", add.entry());
+                        r.failWriteBack("b4", add.entry());
                     } else {
                         r.ok(add.bookie().value(), add.entry());
                     }
@@ -110,13 +110,13 @@ final class RecoveryLessonsTest {
 
     /** RG-04. Planted bug: the recovery waits until every bookie is fenced, instead of a covering set (R12). */
     @Test
-    void rg04APermanentlyLostBookieDoesNotBlockRecovery() {
-        RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, GoneForGood.class))
+    void rg04RecoversDespitePermanentlyLostBookie() {
+        RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, PermanentlyLostBookie.class))
                 .passesWith("")
                 .failsWith("all bookies must be fenced", "WAITS_FOR_ALL_FENCES", "recovery without one bookie");
     }
 
-    static final class GoneForGood implements Runnable {
+    static final class PermanentlyLostBookie implements Runnable {
         @Override
         public void run() {
             ClientWorld cluster = new ClientWorld(4, 3);
