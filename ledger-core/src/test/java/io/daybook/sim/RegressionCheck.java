@@ -22,33 +22,33 @@ public final class RegressionCheck<R> {
     }
 
     /** Runs the body with the correct variant, and expects it to pass. */
-    public RegressionCheck<R> passesWith(R product) {
-        body.accept(product);
+    public RegressionCheck<R> passesWith(R correctVariant) {
+        body.accept(correctVariant);
         return this;
     }
 
     /**
      * Runs the body with a faulty variant, and expects it to fail.
      *
-     * @param mistake a description of the bug in the variant
+     * @param bugDescription a description of the bug in the variant
      * @param expectedMessage text that the failure message must contain, to rule out an unrelated failure
      */
-    public RegressionCheck<R> failsWith(String mistake, R mutant, String expectedMessage) {
-        Throwable found = failureOf(mutant);
+    public RegressionCheck<R> failsWith(String bugDescription, R faultyVariant, String expectedMessage) {
+        Throwable found = failureOf(faultyVariant);
         if (found == null) {
-            throw new AssertionError("the test passes in spite of this bug: " + mistake);
+            throw new AssertionError("the test passes in spite of this bug: " + bugDescription);
         }
         if (!String.valueOf(found.getMessage()).contains(expectedMessage)) {
             throw new AssertionError(
-                    "%s: the test should have failed with '%s'".formatted(mistake, expectedMessage), found);
+                    "%s: the test should have failed with '%s'".formatted(bugDescription, expectedMessage), found);
         }
         return this;
     }
 
     /** Runs the body and returns its failure, or null if it passes. */
-    private @Nullable Throwable failureOf(R mutant) {
+    private @Nullable Throwable failureOf(R faultyVariant) {
         try {
-            body.accept(mutant);
+            body.accept(faultyVariant);
             return null;
         } catch (RuntimeException | AssertionError failure) {
             return failure;

@@ -17,7 +17,7 @@ final class RegressionCheckTest {
     }
 
     @Test
-    void reportsAFailingProductAnUndetectedBugAndAnUnrelatedFailure() {
+    void reportsFailingCorrectVariantUndetectedBugAndUnrelatedFailure() {
         assertThatThrownBy(() -> check.passesWith(1)).hasMessage("too few copies: 1");
         assertThatThrownBy(() -> check.failsWith("a copy is missing", 3, "too few copies"))
                 .isInstanceOf(AssertionError.class)

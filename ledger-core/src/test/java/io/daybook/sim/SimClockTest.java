@@ -25,7 +25,7 @@ final class SimClockTest extends ClockContract {
     }
 
     @Test
-    void theWallClockJumpsAndMonotonicTimeDoesNot() {
+    void stepsWallClockButNotMonotonicTime() {
         long nanos = clock.nanos();
         long millis = clock.millis();
 
@@ -36,7 +36,7 @@ final class SimClockTest extends ClockContract {
     }
 
     @Test
-    void aDriftingClockGainsOrLoses() {
+    void runsFastOrSlowWithDrift() {
         clock.drift(1_000);
         long before = clock.nanos();
 
@@ -46,7 +46,7 @@ final class SimClockTest extends ClockContract {
     }
 
     @Test
-    void aLeapMakesTimersFireEarlier() {
+    void firesTimersEarlierAfterLeap() {
         List<String> fired = new ArrayList<>();
         SimLoop loop = node.loop("loop-0");
         loop.schedule(Duration.ofMinutes(30).toNanos(), () -> fired.add("half an hour"));

@@ -45,7 +45,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void syncedDataSurvivesEveryCrashOutcome() {
+    void keepsSyncedDataForEveryCrashOutcome() {
         for (CrashOutcome outcome : CrashOutcome.values()) {
             String name = "synced-" + outcome;
             DiskFile file = durableFile(name);
@@ -63,7 +63,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void aPowerFailureMayLoseUnsyncedDataAndFiles() {
+    void mayLoseUnsyncedDataAndFilesOnPowerFailure() {
         DiskFile file = durableFile("a");
         on(() -> file.write(0, text("gone")));
         close(create("never-synced-directory"));
@@ -76,7 +76,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void unsyncedWritesSurviveAKilledProcess() {
+    void keepsUnsyncedWritesWhenProcessIsKilled() {
         DiskFile file = create("a");
         on(() -> file.write(0, text("in the page cache")));
 
@@ -88,7 +88,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void aRenameIsAtomicAcrossAPowerFailure() {
+    void renamesAtomicallyAcrossPowerFailure() {
         Set<String> seen = new LinkedHashSet<>();
         for (int i = 0; i < 40; i++) {
             String name = "current-" + i;
@@ -107,7 +107,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void aSyncedDirectoryKeepsARename() {
+    void keepsRenameAfterDirectorySync() {
         write("a.tmp", "new");
         on(() -> disk.rename(path("a.tmp"), path("a"), loop()));
         makeNamesDurable();
@@ -120,7 +120,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void powerFailuresKeepVaryingSubsetsOfUnsyncedSectors() {
+    void keepsRandomSubsetOfUnsyncedSectorsOnPowerFailure() {
         Set<String> seen = new LinkedHashSet<>();
         for (int i = 0; i < 300; i++) {
             String name = "f" + i;
@@ -149,7 +149,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void dataOfAFailedSyncStaysReadableButNeverBecomesDurable() {
+    void keepsDataReadableButNotDurableAfterFailedSync() {
         DiskFile file = durableFile("a");
         on(() -> file.write(0, text("lost")));
         disk.failNextSync("no space left on device");
@@ -167,7 +167,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void aFullDiskRejectsWritesUntilSpaceIsFreed() {
+    void rejectsWritesWhileDiskIsFull() {
         DiskFile file = create("a");
         disk.budget(10_000);
         on(() -> file.write(0, sectors('a', 16)));
@@ -182,7 +182,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void injectedReadAndWriteFailuresAffectOneOperation() {
+    void failsOnlyOneOperationPerInjectedFailure() {
         DiskFile file = create("a");
         disk.failNextWrite("Input/output error");
         ByteBuf data = text("x");
@@ -196,7 +196,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void aShortWriteStoresAPartAndFails() {
+    void storesPartOfShortWriteAndFails() {
         DiskFile file = create("a");
         disk.shortNextWrite();
 
@@ -206,7 +206,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void aLostOrMisdirectedWriteShowsAfterEviction() {
+    void revealsLostOrMisdirectedWriteAfterCacheEviction() {
         DiskFile file = durableFile("a");
         disk.loseNextWrite();
         on(() -> file.write(0, text("lost")));
@@ -222,7 +222,7 @@ final class SimDiskTest extends DiskContract {
     }
 
     @Test
-    void aBadSectorFailsEveryReadUntilItIsRewritten() {
+    void failsReadsOfBadSectorUntilItIsRewritten() {
         DiskFile file = create("a");
         on(() -> file.write(0, sectors('a', 4)));
 

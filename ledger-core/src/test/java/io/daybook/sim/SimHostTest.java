@@ -29,7 +29,7 @@ final class SimHostTest extends HostContract {
     }
 
     @Test
-    void anExitWithinATaskEndsTheNodeButNotTheTask() {
+    void exitKillsProcessButLetsCurrentTaskFinish() {
         List<String> seen = new ArrayList<>();
         SimLoop loop = node.loop("loop-0");
         loop.execute(() -> {
@@ -46,7 +46,7 @@ final class SimHostTest extends HostContract {
     }
 
     @Test
-    void aRestartRunsTheProgram() {
+    void runsProgramOnRestart() {
         List<Long> started = new ArrayList<>();
         node.program(it -> started.add(it.host().bootId()));
 

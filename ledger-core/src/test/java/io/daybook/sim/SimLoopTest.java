@@ -39,7 +39,7 @@ final class SimLoopTest extends LoopContract {
     }
 
     @Test
-    void anExceptionInATaskFailsTheRunAndReportsTheSeed() {
+    void failsRunAndReportsSeedIfTaskThrows() {
         loop.execute(() -> {
             throw new IllegalStateException("a bug");
         });
@@ -51,7 +51,7 @@ final class SimLoopTest extends LoopContract {
     }
 
     @Test
-    void aCrashDropsTasksAndTimers() {
+    void dropsTasksAndTimersOnCrash() {
         List<String> seen = new ArrayList<>();
         loop.execute(() -> seen.add("task"));
         loop.schedule(10, () -> seen.add("timer"));
@@ -65,7 +65,7 @@ final class SimLoopTest extends LoopContract {
     }
 
     @Test
-    void aPauseDelaysTasks() {
+    void delaysTasksDuringPause() {
         List<Long> ran = new ArrayList<>();
         node.pause(Duration.ofSeconds(2));
 
@@ -76,7 +76,7 @@ final class SimLoopTest extends LoopContract {
     }
 
     @Test
-    void idleMeansThatOnlyTimersAreLeft() {
+    void countsAsIdleWhenOnlyTimersRemain() {
         List<String> seen = new ArrayList<>();
         loop.schedule(Duration.ofHours(1).toNanos(), () -> seen.add("timer"));
 

@@ -54,7 +54,7 @@ final class SimMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void aNodeRecreatedAfterTwoDeletionsIsNotPurged() {
+    void doesNotPurgeNodeRecreatedAfterTwoDeletions() {
         for (int deletions = 0; deletions < 2; deletions++) {
             await(store.ensure("/a", loop()));
             await(store.delete("/a", MetaStore.ANY_VERSION, loop()));
@@ -67,7 +67,7 @@ final class SimMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void aRestoreRollsBackNodesVersionsAndSequencesAndExpiresSessions() {
+    void rollsBackStateAndExpiresSessionsOnRestore() {
         await(store.ensure("/a", loop()));
         await(store.create("/ephemeral", new byte[0], Mode.EPHEMERAL, loop()));
         SimMetadata.Backup backup = world.metadata().backup();
@@ -90,7 +90,7 @@ final class SimMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void aLostReplyIsAmbiguousWhetherTheWriteHappenedOrNot() {
+    void reportsLostResponseAsAmbiguousWhetherOrNotApplied() {
         world.metadata().loseNextReply(true);
         assertCreateIsAmbiguous("/happened");
         world.metadata().loseNextReply(false);
@@ -101,7 +101,7 @@ final class SimMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void aWriteDuringAnOutageFailsAsUnavailableAndIsNotApplied() {
+    void rejectsWriteAsUnavailableDuringOutage() {
         world.metadata().outage(true);
 
         assertThatThrownBy(() -> await(store.create("/a", new byte[0], Mode.PERSISTENT, loop())))
@@ -114,7 +114,7 @@ final class SimMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void aSessionSurvivesAShortPartitionButNotALongOne() {
+    void expiresSessionOnlyAfterLongPartition() {
         List<Session> states = new ArrayList<>();
         store.watchSession(states::add, loop());
         await(store.create("/e", new byte[0], Mode.EPHEMERAL, loop()));
@@ -135,7 +135,7 @@ final class SimMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void ephemeralNodesOfADeadProcessRemainUntilTheSessionTimeout() {
+    void keepsEphemeralNodesOfDeadProcessUntilSessionTimeout() {
         await(store.create("/e", new byte[0], Mode.EPHEMERAL, loop()));
 
         node.kill();
@@ -167,7 +167,7 @@ final class SimMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void aWatchMissedDuringAPartitionFiresAfterReconnecting() {
+    void firesMissedWatchAfterReconnect() {
         List<String> notifications = new ArrayList<>();
         await(store.create("/a", new byte[0], Mode.PERSISTENT, loop()));
         store.watch("/a", () -> notifications.add("told"), loop());

@@ -42,7 +42,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void framesSentOverACutLinkArriveInOrderAfterItHeals() {
+    void deliversFramesInOrderAfterCutLinkHeals() {
         Conn conn = connect();
         world.network().cut("client", "server");
         for (long i = 0; i < 20; i++) {
@@ -58,7 +58,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void aCutAffectsOnlyOneDirection() {
+    void cutsOnlyOneDirection() {
         Conn conn = connect();
         send(conn, 1);
         world.runUntilIdle();
@@ -71,7 +71,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void aSenderTimesOutOnACutLinkWithoutItsPeerNoticing() {
+    void timesOutOnlySenderOnCutLink() {
         Conn conn = connect();
         world.network().cutBoth("client", "server");
         send(conn, 1);
@@ -83,7 +83,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void aHalfOpenConnectionIsNoticedBySending() {
+    void detectsHalfOpenConnectionOnSend() {
         connect();
         world.runUntilIdle();
         world.network().halfOpen("client", "server");
@@ -98,7 +98,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void aResetClosesBothEnds() {
+    void closesBothEndsOnReset() {
         connect();
         world.runUntilIdle();
 
@@ -111,7 +111,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void aKillIsNoticedImmediatelyButAPowerFailureOnlyAfterTheRestart() {
+    void detectsKillImmediatelyButPowerFailureOnlyAfterRestart() {
         connect();
         world.runUntilIdle();
         server.kill();
@@ -132,7 +132,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void connectingTimesOutOnACutLinkAndIsRefusedByADeadProcess() {
+    void failsToConnectOverCutLinkOrToDeadProcess() {
         connect();
         world.network().cut("client", "server");
         assertThatThrownBy(() -> world.await(client.transport()
@@ -152,7 +152,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void connectingSucceedsWhenTheCutEndsInTime() {
+    void connectsIfLinkHealsBeforeTimeout() {
         connect();
         world.network().cut("client", "server");
         var connecting =
@@ -165,7 +165,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void aPartitionSeparatesTheTwoSidesOnly() {
+    void cutsOnlyLinksBetweenSidesOfPartition() {
         SimNode third = world.node("third");
         Conn conn = connect();
         world.network().partition(List.of("third"));
@@ -180,7 +180,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void theConfiguredLatencyDelaysFrames() {
+    void delaysFramesByConfiguredLatency() {
         Conn conn = connect();
         world.network().latency("client", "server", Duration.ofSeconds(3));
         long before = world.now();
@@ -192,7 +192,7 @@ final class SimNetworkTest {
     }
 
     @Test
-    void aBrokenConnectionDeliversAPrefixOfTheSentFrames() {
+    void deliversPrefixOfFramesIfConnectionBreaks() {
         for (long seed = 0; seed < 200; seed++) {
             SimWorld faulty = new SimWorld(seed);
             faulty.faults().connectionBreak = 100_000;

@@ -76,7 +76,7 @@ final class SimRunnerTest {
     }
 
     @Test
-    void anObserverFailsTheRunAtTheViolatingEvent() {
+    void failsRunAtEventThatObserverRejects() {
         ScenarioResult result = scenario(world -> {
                     SimLoop loop = world.node("n1").loop("loop-0");
                     int[] counter = new int[1];
@@ -97,7 +97,7 @@ final class SimRunnerTest {
     }
 
     @Test
-    void theReportIsTheSameForAnyNumberOfThreads() {
+    void printsSameReportForAnyNumberOfThreads() {
         SimRunner two = new SimRunner(
                 SystemClock.INSTANCE, new PrintStream(new ByteArrayOutputStream(), true, StandardCharsets.UTF_8), 3);
 
@@ -135,7 +135,7 @@ final class SimRunnerTest {
     }
 
     @Test
-    void replayStringsRoundTripAndInvalidOnesAreRejected() {
+    void roundTripsReplayStringsAndRejectsInvalidOnes() {
         for (String replayString :
                 List.of("takeover/42", "takeover!KEEPS_ACKS/-7/-", "takeover/1/frame-delay:0,12+strike:3")) {
             assertThat(SimReplay.parse(replayString)).hasToString(replayString);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 final class SimWorldTest {
 
     @Test
-    void theSameSeedGivesTheSameHashThreeTimes() {
+    void producesSameHashForSameSeed() {
         for (long seed = 0; seed < 100; seed++) {
             long first = MixedWorkload.run(seed).traceHash();
 
@@ -31,7 +31,7 @@ final class SimWorldTest {
     }
 
     @Test
-    void anotherJvmWithOtherIdentityHashesAndNoCompilerGivesTheSameHashes() throws Exception {
+    void producesSameHashesInJvmWithOtherIdentityHashesAndNoJit() throws Exception {
         List<String> here = new ArrayList<>();
         for (long seed = 0; seed < 20; seed++) {
             here.add(String.valueOf(MixedWorkload.run(seed).traceHash()));
@@ -42,7 +42,7 @@ final class SimWorldTest {
     }
 
     @Test
-    void differentSeedsGiveDifferentRuns() {
+    void producesDifferentRunsForDifferentSeeds() {
         Set<Long> hashes = new LinkedHashSet<>();
         long events = 0;
 
@@ -82,7 +82,7 @@ final class SimWorldTest {
     }
 
     @Test
-    void awaitingReturnsTheValueOrThrowsTheFailureItself() {
+    void awaitReturnsValueOrThrowsUnwrappedFailure() {
         SimWorld world = new SimWorld(1);
         SimLoop loop = world.node("n1").loop("loop-0");
         Promise<String> good = loop.promise();

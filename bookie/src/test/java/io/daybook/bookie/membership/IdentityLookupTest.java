@@ -36,7 +36,7 @@ final class IdentityLookupTest {
     private ClusterLayout cluster = newCluster();
 
     @Test
-    void newBookiesGetConsecutiveIds() {
+    void assignsConsecutiveIdsToNewBookies() {
         assertThat(start(node)).isEqualTo(new Identity(FIRST, 1, false, LAYOUT));
         assertThat(start(world.node("m2")).bookie()).hasToString("b2");
         world.await(configured(new BookieId("b3"), world.node("m3")));
@@ -49,7 +49,7 @@ final class IdentityLookupTest {
     }
 
     @Test
-    void aCrashAtAnyStepOfTheFirstStartLeavesOneBookieWithOneId() {
+    void usesOnlyOneIdDespiteCrashDuringFirstStart() {
         int steps = 0;
         for (CrashOutcome outcome : CrashOutcome.values()) {
             for (int crashAfter = 0; ; crashAfter++) {
@@ -75,7 +75,7 @@ final class IdentityLookupTest {
     }
 
     @Test
-    void concurrentStartsGetDistinctIdsDespiteLostResponses() {
+    void assignsDistinctIdsToConcurrentStartsDespiteLostResponses() {
         for (long seed = 0; seed < 40; seed++) {
             world = new SimWorld(seed, SimMode.UNIFORM, SimFaults.none());
             node = world.node("m1");
@@ -95,19 +95,19 @@ final class IdentityLookupTest {
     }
 
     @Test
-    void aBookieKeepsItsIdWhenItsAddressChanges() {
+    void keepsIdWhenAddressChanges() {
         // Older versions used the address as the id.
         BookieId old = new BookieId("m1:3181");
         world.await(configured(old, node));
         recordAddress(old, "m1", 3181);
 
-        Identity moved = world.await(Identity.establish(null, LAYOUT, false, places(node, "m9", 4181)));
+        Identity moved = world.await(Identity.establish(null, LAYOUT, false, context(node, "m9", 4181)));
 
         assertThat(moved.bookie()).isEqualTo(old);
     }
 
     @Test
-    void emptyDirectoriesAtAKnownAddressCountAsLostData_RG34() {
+    void treatsEmptyDirectoriesAtKnownAddressAsLostData_RG34() {
         for (BookieId name : List.of(new BookieId("m1:3181"), FIRST)) {
             freshWorld(34);
             world.await(configured(name, node));
@@ -120,7 +120,7 @@ final class IdentityLookupTest {
             assertThatThrownBy(() -> start(node))
                     .isInstanceOf(Refused.class)
                     .hasMessageContaining("has no cookie though bookie " + name + " keeps data there");
-            Identity accepted = world.await(Identity.establish(null, LAYOUT, true, places(node, "m1", 3181)));
+            Identity accepted = world.await(Identity.establish(null, LAYOUT, true, context(node, "m1", 3181)));
 
             assertThat(accepted.bookie()).isEqualTo(name);
             assertThat(accepted.loss()).isTrue();
@@ -128,7 +128,7 @@ final class IdentityLookupTest {
     }
 
     @Test
-    void theIdOfADecommissionedBookieIsNotReused() {
+    void doesNotReuseIdOfDecommissionedBookie() {
         start(node);
         recordAddress(FIRST, "m1", 3181);
         world.await(new CookieStore(node.metaStore(), cluster).delete(FIRST, 0, loop(node)));
@@ -142,11 +142,13 @@ final class IdentityLookupTest {
 
     @Test
     void findChangesNothing() {
-        assertThat(world.await(Identity.find(LAYOUT, places(node, "m1", 3181)))).isNull();
+        assertThat(world.await(Identity.find(LAYOUT, context(node, "m1", 3181))))
+                .isNull();
         assertThat(node.disk().exists(Layout.identity(LAYOUT.journal()))).isFalse();
         start(node);
 
-        assertThat(world.await(Identity.find(LAYOUT, places(node, "m1", 3181)))).isEqualTo(FIRST);
+        assertThat(world.await(Identity.find(LAYOUT, context(node, "m1", 3181))))
+                .isEqualTo(FIRST);
     }
 
     // Test helpers.
@@ -161,25 +163,30 @@ final class IdentityLookupTest {
         return world.await(ClusterLayout.init(node.metaStore(), URI, node.entropy(), loop(node)));
     }
 
-    private static Loop loop(SimNode of) {
-        return of.loop("meta");
+    private static Loop loop(SimNode machine) {
+        return machine.loop("meta");
     }
 
-    private Identity.Context places(SimNode of, String host, int port) {
+    private Identity.Context context(SimNode machine, String host, int port) {
         return new Identity.Context(
-                cluster, of.metaStore(), of.disk(), of.entropy(), loop(of), new HostPort(host, port));
+                cluster,
+                machine.metaStore(),
+                machine.disk(),
+                machine.entropy(),
+                loop(machine),
+                new HostPort(host, port));
     }
 
-    private Promise<Identity> establish(SimNode on) {
-        return Identity.establish(null, LAYOUT, false, places(on, on.name(), 3181));
+    private Promise<Identity> establish(SimNode targetNode) {
+        return Identity.establish(null, LAYOUT, false, context(targetNode, targetNode.name(), 3181));
     }
 
-    private Identity start(SimNode on) {
-        return world.await(establish(on));
+    private Identity start(SimNode targetNode) {
+        return world.await(establish(targetNode));
     }
 
-    private Promise<Identity> configured(BookieId name, SimNode on) {
-        return Identity.establish(name, LAYOUT, false, places(on, on.name(), 3181));
+    private Promise<Identity> configured(BookieId name, SimNode targetNode) {
+        return Identity.establish(name, LAYOUT, false, context(targetNode, targetNode.name(), 3181));
     }
 
     private void loseDisks() {

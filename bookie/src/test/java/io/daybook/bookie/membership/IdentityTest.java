@@ -38,16 +38,16 @@ final class IdentityTest {
 
     @Test
     void createsANewBookieAndRecognizesItAtTheNextStart() {
-        Identity made = start(BOOKIE, LAYOUT);
+        Identity created = start(BOOKIE, LAYOUT);
 
         BookieIdentity stored = stored(BOOKIE);
-        assertThat(made).isEqualTo(new Identity(BOOKIE, 1, false, LAYOUT));
+        assertThat(created).isEqualTo(new Identity(BOOKIE, 1, false, LAYOUT));
         assertThat(stored.formatted()).isTrue();
         assertThat(stored.directories()).containsOnlyKeys("/journal", "/data");
         assertThat(stored.directories().get("/data"))
                 .isNotEqualTo(stored.directories().get("/journal"));
         assertThat(node.disk().durableContent(Layout.cookie(LAYOUT.data())))
-                .as("the stock cookie is the same in metadata and directories")
+                .as("the BookKeeper cookie is the same in metadata and directories")
                 .isEqualTo(world.metadata().node("/ledgers/cookies/b1:3181").data());
         assertThat(Cookie.decode(node.disk().durableContent(Layout.cookie(LAYOUT.journal())))
                         .instanceId())
@@ -58,19 +58,19 @@ final class IdentityTest {
         node.crash();
         node.restart();
 
-        assertThat(start(BOOKIE, LAYOUT)).isEqualTo(made);
+        assertThat(start(BOOKIE, LAYOUT)).isEqualTo(created);
         assertThat(stored(BOOKIE)).isEqualTo(stored);
         assertThat(node.disk().openFiles()).isZero();
     }
 
     @Test
-    void journalAndDataMayShareADirectory() {
-        Layout one = new Layout(Path.of("/all"), Path.of("/all"));
+    void allowsJournalAndDataInOneDirectory() {
+        Layout sharedLayout = new Layout(Path.of("/all"), Path.of("/all"));
 
-        start(BOOKIE, one);
+        start(BOOKIE, sharedLayout);
 
         assertThat(stored(BOOKIE).directories()).containsOnlyKeys("/all");
-        assertThat(start(BOOKIE, one)).isEqualTo(new Identity(BOOKIE, 1, false, one));
+        assertThat(start(BOOKIE, sharedLayout)).isEqualTo(new Identity(BOOKIE, 1, false, sharedLayout));
     }
 
     /** Starts the bookie again after its first start has crashed. */
@@ -83,21 +83,21 @@ final class IdentityTest {
      * against is a start that requires either a complete identity or none at all.
      */
     @Test
-    void rg35TheNextStartCompletesAnInterruptedFirstStart() {
+    void rg35CompletesInterruptedFirstStart() {
         RegressionCheck.of(this::crashesAtEveryStepOfTheFirstStart)
                 .passesWith(this::start)
                 .failsWith(
-                        "what is half made is refused",
+                        "a partly created bookie is refused",
                         (bookie, layout) -> {
                             boolean journal = node.disk().exists(Layout.cookie(layout.journal()));
                             boolean data = node.disk().exists(Layout.cookie(layout.data()));
                             boolean known = world.metadata().node("/ledgers/cookies/" + bookie) != null;
                             if (journal != data || data != known) {
-                                throw new IllegalStateException("the bookie is half made");
+                                throw new IllegalStateException("the bookie is partly created");
                             }
                             return start(bookie, layout);
                         },
-                        "half made");
+                        "partly created");
     }
 
     private void crashesAtEveryStepOfTheFirstStart(Restart restart) {
@@ -128,7 +128,7 @@ final class IdentityTest {
                 steps++;
             }
         }
-        assertThat(steps).as("steps that were crashed at").isGreaterThan(100);
+        assertThat(steps).as("number of crash points tested").isGreaterThan(100);
     }
 
     @Test
@@ -160,7 +160,7 @@ final class IdentityTest {
      * accepts the loss, and then with a new incarnation.
      */
     @Test
-    void rg34ABookieWithAnEmptyDiskUnderItsOldNameDoesNotStart() {
+    void rg34RefusesEmptyDiskWithOldBookieId() {
         RegressionCheck.<Boolean>of(accepted -> {
                     freshWorld(34);
                     lossAccepted = false;
@@ -198,7 +198,7 @@ final class IdentityTest {
     }
 
     @Test
-    void directoriesAreRecognizedByContentNotByPath() {
+    void recognizesDirectoriesByContentNotByPath() {
         start(BOOKIE, LAYOUT);
         assertThat(new String(node.disk().content(Layout.identity(LAYOUT.data())), StandardCharsets.UTF_8))
                 .as("as written before there were generations")
@@ -206,8 +206,8 @@ final class IdentityTest {
         Layout elsewhere = new Layout(Path.of("/mnt/journal"), Path.of("/mnt/data"));
         moveDirectory(LAYOUT.journal(), elsewhere.journal());
 
-        Layout half = new Layout(elsewhere.journal(), LAYOUT.data());
-        assertThat(start(BOOKIE, half)).isEqualTo(new Identity(BOOKIE, 1, false, half));
+        Layout partlyMoved = new Layout(elsewhere.journal(), LAYOUT.data());
+        assertThat(start(BOOKIE, partlyMoved)).isEqualTo(new Identity(BOOKIE, 1, false, partlyMoved));
         moveDirectory(LAYOUT.data(), elsewhere.data());
         assertThat(start(BOOKIE, elsewhere)).isEqualTo(new Identity(BOOKIE, 1, false, elsewhere));
 
@@ -225,15 +225,18 @@ final class IdentityTest {
     @Test
     void keepsTheOriginalOrderOfDirectories() {
         Path journal = Path.of("/journal");
-        Path one = Path.of("/one");
-        Path two = Path.of("/two");
-        Layout first = new Layout(journal, one, List.of(two));
+        Path firstData = Path.of("/one");
+        Path secondData = Path.of("/two");
+        Layout first = new Layout(journal, firstData, List.of(secondData));
         start(BOOKIE, first);
 
-        assertThat(start(BOOKIE, new Layout(journal, two, List.of(one))).directories())
+        assertThat(start(BOOKIE, new Layout(journal, secondData, List.of(firstData)))
+                        .directories())
                 .isEqualTo(first);
-        assertRefused(BOOKIE, new Layout(one, journal, List.of(two)), "/one", "does not contain its journal");
-        assertRefused(BOOKIE, new Layout(journal, one), "are fewer than the bookie had", "entries in [/one, /two]");
+        assertRefused(
+                BOOKIE, new Layout(firstData, journal, List.of(secondData)), "/one", "does not contain its journal");
+        assertRefused(
+                BOOKIE, new Layout(journal, firstData), "are fewer than the bookie had", "entries in [/one, /two]");
     }
 
     @Test
@@ -256,8 +259,8 @@ final class IdentityTest {
             write(Layout.identity(copy.data()), data);
 
             assertRefused(BOOKIE, copy, "may be an old copy", "generation 1", "generation 2");
-            Layout right = new Layout(Path.of("/new/journal"), Path.of("/new/data"));
-            assertThat(start(BOOKIE, right)).isEqualTo(new Identity(BOOKIE, 1, false, right));
+            Layout correctLayout = new Layout(Path.of("/new/journal"), Path.of("/new/data"));
+            assertThat(start(BOOKIE, correctLayout)).isEqualTo(new Identity(BOOKIE, 1, false, correctLayout));
         }
     }
 
@@ -286,7 +289,7 @@ final class IdentityTest {
     }
 
     @Test
-    void directoriesMayBeAheadOfMetadataThatCameFromABackup() {
+    void acceptsDirectoriesNewerThanRestoredMetadata() {
         start(BOOKIE, LAYOUT);
         Node old = world.metadata().node(BookieIdentity.path(cluster, BOOKIE));
         renew(LAYOUT);
@@ -321,9 +324,9 @@ final class IdentityTest {
     }
 
     @Test
-    void refusesTheIdOfAStockBookie() {
-        Cookie stock = new Cookie(BOOKIE, List.of("/journal"), List.of("/data"), cluster.instanceId(), null);
-        world.await(new CookieStore(node.metaStore(), cluster).create(stock, loop()));
+    void refusesIdOfBookKeeperBookie() {
+        Cookie bookKeeperCookie = new Cookie(BOOKIE, List.of("/journal"), List.of("/data"), cluster.instanceId(), null);
+        world.await(new CookieStore(node.metaStore(), cluster).create(bookKeeperCookie, loop()));
 
         assertRefused(BOOKIE, LAYOUT, "is an Apache BookKeeper bookie");
     }
@@ -339,7 +342,7 @@ final class IdentityTest {
     }
 
     @Test
-    void atMostOneOfTwoConcurrentCreationsSucceeds() {
+    void allowsAtMostOneOfTwoConcurrentCreations() {
         for (int seed = 0; seed < 50; seed++) {
             freshWorld(seed);
             SimNode twin = world.node("b1-twin");
@@ -350,7 +353,7 @@ final class IdentityTest {
             while (lead-- > 0 && world.step()) {
                 continue;
             }
-            Promise<Identity> second = Identity.establish(BOOKIE, LAYOUT, false, places(twin, twin.loop("meta")));
+            Promise<Identity> second = Identity.establish(BOOKIE, LAYOUT, false, context(twin, twin.loop("meta")));
             int succeeded = 0;
             for (Promise<Identity> each : List.of(first, second)) {
                 try {
@@ -397,11 +400,11 @@ final class IdentityTest {
     private boolean lossAccepted;
 
     private Promise<Identity> establish(BookieId bookie, Layout layout) {
-        return Identity.establish(bookie, layout, lossAccepted, places(node, loop()));
+        return Identity.establish(bookie, layout, lossAccepted, context(node, loop()));
     }
 
-    private Identity.Context places(SimNode of, Loop loop) {
-        return new Identity.Context(cluster, of.metaStore(), of.disk(), of.entropy(), loop);
+    private Identity.Context context(SimNode machine, Loop loop) {
+        return new Identity.Context(cluster, machine.metaStore(), machine.disk(), machine.entropy(), loop);
     }
 
     private Identity start(BookieId bookie, Layout layout) {
@@ -413,11 +416,11 @@ final class IdentityTest {
         return BookieIdentity.decode(found.data());
     }
 
-    private void assertRefused(BookieId bookie, Layout layout, String... sentences) {
+    private void assertRefused(BookieId bookie, Layout layout, String... fragments) {
         long before = world.metadata().node("/ledgers").childrenVersion();
         var refusal = assertThatThrownBy(() -> start(bookie, layout)).isInstanceOf(Refused.class);
-        for (String sentence : sentences) {
-            refusal.hasMessageContaining(sentence);
+        for (String fragment : fragments) {
+            refusal.hasMessageContaining(fragment);
         }
         assertThat(world.metadata().node("/ledgers").childrenVersion()).isEqualTo(before);
     }
@@ -427,7 +430,7 @@ final class IdentityTest {
     }
 
     private void renew(Layout layout) {
-        world.await(new Identity(BOOKIE, 1, false, layout).incrementGeneration(places(node, loop())));
+        world.await(new Identity(BOOKIE, 1, false, layout).incrementGeneration(context(node, loop())));
     }
 
     private void moveDirectory(Path from, Path to) {
@@ -443,7 +446,7 @@ final class IdentityTest {
     private void write(Path file, byte[] content) {
         world.await(node.disk()
                 .createDirectories(file.getParent(), loop())
-                .thenCompose(made -> node.disk().create(file, Access.READ_WRITE, loop()))
+                .thenCompose(created -> node.disk().create(file, Access.READ_WRITE, loop()))
                 .thenCompose(
                         open -> open.write(0, Unpooled.wrappedBuffer(content)).thenCompose(written -> open.close())));
     }

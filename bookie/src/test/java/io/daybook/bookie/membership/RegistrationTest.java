@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 final class RegistrationTest {
     private static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
     private static final BookieId BOOKIE = new BookieId("b1:3181");
-    private static final Duration SESSION = Duration.ofSeconds(10);
+    private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
 
     private SimWorld world = new SimWorld(1);
     private SimNode node = world.node("b1");
@@ -80,9 +80,9 @@ final class RegistrationTest {
             node.kill();
             node.restart();
 
-            long began = world.now();
+            long startNanos = world.now();
             world.await(register(node, 2));
-            assertThat(Duration.ofNanos(world.now() - began)).isLessThan(Duration.ofMillis(1500));
+            assertThat(Duration.ofNanos(world.now() - startNanos)).isLessThan(Duration.ofMillis(1500));
             world.runFor(Duration.ofMinutes(1));
 
             assertThat(owner(false)).isEqualTo(node.metaStore().sessionId());
@@ -101,7 +101,7 @@ final class RegistrationTest {
         node.kill();
         node.restart();
 
-        Promise<Registration> again = register(node, 2);
+        Promise<Registration> secondRegistration = register(node, 2);
         for (int i = 0; i < 3; i++) {
             world.metadata().outage(true);
             world.runFor(Duration.ofSeconds(1));
@@ -109,7 +109,7 @@ final class RegistrationTest {
             world.runFor(Duration.ofSeconds(3));
         }
 
-        assertThat(again).isCompleted();
+        assertThat(secondRegistration).isCompleted();
     }
 
     @Test
@@ -120,10 +120,10 @@ final class RegistrationTest {
         world.metadata().sessionTimeout(Duration.ofMinutes(5));
         SimNode renewed = world.node("the same process, in its next session");
 
-        long began = world.now();
+        long startNanos = world.now();
         world.await(register(renewed, 1));
 
-        assertThat(Duration.ofNanos(world.now() - began)).isLessThan(Duration.ofMillis(200));
+        assertThat(Duration.ofNanos(world.now() - startNanos)).isLessThan(Duration.ofMillis(200));
         assertThat(owner(false)).isNotEqualTo(before);
     }
 
@@ -143,17 +143,17 @@ final class RegistrationTest {
     @Test
     void respondsToAProbeDespiteAPauseOrASlowConnection() {
         Duration slow = Duration.ofMillis(170);
-        List<Runnable> troubles = List.of(() -> node.pause(Duration.ofSeconds(1)), () -> {
+        List<Runnable> faults = List.of(() -> node.pause(Duration.ofSeconds(1)), () -> {
             world.network().latency("b1", SimWorld.METADATA, slow);
             world.network().latency(SimWorld.METADATA, "b1", slow);
         });
-        for (Runnable trouble : troubles) {
+        for (Runnable fault : faults) {
             world = new SimWorld(3);
             node = world.node("b1");
             cluster = newCluster();
             world.await(register(node, 1));
             long before = owner(false);
-            trouble.run();
+            fault.run();
 
             assertThatThrownBy(() -> world.await(register(world.node("twin"), 2)))
                     .isInstanceOf(Refused.class)
@@ -279,7 +279,7 @@ final class RegistrationTest {
     }
 
     @Test
-    void aWatchingClientSeesEveryChangeOfTheRegistration() {
+    void notifiesWatchingClientOfEveryChange() {
         SimNode client = world.node("client");
         BookieRegistry registry = registry(client);
         assertThat(world.await(registry.follow(client.loop("meta"))).writable()).isEmpty();
@@ -300,25 +300,25 @@ final class RegistrationTest {
 
     // Test helpers.
 
-    private Promise<Registration> register(SimNode where, int boot) {
-        return register(where.metaStore(), where, boot);
+    private Promise<Registration> register(SimNode machine, int boot) {
+        return register(machine.metaStore(), machine, boot);
     }
 
-    private Promise<Registration> register(MetaStore store, SimNode where, int boot) {
+    private Promise<Registration> register(MetaStore store, SimNode machine, int boot) {
         TreeMap<String, String> properties = new TreeMap<>(Map.of(BookieServiceInfo.BOOT, Integer.toString(boot)));
-        Loop loop = where.loop("meta");
+        Loop loop = machine.loop("meta");
         return Registration.start(
                 BOOKIE,
                 BookieServiceInfo.of(new HostPort("b1", 3181), properties),
                 false,
                 new BookieRegistry(store, cluster),
                 store,
-                SESSION,
+                SESSION_TIMEOUT,
                 loop);
     }
 
-    private BookieRegistry registry(SimNode where) {
-        return new BookieRegistry(where.metaStore(), cluster);
+    private BookieRegistry registry(SimNode machine) {
+        return new BookieRegistry(machine.metaStore(), cluster);
     }
 
     private ClusterLayout newCluster() {

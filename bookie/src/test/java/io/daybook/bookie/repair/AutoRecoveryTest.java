@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 final class AutoRecoveryTest {
 
     @Test
-    void copiesOfALostBookieAreReReplicated() {
+    void reReplicatesCopiesOfLostBookie() {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(RepairBench.idle(4));
                 RepairBench bench = new RepairBench(cluster.uri())) {
             List<LedgerId> ledgers = new ArrayList<>();
@@ -29,8 +29,8 @@ final class AutoRecoveryTest {
             BookieId gone =
                     bench.record(ledgers.get(0)).lastFragment().bookies().get(0);
             cluster.crash(cluster.numberOf(gone));
-            AutoRecovery one = bench.repair(new BookieId("one"));
-            AutoRecovery other = bench.repair(new BookieId("other"));
+            AutoRecovery firstRecovery = bench.repair(new BookieId("one"));
+            AutoRecovery secondRecovery = bench.repair(new BookieId("other"));
 
             bench.awaitRepaired(ledgers, gone);
 
@@ -38,13 +38,15 @@ final class AutoRecoveryTest {
                 assertThat(bench.copies(ledgers.get(i))).isEqualTo(3 * new int[] {0, 1, 7, 100}[i / 2]);
                 assertThat(bench.copies(ledgers.get(i + 1))).isEqualTo(2 * new int[] {0, 1, 7, 100}[i / 2]);
             }
-            assertThat(one.progress().entries() + other.progress().entries()).isPositive();
+            assertThat(firstRecovery.progress().entries()
+                            + secondRecovery.progress().entries())
+                    .isPositive();
             assertThat(bench.status().auditor()).isIn(new BookieId("one"), new BookieId("other"));
         }
     }
 
     @Test
-    void unreportedMissingCopiesAreFoundAndRepaired() {
+    void findsAndRepairsUnreportedMissingCopies() {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(RepairBench.idle(4));
                 RepairBench bench = new RepairBench(cluster.uri())) {
             LedgerId ledger = bench.sealed(Replication.DEFAULT, 7);
@@ -61,33 +63,34 @@ final class AutoRecoveryTest {
     }
 
     @Test
-    void aBookieUnderMaintenanceKeepsItsCopies() {
+    void doesNotReplaceBookieDuringMaintenance() {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(RepairBench.idle(5));
                 RepairBench bench = new RepairBench(cluster.uri())) {
             LedgerId ledger = bench.sealed(Replication.DEFAULT, 7);
             List<BookieId> bookies = bench.record(ledger).lastFragment().bookies();
-            BookieId expected = bookies.get(0);
+            BookieId inMaintenance = bookies.get(0);
             BookieId lost = bookies.get(1);
-            OperatorCommandStore orders = new OperatorCommandStore(
+            OperatorCommandStore commands = new OperatorCommandStore(
                     bench.access().store(), bench.access().store().cluster());
-            Awaiting.real(orders.update(expected, before -> before.withMaintenance(Long.MAX_VALUE), bench.loop()));
-            cluster.crash(cluster.numberOf(expected));
+            Awaiting.real(
+                    commands.update(inMaintenance, before -> before.withMaintenance(Long.MAX_VALUE), bench.loop()));
+            cluster.crash(cluster.numberOf(inMaintenance));
             cluster.crash(cluster.numberOf(lost));
             AutoRecovery recovery = bench.repair(new BookieId("one"));
 
             bench.awaitRepaired(List.of(ledger), lost);
 
-            assertThat(bench.record(ledger).lastFragment().bookies()).contains(expected);
+            assertThat(bench.record(ledger).lastFragment().bookies()).contains(inMaintenance);
             assertThat(recovery.progress().entries()).isEqualTo(7);
 
             // Ends the maintenance window.
-            Awaiting.real(orders.update(expected, before -> before.withMaintenance(1), bench.loop()));
+            Awaiting.real(commands.update(inMaintenance, before -> before.withMaintenance(1), bench.loop()));
             RepairSettings repairSwitch = new RepairSettings(
                     bench.access().store(), bench.access().store().cluster());
             Awaiting.real(repairSwitch.setEnabled(false, bench.loop()));
-            // Writing the switch triggers a round of the auditor.
+            // Disabling and enabling repair makes the auditor run a round immediately.
             Awaiting.real(repairSwitch.setEnabled(true, bench.loop()));
-            bench.awaitRepaired(List.of(ledger), expected);
+            bench.awaitRepaired(List.of(ledger), inMaintenance);
         }
     }
 }

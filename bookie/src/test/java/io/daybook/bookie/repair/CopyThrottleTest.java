@@ -9,13 +9,13 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class CopyThrottleTest {
-    private static final int ENTRY = 1 << 10;
+    private static final int ENTRY_BYTES = 1 << 10;
     private static final Duration SECOND = Duration.ofSeconds(1);
 
     private final SimWorld world = new SimWorld(1);
     private final SimLoop loop = world.node("b1").loop("loop-0");
-    private long done;
-    private int open;
+    private long completedCopies;
+    private int inFlight;
 
     @Test
     void windowGrowsWhileCopiesDoNotQueue() {
@@ -30,7 +30,7 @@ class CopyThrottleTest {
         copyFor(DataSize.gibibytes(1), 1, Duration.ofSeconds(5));
 
         // The window stays small, but the single server is never idle.
-        assertThat(open).isBetween(2, 10);
+        assertThat(inFlight).isBetween(2, 10);
         assertThat(perSecond()).isGreaterThan(900);
     }
 
@@ -43,31 +43,31 @@ class CopyThrottleTest {
 
     /** Simulates copying for {@code time}. Each entry occupies one of the {@code servers} for a millisecond. */
     private void copyFor(DataSize rate, int servers, Duration time) {
-        CopyThrottle pace = new CopyThrottle(rate, loop);
-        long[] freeNanos = new long[servers];
-        loop.execute(() -> copy(pace, freeNanos));
+        CopyThrottle throttle = new CopyThrottle(rate, loop);
+        long[] serverFreeAtNanos = new long[servers];
+        loop.execute(() -> copy(throttle, serverFreeAtNanos));
         world.runFor(time);
-        done = 0;
+        completedCopies = 0;
         world.runFor(SECOND);
     }
 
     private long perSecond() {
-        return done;
+        return completedCopies;
     }
 
-    private void copy(CopyThrottle pace, long[] freeNanos) {
-        while (pace.tryAcquire(() -> copy(pace, freeNanos))) {
-            open++;
-            long began = loop.clock().nanos();
+    private void copy(CopyThrottle throttle, long[] serverFreeAtNanos) {
+        while (throttle.tryAcquire(() -> copy(throttle, serverFreeAtNanos))) {
+            inFlight++;
+            long startNanos = loop.clock().nanos();
             int server = 0;
-            for (int i = 1; i < freeNanos.length; i++) {
-                server = freeNanos[i] < freeNanos[server] ? i : server;
+            for (int i = 1; i < serverFreeAtNanos.length; i++) {
+                server = serverFreeAtNanos[i] < serverFreeAtNanos[server] ? i : server;
             }
-            freeNanos[server] = Math.max(freeNanos[server], began) + 1_000_000;
-            loop.schedule(freeNanos[server] - began, () -> {
-                open--;
-                done++;
-                pace.copied(ENTRY, loop.clock().nanos() - began);
+            serverFreeAtNanos[server] = Math.max(serverFreeAtNanos[server], startNanos) + 1_000_000;
+            loop.schedule(serverFreeAtNanos[server] - startNanos, () -> {
+                inFlight--;
+                completedCopies++;
+                throttle.copied(ENTRY_BYTES, loop.clock().nanos() - startNanos);
             });
         }
     }

@@ -8,7 +8,7 @@ final class LoggedReasonsTest {
     private final LoggedReasons reasons = new LoggedReasons();
 
     @Test
-    void aReasonThatManyLedgersShareIsLoggedOnce() {
+    void logsRepeatedReasonOnce() {
         assertThat(reasons.isNew("no bookie can take the copies")).isTrue();
         assertThat(reasons.isNew("no bookie can take the copies")).isFalse();
         assertThat(reasons.isNew("entry 5 cannot be read")).isTrue();
@@ -18,7 +18,7 @@ final class LoggedReasonsTest {
     }
 
     @Test
-    void aNewReasonIsLoggedEvenWhenTheSetIsFull() {
+    void logsNewReasonWhenSetIsFull() {
         for (int i = 0; i < 10 * LoggedReasons.MAX; i++) {
             assertThat(reasons.isNew("entry %d cannot be read".formatted(i))).isTrue();
         }

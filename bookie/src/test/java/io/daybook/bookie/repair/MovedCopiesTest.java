@@ -16,22 +16,22 @@ import org.junit.jupiter.api.Timeout;
 final class MovedCopiesTest {
 
     @Test
-    void aReturningBookieDropsCopiesThatWereReReplicated() {
+    void dropsReReplicatedCopiesAfterBookieReturns() {
         EmbeddedBookies.Options options = RepairBench.idle(4)
                 .tuned(config -> config.withGc(new GcConfig(Duration.ofSeconds(1), Duration.ofMillis(100))));
         try (EmbeddedBookies cluster = EmbeddedBookies.start(options);
                 RepairBench bench = new RepairBench(cluster.uri())) {
             LedgerId moved = bench.sealed(Replication.DEFAULT, 7);
-            BookieId away = bench.record(moved).lastFragment().bookies().get(0);
-            cluster.crash(cluster.numberOf(away));
+            BookieId absentBookie = bench.record(moved).lastFragment().bookies().get(0);
+            cluster.crash(cluster.numberOf(absentBookie));
             bench.repair(new BookieId("one"));
-            bench.awaitRepaired(List.of(moved), away);
+            bench.awaitRepaired(List.of(moved), absentBookie);
 
-            cluster.restart(cluster.numberOf(away));
+            cluster.restart(cluster.numberOf(absentBookie));
             // This ledger is on all bookies and cannot be moved, so the bookie keeps it.
             LedgerId other = bench.sealed(new Replication(4, 4, 4), 7);
 
-            bench.until(() -> bench.storesLedger(away, moved).thenApply(known -> !known));
+            bench.until(() -> bench.storesLedger(absentBookie, moved).thenApply(known -> !known));
             assertThat(bench.copies(moved)).isEqualTo(21);
             assertThat(bench.copies(other)).isEqualTo(28);
         }

@@ -47,8 +47,9 @@ import java.util.function.Supplier;
 
 /** A fixture for repair tests on a real cluster. It writes ledgers, runs auto-recovery, and reads individual copies. */
 public final class RepairBench implements AutoCloseable {
-    private static final Duration SESSION = Duration.ofSeconds(10);
-    private static final RepairConfig AT_ONCE = new RepairConfig(true, Duration.ZERO, DataSize.gibibytes(1), false);
+    private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
+    private static final RepairConfig IMMEDIATE_REPAIR =
+            new RepairConfig(true, Duration.ZERO, DataSize.gibibytes(1), false);
 
     /**
      * Returns options for bookies without their own auto-recovery, so that only this fixture or BookKeeper repairs
@@ -77,7 +78,7 @@ public final class RepairBench implements AutoCloseable {
     }
 
     private ZooKeeperMetaStore session() {
-        ZooKeeperMetaStore store = Awaiting.real(ZooKeeperMetaStore.open(uri, SESSION, loop));
+        ZooKeeperMetaStore store = Awaiting.real(ZooKeeperMetaStore.open(uri, SESSION_TIMEOUT, loop));
         stores.add(store);
         return store;
     }
@@ -97,7 +98,7 @@ public final class RepairBench implements AutoCloseable {
     /** Starts an auto-recovery that uses the id of {@code bookie}. */
     public AutoRecovery repair(BookieId bookie) {
         AutoRecovery recovery = AutoRecovery.start(
-                AT_ONCE, bookie, uri, session(), transport, loop, new SecureEntropy(), new Metrics());
+                IMMEDIATE_REPAIR, bookie, uri, session(), transport, loop, new SecureEntropy(), new Metrics());
         recoveries.add(recovery);
         return recovery;
     }
@@ -125,16 +126,16 @@ public final class RepairBench implements AutoCloseable {
 
     /** Changes the metadata of {@code ledger} so that its first slot lists a bookie that has none of its entries. */
     void assignToEmptyBookie(LedgerId ledger) {
-        LedgerMetadataStore records = access.clientLoop().metadata();
-        Versioned<LedgerMetadata> now = Awaiting.real(records.readLinearizable(ledger, loop));
-        List<BookieId> bookies = new ArrayList<>(now.value().lastFragment().bookies());
+        LedgerMetadataStore metadataStore = access.clientLoop().metadata();
+        Versioned<LedgerMetadata> current = Awaiting.real(metadataStore.readLinearizable(ledger, loop));
+        List<BookieId> bookies = new ArrayList<>(current.value().lastFragment().bookies());
         BookieId other = access.registry().members().writable().keySet().stream()
                 .filter(each -> !bookies.contains(each))
                 .findFirst()
                 .orElseThrow();
         bookies.set(0, other);
-        LedgerMetadata next = now.value().withFragments(List.of(new Fragment(0, bookies)));
-        Awaiting.real(records.compareAndSet(ledger, next, now.version(), loop));
+        LedgerMetadata next = current.value().withFragments(List.of(new Fragment(0, bookies)));
+        Awaiting.real(metadataStore.compareAndSet(ledger, next, current.version(), loop));
     }
 
     public LedgerMetadata record(LedgerId ledger) {
@@ -149,21 +150,21 @@ public final class RepairBench implements AutoCloseable {
         return RepairStatus.read(access.store(), access.store().cluster(), 10, loop);
     }
 
-    /** Polls {@code question} until it completes with true. */
-    public void until(Supplier<CompletableFuture<Boolean>> question) {
-        Promise<Boolean> yes = loop.promise();
-        loop.execute(() -> ask(question, yes));
-        Awaiting.real(yes);
+    /** Polls {@code condition} until it completes with true. */
+    public void until(Supplier<CompletableFuture<Boolean>> condition) {
+        Promise<Boolean> satisfied = loop.promise();
+        loop.execute(() -> ask(condition, satisfied));
+        Awaiting.real(satisfied);
     }
 
-    private void ask(Supplier<CompletableFuture<Boolean>> question, Promise<Boolean> yes) {
-        Futures.whenDone(question.get(), loop, (response, failure) -> {
+    private void ask(Supplier<CompletableFuture<Boolean>> condition, Promise<Boolean> satisfied) {
+        Futures.whenDone(condition.get(), loop, (response, failure) -> {
             if (failure != null) {
-                yes.completeExceptionally(failure);
+                satisfied.completeExceptionally(failure);
             } else if (Boolean.TRUE.equals(response)) {
-                yes.complete(true);
+                satisfied.complete(true);
             } else {
-                loop.schedule(TimeUnit.MILLISECONDS.toNanos(20), () -> ask(question, yes));
+                loop.schedule(TimeUnit.MILLISECONDS.toNanos(20), () -> ask(condition, satisfied));
             }
         });
     }
@@ -171,26 +172,26 @@ public final class RepairBench implements AutoCloseable {
     /** Waits until no ledger is marked for repair, and none of {@code ledgers} lists the bookie {@code gone}. */
     public void awaitRepaired(List<LedgerId> ledgers, BookieId gone) {
         until(() -> statusNow().thenCompose(status -> {
-            CompletableFuture<Boolean> whole = CompletableFuture.completedFuture(status.marked() == 0);
+            CompletableFuture<Boolean> repaired = CompletableFuture.completedFuture(status.marked() == 0);
             for (LedgerId ledger : ledgers) {
-                whole = whole.thenCombine(
+                repaired = repaired.thenCombine(
                         client.metadata(ledger),
-                        (before, record) -> before
-                                && record.fragments().stream()
+                        (before, metadata) -> before
+                                && metadata.fragments().stream()
                                         .noneMatch(each -> each.bookies().contains(gone)));
             }
-            return whole;
+            return repaired;
         }));
     }
 
     /** Reads every copy from the bookie that the metadata assigns it to, and returns the number of copies. */
     public int copies(LedgerId ledger) {
-        LedgerMetadata record = record(ledger);
+        LedgerMetadata metadata = record(ledger);
         List<CompletableFuture<Void>> copies = new ArrayList<>();
-        for (long entry = 0; entry <= record.lastEntry(); entry++) {
-            for (int i = 0; i < record.replication().writeQuorum(); i++) {
-                int slot = record.replication().slot(entry, i);
-                copies.add(read(record.fragmentOf(entry).bookies().get(slot), ledger, entry));
+        for (long entry = 0; entry <= metadata.lastEntry(); entry++) {
+            for (int i = 0; i < metadata.replication().writeQuorum(); i++) {
+                int slot = metadata.replication().slot(entry, i);
+                copies.add(read(metadata.fragmentOf(entry).bookies().get(slot), ledger, entry));
             }
         }
         copies.forEach(Awaiting::real);

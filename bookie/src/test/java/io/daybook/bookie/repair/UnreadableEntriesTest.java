@@ -15,29 +15,29 @@ import org.junit.jupiter.api.Test;
 
 final class UnreadableEntriesTest {
     private static final BookieId LOST = new BookieId("lost");
-    private static final BookieId FRESH = new BookieId("fresh");
+    private static final BookieId REPLACEMENT = new BookieId("fresh");
     private static final Fragment FRAGMENT = new Fragment(0, List.of(LOST, new BookieId("b2")));
-    private static final LedgerMetadata RECORD = LedgerMetadata.open(
+    private static final LedgerMetadata METADATA = LedgerMetadata.open(
             new Replication(2, 2, 2), DigestType.CRC32C, Password.EMPTY, FRAGMENT.bookies(), 0, 0, Map.of());
 
-    private final UnreadableEntries unreadable = UnreadableEntries.splitting(RECORD);
+    private final UnreadableEntries unreadable = UnreadableEntries.splitting(METADATA);
 
     private List<Long> keeping(long last) {
-        UnreadableEntries.Split split = unreadable.split(FRAGMENT, last, new TreeMap<>(Map.of(0, FRESH)));
+        UnreadableEntries.Split split = unreadable.split(FRAGMENT, last, new TreeMap<>(Map.of(0, REPLACEMENT)));
         assertThat(split.pieces())
                 .allSatisfy(piece -> assertThat(piece.bookies().get(0))
-                        .isEqualTo(split.waiting().contains(piece) ? LOST : FRESH));
+                        .isEqualTo(split.waiting().contains(piece) ? LOST : REPLACEMENT));
         return split.pieces().stream().map(Fragment::firstEntry).toList();
     }
 
     @Test
-    void aFullyReadableFragmentIsNotSplit() {
+    void doesNotSplitFullyReadableFragment() {
         assertThat(unreadable.tooMany(100)).isFalse();
         assertThat(keeping(99)).containsExactly(0L);
     }
 
     @Test
-    void rangesAreSplitOffRegardlessOfTheOrderOfTheirEntries() {
+    void splitsOffRangesRegardlessOfEntryOrder() {
         for (long entry : new long[] {99, 52, 50, 0, 51}) {
             unreadable.add(entry, "b2 is damaged");
         }
@@ -46,9 +46,9 @@ final class UnreadableEntriesTest {
         assertThat(unreadable.describe()).isEqualTo("entries 0, 50 to 52, 99 cannot be read: b2 is damaged");
     }
 
-    /** Too many ranges can be found at the very end of a copy, when it is too late to stop early. */
+    /** The limit on ranges may be exceeded only at the very end of a copy, so the copy has not stopped early. */
     @Test
-    void entriesAfterTheLastSplitRangeKeepTheOldEnsemble() {
+    void keepsOldEnsembleAfterLastSplitRange() {
         for (int i = 1; i <= 20; i++) {
             unreadable.add(i * 1_000, "b2 is damaged");
         }
@@ -57,7 +57,7 @@ final class UnreadableEntriesTest {
     }
 
     @Test
-    void aCompletelyUnreadableFragmentIsNotSplit() {
+    void doesNotSplitFullyUnreadableFragment() {
         for (int i = 1; i <= 1_000; i++) {
             assertThat(unreadable.tooMany(i)).isFalse();
             unreadable.add(i, "b2 is damaged");
@@ -65,7 +65,7 @@ final class UnreadableEntriesTest {
         assertThat(unreadable.tooMany(1_001)).isTrue();
         unreadable.markStoppedEarly();
 
-        UnreadableEntries.Split split = unreadable.split(FRAGMENT, 99_999, new TreeMap<>(Map.of(0, FRESH)));
+        UnreadableEntries.Split split = unreadable.split(FRAGMENT, 99_999, new TreeMap<>(Map.of(0, REPLACEMENT)));
         assertThat(split.pieces()).containsExactly(FRAGMENT);
         assertThat(split.waiting()).containsExactly(FRAGMENT);
     }

@@ -24,7 +24,7 @@ class AuditLogTest {
     }
 
     @Test
-    void untrustedInputStaysOnOneLine() {
+    void keepsUntrustedInputOnOneLine() {
         audit.denied("a\ndenied identity=b", "10.0.0.9:4", "x".repeat(10_000), 0);
 
         assertThat(lines.get(0)).startsWith("denied identity=a?denied").hasSizeLessThan(700);

@@ -65,7 +65,7 @@ final class ConfigTreeTest {
     }
 
     @Test
-    void aFlagOverridesTheEnvironmentWhichOverridesTheFile() {
+    void prefersFlagOverEnvironmentOverFile() {
         ConfigTree.Builder all = file().value("bookie.journal.directory", "/file", 3)
                 .value("bookie.journal.files", "1", 4)
                 .value("bookie.journal.group-size-max", "4KiB", 5)

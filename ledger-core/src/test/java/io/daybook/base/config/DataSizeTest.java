@@ -21,17 +21,17 @@ final class DataSizeTest {
 
     @Test
     void errorsDescribeTheExpectedForm() {
-        refuses("512KB", "did you mean KiB?");
-        refuses("512k", "did you mean KiB?");
-        refuses("5mib", "did you mean MiB?");
-        refuses("5", "the unit is missing");
-        refuses("much", "write a whole number with its unit");
-        refuses("", "write a whole number with its unit");
-        refuses("1.5GiB", "there is a '.' in its number; write a whole number");
-        refuses("-1KiB", "write a whole number with its unit");
-        refuses("5parsecs", "the unit is one of B, KiB, MiB, GiB, TiB");
-        refuses("99999999999999999999B", "too large");
-        refuses("9999999999TiB", "too large");
+        assertRejected("512KB", "did you mean KiB?");
+        assertRejected("512k", "did you mean KiB?");
+        assertRejected("5mib", "did you mean MiB?");
+        assertRejected("5", "the unit is missing");
+        assertRejected("much", "write a whole number with its unit");
+        assertRejected("", "write a whole number with its unit");
+        assertRejected("1.5GiB", "there is a '.' in its number; write a whole number");
+        assertRejected("-1KiB", "write a whole number with its unit");
+        assertRejected("5parsecs", "the unit is one of B, KiB, MiB, GiB, TiB");
+        assertRejected("99999999999999999999B", "too large");
+        assertRejected("9999999999TiB", "too large");
     }
 
     @Property(tries = 500)
@@ -39,10 +39,10 @@ final class DataSizeTest {
         assertThat(DataSize.parse(DataSize.bytes(bytes).toString())).isEqualTo(DataSize.bytes(bytes));
     }
 
-    private static void refuses(String text, String sentence) {
+    private static void assertRejected(String text, String expectedMessage) {
         assertThatThrownBy(() -> DataSize.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("'" + text + "'")
-                .hasMessageContaining(sentence);
+                .hasMessageContaining(expectedMessage);
     }
 }

@@ -24,16 +24,16 @@ final class DurationsTest {
 
     @Test
     void errorsDescribeTheExpectedForm() {
-        refuses("10", "the unit is missing");
-        refuses("10m", "did you mean min?");
-        refuses("10sec", "did you mean s?");
-        refuses("5 minutes", "did you mean min?");
-        refuses("5msec", "did you mean ms?");
-        refuses("5\u00b5s", "did you mean us?");
-        refuses("1,5s", "there is a ',' in its number; write a whole number");
-        refuses("soon", "write a whole number with its unit");
-        refuses("10fortnights", "the unit is one of ns, us, ms, s, min, h, d");
-        refuses("1000000000d", "too large");
+        assertRejected("10", "the unit is missing");
+        assertRejected("10m", "did you mean min?");
+        assertRejected("10sec", "did you mean s?");
+        assertRejected("5 minutes", "did you mean min?");
+        assertRejected("5msec", "did you mean ms?");
+        assertRejected("5\u00b5s", "did you mean us?");
+        assertRejected("1,5s", "there is a ',' in its number; write a whole number");
+        assertRejected("soon", "write a whole number with its unit");
+        assertRejected("10fortnights", "the unit is one of ns, us, ms, s, min, h, d");
+        assertRejected("1000000000d", "too large");
     }
 
     @Test
@@ -49,10 +49,10 @@ final class DurationsTest {
         assertThat(Durations.parse(Durations.format(Duration.ofNanos(nanos)))).isEqualTo(Duration.ofNanos(nanos));
     }
 
-    private static void refuses(String text, String sentence) {
+    private static void assertRejected(String text, String expectedMessage) {
         assertThatThrownBy(() -> Durations.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("'" + text + "'")
-                .hasMessageContaining(sentence);
+                .hasMessageContaining(expectedMessage);
     }
 }

@@ -61,7 +61,7 @@ final class AsyncTest {
     }
 
     @Test
-    void onStartsOnTheLoopAndTurnsAnExceptionIntoAFailure() {
+    void startsSequenceOnLoopAndReportsExceptionAsFailure() {
         assertThat(world.await(Async.on(loop, () -> loop.completed(loop.inLoop()))))
                 .isTrue();
         assertThatThrownBy(() -> world.await(Async.on(loop, () -> {
@@ -71,7 +71,7 @@ final class AsyncTest {
     }
 
     @Test
-    void forEachOfNoItemsCompletes() {
+    void forEachCompletesForEmptyInput() {
         world.await(Async.forEach(loop, List.of(), 1, this::pendingStep));
 
         assertThat(started).isEmpty();
@@ -94,7 +94,7 @@ final class AsyncTest {
     }
 
     @Test
-    void forEachKeepsOrderAndBoundWithStepsOfEveryKind() {
+    void forEachRespectsOrderAndParallelismForMixedSteps() {
         List<Integer> order = new ArrayList<>();
         AtomicInteger inFlight = new AtomicInteger();
 
@@ -112,7 +112,7 @@ final class AsyncTest {
     }
 
     @Test
-    void aMillionCompletedStepsNeitherOverflowTheStackNorStarveTheLoop() {
+    void runsMillionCompletedStepsWithoutStackOverflowOrStarvation() {
         AtomicInteger steps = new AtomicInteger();
         AtomicInteger stepsBeforeOtherTask = new AtomicInteger();
 
@@ -128,7 +128,7 @@ final class AsyncTest {
     }
 
     @Test
-    void aStepThatHasAlreadyFailedIsAFailure() {
+    void failsIfStepHasAlreadyFailed() {
         IOException failure = new IOException("why");
         List<Integer> seen = new ArrayList<>();
 
@@ -142,7 +142,7 @@ final class AsyncTest {
     }
 
     @Test
-    void aStepThatThrowsOrReturnsNullIsAFailure() {
+    void failsIfStepThrowsOrReturnsNull() {
         assertThatThrownBy(() -> world.await(Async.forEach(loop, numbers(2), 1, item -> {
                     throw new IllegalStateException("thrown");
                 })))
@@ -152,7 +152,7 @@ final class AsyncTest {
     }
 
     @Test
-    void afterAFailureForEachStartsNothingAndWaitsForTheStepsInFlight() {
+    void forEachStopsAfterFailureAndWaitsForStepsInFlight() {
         IOException first = new IOException("first");
         IOException second = new IOException("second");
         Promise<Void> all = Async.forEach(loop, numbers(10), 4, this::pendingStep);
@@ -169,7 +169,7 @@ final class AsyncTest {
     }
 
     @Test
-    void anIteratorThatThrowsFailsForEachAfterTheStepsInFlight() {
+    void forEachWaitsForStepsInFlightAndFailsIfIteratorThrows() {
         Iterable<Integer> items =
                 () -> Stream.of("1", "x").map(Integer::valueOf).iterator();
         Promise<Void> all = Async.forEach(loop, items, 2, this::pendingStep);
@@ -182,7 +182,7 @@ final class AsyncTest {
     }
 
     @Test
-    void aCancelledStepFailsForEach() {
+    void forEachFailsIfStepIsCancelled() {
         Promise<Void> all = Async.forEach(loop, numbers(3), 1, this::pendingStep);
         world.runUntilIdle();
 
@@ -194,7 +194,7 @@ final class AsyncTest {
     }
 
     @Test
-    void cancellingForEachStartsNothingMoreAndLeavesStepsInFlightAlone() {
+    void forEachStopsWhenCancelledWithoutCancellingStepsInFlight() {
         Promise<Void> all = Async.forEach(loop, numbers(10), 2, this::pendingStep);
         world.runUntilIdle();
 
@@ -247,7 +247,7 @@ final class AsyncTest {
     }
 
     @Test
-    void aDelayCompletesAfterItsTimeAndNeverInsideTheCall() {
+    void delayCompletesOnTimeAndNeverSynchronously() {
         Promise<Void> immediate = loop.call(() -> Async.delay(loop, Duration.ZERO));
         Promise<Void> later = Async.delay(loop, SECOND);
         assertThat(immediate).isNotDone();
@@ -261,7 +261,7 @@ final class AsyncTest {
     }
 
     @Test
-    void cancellingADelayCancelsItsTimer() {
+    void cancelsTimerOfCancelledDelay() {
         Promise<Void> forever = Async.delay(loop, Duration.ofSeconds(Long.MAX_VALUE));
         world.runFor(DAY);
 
@@ -271,7 +271,7 @@ final class AsyncTest {
     }
 
     @Test
-    void aTimeoutNamesTheOperationAndLeavesItRunning() {
+    void withTimeoutNamesOperationAndDoesNotCancelIt() {
         CompletableFuture<String> operation = new CompletableFuture<>();
         Promise<String> limited = Async.withTimeout(loop, SECOND, "reading /a", operation);
         world.runFor(Duration.ofMillis(999));
@@ -284,7 +284,7 @@ final class AsyncTest {
     }
 
     @Test
-    void aTimeoutIsCancelledBySuccessFailureAndCancellation() {
+    void withTimeoutCancelsTimerOnAnyCompletion() {
         CompletableFuture<String> succeeds = new CompletableFuture<>();
         CompletableFuture<String> fails = new CompletableFuture<>();
         Promise<String> succeeded = Async.withTimeout(loop, DAY, "a", succeeds);
@@ -302,13 +302,13 @@ final class AsyncTest {
     }
 
     @Test
-    void aCompletedStageBeatsATimeoutOfZero() {
+    void returnsCompletedStageDespiteZeroTimeout() {
         assertThat(world.await(Async.withTimeout(loop, Duration.ZERO, "a", CompletableFuture.completedFuture(1))))
                 .isEqualTo(1);
     }
 
     @Test
-    void invalidArgumentsAreRejected() {
+    void rejectsInvalidArguments() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Async.forEach(loop, numbers(1), 0, this::pendingStep))
                 .withMessage("parallelism must be at least 1, but is 0");
@@ -324,7 +324,7 @@ final class AsyncTest {
     }
 
     @Test
-    void nothingStartsOnAClosedLoop() {
+    void startsNothingOnClosedLoop() {
         Promise<Void> running = Async.forEach(loop, numbers(2), 1, this::pendingStep);
         world.runUntilIdle();
         loop.close();
@@ -342,7 +342,7 @@ final class AsyncTest {
     }
 
     @Test
-    void pendingPromisesFailWhenARealLoopEnds() {
+    void failsPendingPromisesWhenRealLoopEnds() {
         List<Promise<?>> pending;
         try (ThreadLoop real = ThreadLoop.start("ending", SystemClock.INSTANCE)) {
             pending = List.of(

@@ -13,7 +13,7 @@ final class BackoffTest {
     private static final IOException FAILURE = new IOException("why");
 
     @Test
-    void anExponentialBackoffStartsAtTheInitialDelayAndDoublesUpToTheMaximum() {
+    void doublesFromInitialDelayUpToMaximum() {
         Backoff backoff = Backoff.exponential(Duration.ofMillis(100), Duration.ofSeconds(2));
 
         assertThat(IntStream.rangeClosed(1, 7)
@@ -22,7 +22,7 @@ final class BackoffTest {
     }
 
     @Test
-    void anExponentialBackoffNeverOverflows() {
+    void neverOverflows() {
         for (Duration initial : List.of(Duration.ofNanos(1), Duration.ofSeconds(5), Duration.ofDays(100_000))) {
             Backoff backoff = Backoff.exponential(initial, Duration.ofSeconds(Long.MAX_VALUE));
             Duration previous = Duration.ofNanos(1);
@@ -36,7 +36,7 @@ final class BackoffTest {
     }
 
     @Test
-    void invalidArgumentsAreRejected() {
+    void rejectsInvalidArguments() {
         Duration second = Duration.ofSeconds(1);
 
         assertThatIllegalArgumentException()

@@ -29,16 +29,16 @@ final class HandOverTest {
     @Test
     void closesOnlyWhenEmptyUnlessForced() {
         try (ThreadLoop loop = ThreadLoop.start("db-taker", SystemClock.INSTANCE)) {
-            HandOver<Integer> calm = new HandOver<>(loop);
-            calm.put(1);
-            assertThat(calm.closeIfEmpty()).isFalse();
-            assertThat(taken(calm)).containsExactly(1);
-            assertThat(calm.closeIfEmpty()).isTrue();
-            HandOver<Integer> broken = new HandOver<>(loop);
-            broken.put(1);
-            broken.close();
+            HandOver<Integer> drainedQueue = new HandOver<>(loop);
+            drainedQueue.put(1);
+            assertThat(drainedQueue.closeIfEmpty()).isFalse();
+            assertThat(taken(drainedQueue)).containsExactly(1);
+            assertThat(drainedQueue.closeIfEmpty()).isTrue();
+            HandOver<Integer> forcedQueue = new HandOver<>(loop);
+            forcedQueue.put(1);
+            forcedQueue.close();
 
-            for (HandOver<Integer> closed : List.of(calm, broken)) {
+            for (HandOver<Integer> closed : List.of(drainedQueue, forcedQueue)) {
                 assertThatThrownBy(() -> closed.put(2))
                         .isInstanceOf(RejectedExecutionException.class)
                         .hasMessage("db-taker is closed");

@@ -81,7 +81,7 @@ public abstract class LoopContract {
     }
 
     @Test
-    void runDoesNotWaitOnTheLoopItself() {
+    void runExecutesImmediatelyWhenCalledOnLoop() {
         List<String> seen = new ArrayList<>();
 
         await(onLoop(() -> {
@@ -93,7 +93,7 @@ public abstract class LoopContract {
     }
 
     @Test
-    void runsATimerNotBeforeItsTime() {
+    void doesNotRunTimerEarly() {
         long delay = Duration.ofMillis(3).toNanos();
         long before = loop().clock().nanos();
         CompletableFuture<Long> fired = new CompletableFuture<>();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 final class LoopsTest {
 
     @Test
-    void spreadsNeighbouringIdsEvenlyAndAlwaysTheSameWay() {
+    void spreadsConsecutiveIdsEvenlyAndDeterministically() {
         Loops loops = new SimWorld(1).node("n1").loops("db-loop", 4);
         Map<Loop, Integer> counts = new LinkedHashMap<>();
 
@@ -35,7 +35,7 @@ final class LoopsTest {
     }
 
     @Test
-    void refusesNoLoops() {
+    void rejectsEmptyListOfLoops() {
         assertThatThrownBy(() -> new Loops(List.of())).isInstanceOf(IllegalArgumentException.class);
     }
 }

@@ -73,7 +73,7 @@ final class PeriodicTaskTest {
     }
 
     @Test
-    void aSlowRunCausesNoBacklog() {
+    void buildsNoBacklogDuringSlowRun() {
         task(() -> Async.delay(loop, Duration.ofSeconds(runs.size() == 1 ? 55 : 0)))
                 .start(Duration.ZERO);
 
@@ -83,7 +83,7 @@ final class PeriodicTaskTest {
     }
 
     @Test
-    void theIntervalCanChangeFromRunToRun() {
+    void supportsChangingInterval() {
         new PeriodicTask(loop, "test task", () -> Duration.ofSeconds(runs.size() - 1), this::noteRun).trigger();
 
         runSeconds(8);
@@ -92,7 +92,7 @@ final class PeriodicTaskTest {
     }
 
     @Test
-    void triggersBeforeARunShareItAndRestartTheInterval() {
+    void coalescesTriggersBeforeRunAndRestartsInterval() {
         PeriodicTask task = task(() -> loop.completed(null));
         task.start(Duration.ZERO);
         runSeconds(4);
@@ -108,7 +108,7 @@ final class PeriodicTaskTest {
     }
 
     @Test
-    void triggersDuringARunCauseExactlyOneMore() {
+    void runsOnceMoreAfterTriggersDuringRun() {
         PeriodicTask task = task(this::pendingRun);
         task.trigger();
         world.runUntilIdle();
@@ -158,7 +158,7 @@ final class PeriodicTaskTest {
     }
 
     @Test
-    void aBrokenInvariantStopsTheTaskAndReachesTheLoop() {
+    void stopsAndRethrowsBrokenInvariantOnLoop() {
         PeriodicTask task = task(() -> loop.failed(new BrokenInvariantException("a bug")));
         task.trigger();
 
@@ -167,7 +167,7 @@ final class PeriodicTaskTest {
     }
 
     @Test
-    void aNegativeIntervalFromTheSupplierReachesTheLoop() {
+    void throwsOnLoopIfSupplierReturnsNegativeInterval() {
         new PeriodicTask(loop, "test task", INTERVAL::negated, this::noteRun).trigger();
 
         assertThatThrownBy(world::runUntilIdle).hasRootCauseMessage("interval must not be negative, but is PT-10S");
@@ -239,7 +239,7 @@ final class PeriodicTaskTest {
     }
 
     @Test
-    void invalidArgumentsAreRejected() {
+    void rejectsInvalidArguments() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new PeriodicTask(loop, "test task", Duration.ZERO, this::noteRun))
                 .withMessage("interval must be positive, but is PT0S");
@@ -249,7 +249,7 @@ final class PeriodicTaskTest {
     }
 
     @Test
-    void promisesFailAndCallsAreHarmlessWhenARealLoopEnds() {
+    void failsPromisesAndIgnoresCallsAfterRealLoopEnds() {
         PeriodicTask task;
         Promise<Void> run;
         try (ThreadLoop real = ThreadLoop.start("ending", SystemClock.INSTANCE)) {

@@ -46,7 +46,7 @@ final class PromiseTest {
     }
 
     @Test
-    void aFailureFromAnotherThreadIsDeliveredOnTheLoop() {
+    void deliversFailureFromOtherThreadOnLoop() {
         Promise<String> promise = loop.promise();
         List<Boolean> inLoop = new ArrayList<>();
         Futures.whenDone(promise, loop, (value, failure) -> {
@@ -61,7 +61,7 @@ final class PromiseTest {
     }
 
     @Test
-    void isCompletedOnce() {
+    void completesOnlyOnce() {
         Promise<String> promise = loop.promise();
 
         loop.enter(() -> {
@@ -74,7 +74,7 @@ final class PromiseTest {
     }
 
     @Test
-    void itsStagesBelongToTheSameLoop() {
+    void runsDependentStagesOnSameLoop() {
         Promise<String> promise = loop.promise();
 
         assertThat(promise.thenApply(String::length))
@@ -83,7 +83,7 @@ final class PromiseTest {
     }
 
     @Test
-    void aBugInALastStageReachesTheLoop() {
+    void rethrowsExceptionFromFinalCallbackOnLoop() {
         Promise<String> promise = loop.promise();
         Futures.whenDone(promise, loop, (value, failure) -> {
             throw new IllegalStateException("a bug");
@@ -95,7 +95,7 @@ final class PromiseTest {
     }
 
     @Test
-    void everyStageMethodThatStaysOnTheLoopReturnsAPromise() throws NoSuchMethodException {
+    void returnsPromiseFromEveryNonAsyncStageMethod() throws NoSuchMethodException {
         for (Method stage : CompletionStage.class.getMethods()) {
             if (stage.getReturnType() == CompletionStage.class
                     && !stage.getName().endsWith("Async")) {
@@ -109,7 +109,7 @@ final class PromiseTest {
     }
 
     @Test
-    void stagesWorkInASubclassThatCreatesPlainFutures() {
+    void supportsSubclassThatCreatesPlainFutures() {
         Promise<String> promise = new Promise<>(loop) {
             @Override
             public <U> CompletableFuture<U> newIncompleteFuture() {
@@ -163,7 +163,7 @@ final class PromiseTest {
     }
 
     @Test
-    void anExceptionInOnSuccessReachesTheLoopAndNotOnFailure() {
+    void rethrowsSuccessCallbackExceptionOnLoopWithoutCallingFailureCallback() {
         List<Throwable> failures = new ArrayList<>();
 
         loop.enter(() -> loop.completed("value")
@@ -214,7 +214,7 @@ final class PromiseTest {
     }
 
     @Test
-    void anAdoptedStageCompletesOnTheLoop() {
+    void completesAdoptedStageOnLoop() {
         CompletableFuture<String> succeeds = new CompletableFuture<>();
         CompletableFuture<String> timesOut = new CompletableFuture<>();
         Promise<Boolean> afterValue = loop.adopt(succeeds).thenApply(value -> loop.inLoop());
@@ -255,7 +255,7 @@ final class PromiseTest {
     }
 
     @Test
-    void theCauseIsUnwrapped() {
+    void unwrapsCause() {
         IOException cause = new IOException("why");
 
         assertThat(Futures.cause(new CompletionException(new ExecutionException(cause))))

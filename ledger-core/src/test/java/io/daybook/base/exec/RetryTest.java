@@ -79,7 +79,7 @@ final class RetryTest {
     }
 
     @Test
-    void theDeadlineDoesNotInterruptAnAttempt() {
+    void doesNotInterruptAttemptAtDeadline() {
         Promise<String> result = retry(
                 SECOND, Backoff.fixed(SECOND), () -> Async.delay(loop, MINUTE).thenApply(elapsed -> "late"));
 
@@ -87,7 +87,7 @@ final class RetryTest {
     }
 
     @Test
-    void aTimeoutPerAttemptBoundsAnOperationThatHangs() {
+    void endsHangingOperationWithTimeoutPerAttempt() {
         Promise<String> result = Retry.until(
                 loop,
                 Deadline.after(loop.clock(), MINUTE),
@@ -99,7 +99,7 @@ final class RetryTest {
     }
 
     @Test
-    void manyImmediateRetriesDoNotOverflowTheStack() {
+    void survivesManyImmediateRetriesWithoutStackOverflow() {
         IOException conflict = new IOException("conflict");
         Promise<String> result = retry(
                 Duration.ofDays(1),
@@ -135,7 +135,7 @@ final class RetryTest {
     }
 
     @Test
-    void aFaultyBackoffOrPredicateFailsTheResult() {
+    void failsIfBackoffOrPredicateIsFaulty() {
         assertThatThrownBy(() -> world.await(retry(MINUTE, (failures, last) -> SECOND.negated(), this::failure)))
                 .hasMessageStartingWith("backoff delay must not be negative");
         assertThatThrownBy(() -> world.await(Retry.until(

@@ -91,16 +91,16 @@ final class ThreadLoopTest extends LoopContract {
     @Test
     void failsPendingPromisesWhenItStops() {
         ThreadLoop failing = ThreadLoop.start("db-failing-0", SystemClock.INSTANCE, (name, failure) -> {});
-        Promise<String> atABug = failing.promise();
-        Promise<String> atTheClose = loop.promise();
+        Promise<String> pendingAtFailure = failing.promise();
+        Promise<String> pendingAtClose = loop.promise();
 
         failing.execute(() -> {
             throw new IllegalStateException("a bug");
         });
         loop.close();
 
-        assertThatThrownBy(() -> await(atABug)).isInstanceOf(RejectedExecutionException.class);
-        assertThatThrownBy(() -> await(atTheClose)).isInstanceOf(RejectedExecutionException.class);
+        assertThatThrownBy(() -> await(pendingAtFailure)).isInstanceOf(RejectedExecutionException.class);
+        assertThatThrownBy(() -> await(pendingAtClose)).isInstanceOf(RejectedExecutionException.class);
     }
 
     @Test
@@ -115,10 +115,10 @@ final class ThreadLoopTest extends LoopContract {
     @Test
     void doesNotRetainCompletedPromises() {
         CompletableFuture<Void> all = new CompletableFuture<>();
-        List<java.lang.ref.WeakReference<Promise<byte[]>>> made = new ArrayList<>();
+        List<java.lang.ref.WeakReference<Promise<byte[]>>> created = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             Promise<byte[]> promise = loop.promise();
-            made.add(new java.lang.ref.WeakReference<>(promise));
+            created.add(new java.lang.ref.WeakReference<>(promise));
             if (i % 2 == 0) {
                 promise.complete(new byte[1 << 20]);
             } else {
@@ -130,7 +130,7 @@ final class ThreadLoopTest extends LoopContract {
 
         System.gc();
 
-        assertThat(made).filteredOn(each -> each.get() != null).hasSizeLessThan(5);
+        assertThat(created).filteredOn(each -> each.get() != null).hasSizeLessThan(5);
     }
 
     @Test

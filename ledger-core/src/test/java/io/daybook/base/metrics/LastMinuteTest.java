@@ -32,7 +32,7 @@ final class LastMinuteTest {
         entries.add(1_000_000);
         for (int i = 0; i < 12; i++) {
             // This covers two minutes.
-            pass(10);
+            advanceSeconds(10);
             entries.add(50);
             syncs.record(1_000_000);
             recent.note();
@@ -60,11 +60,11 @@ final class LastMinuteTest {
                 reported.add("512 KiB");
                 return "one of 512 KiB";
             });
-            pass(1);
+            advanceSeconds(1);
         }
         calls.took(1_000, now, () -> "");
         long during = slow.value();
-        pass(61);
+        advanceSeconds(61);
         calls.took(1_000, now, () -> "");
 
         assertThat(reported).hasSize(1);
@@ -72,12 +72,12 @@ final class LastMinuteTest {
         assertThat(slow.value()).isZero();
     }
 
-    private void pass(long seconds) {
+    private void advanceSeconds(long seconds) {
         now += TimeUnit.SECONDS.toNanos(seconds);
     }
 
     /** Returns a series by its position in the order of names. */
-    private Metrics.Series series(int place) {
-        return metrics.series().get(place);
+    private Metrics.Series series(int index) {
+        return metrics.series().get(index);
     }
 }

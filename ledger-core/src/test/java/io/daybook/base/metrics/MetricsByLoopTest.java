@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class MetricsByLoopTest {
     @Test
-    void theViewsOfALoopShareItsMetrics() {
+    void sharesMetricsBetweenLoopAndItsIsolatedViews() {
         SimWorld world = new SimWorld(1);
         Loop loop = world.node("a").loop("one");
         MetricsByLoop<Object> metrics = new MetricsByLoop<>(Object::new);

@@ -59,7 +59,7 @@ final class MetricsTest {
     }
 
     @Test
-    void anEmptyTimerHasZeroQuantiles() {
+    void reportsZeroQuantilesForEmptyTimer() {
         assertThat(metrics.timer("daybook.test.seconds").read().quantileNanos(0.99))
                 .isZero();
     }
@@ -72,7 +72,7 @@ final class MetricsTest {
     }
 
     @Property(tries = 2000)
-    void everyDurationIsInABucketAnEighthWide(@ForAll @LongRange(min = 0) long nanos) {
+    void keepsBucketErrorWithinOneEighth(@ForAll @LongRange(min = 0) long nanos) {
         int bucket = Timer.bucket(nanos);
 
         assertThat(nanos).isLessThanOrEqualTo(Timer.upperBound(bucket));

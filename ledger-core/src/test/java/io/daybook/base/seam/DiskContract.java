@@ -318,11 +318,11 @@ public abstract class DiskContract {
     // ---- helpers
 
     /** Starts an operation on the loop, and waits for its result. */
-    protected final <T> T on(Supplier<? extends CompletionStage<T>> question) {
+    protected final <T> T on(Supplier<? extends CompletionStage<T>> operation) {
         CompletableFuture<T> response = new CompletableFuture<>();
         loop().execute(() -> {
             try {
-                question.get().whenComplete((value, failure) -> {
+                operation.get().whenComplete((value, failure) -> {
                     if (failure == null) {
                         response.complete(value);
                     } else {
@@ -369,9 +369,9 @@ public abstract class DiskContract {
 
     /** Returns a buffer whose address is a multiple of its size, as direct I/O requires. */
     private static ByteBuf aligned(int size, byte fill) {
-        ByteBuf whole = Unpooled.directBuffer(2 * size);
-        int from = whole.hasMemoryAddress() ? (int) ((size - whole.memoryAddress() % size) % size) : 0;
-        ByteBuf part = whole.slice(from, size);
+        ByteBuf allocation = Unpooled.directBuffer(2 * size);
+        int from = allocation.hasMemoryAddress() ? (int) ((size - allocation.memoryAddress() % size) % size) : 0;
+        ByteBuf part = allocation.slice(from, size);
         for (int i = 0; i < size; i++) {
             part.setByte(i, fill);
         }

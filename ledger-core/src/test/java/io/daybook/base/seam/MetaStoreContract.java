@@ -82,7 +82,7 @@ public abstract class MetaStoreContract {
     }
 
     @Test
-    void createsNoNodeWithoutItsParent() {
+    void failsToCreateNodeWithoutParent() {
         assertFailsWith(
                 Kind.NO_NODE, () -> await(store().create(root() + "/absent/a", bytes("x"), Mode.PERSISTENT, loop())));
     }
@@ -129,7 +129,7 @@ public abstract class MetaStoreContract {
     }
 
     @Test
-    void deletesNoNodeWithChildren() {
+    void failsToDeleteNodeWithChildren() {
         String path = createNode("a", "one");
         await(store().ensure(path + "/b", loop()));
 
@@ -353,7 +353,7 @@ public abstract class MetaStoreContract {
     }
 
     @Test
-    void oneOfManyCompetingWritesWins() {
+    void appliesExactlyOneOfManyCompetingWrites() {
         String path = createNode("a", "");
         List<CompletableFuture<Boolean>> outcomes = new ArrayList<>();
 
@@ -370,7 +370,7 @@ public abstract class MetaStoreContract {
     }
 
     @Test
-    void aLinearizableReadSeesAnotherClientsWrite() {
+    void returnsOtherClientsWriteFromLinearizableRead() {
         String path = createNode("a", "");
 
         for (int i = 0; i < 20; i++) {
@@ -402,9 +402,9 @@ public abstract class MetaStoreContract {
         assertThat(store().sessionId()).isNotEqualTo(before);
         assertThat(await(store().getLinearizable(path + "/e", loop()))).isNull();
         await(store().create(path + "/e", bytes(""), Mode.EPHEMERAL, loop()));
-        long before2 = changes.count();
+        long countBefore = changes.count();
         await(otherStore().cas(path, bytes("watches outlive sessions"), 0, loop()));
-        await(changes.moreThan(before2));
+        await(changes.moreThan(countBefore));
     }
 
     @Test

@@ -173,23 +173,23 @@ public abstract class TransportContract {
         Conn conn = connect(listen(listening), caller);
         conn.close();
         await(caller.closed);
-        ByteBuf whole = text("too late");
+        ByteBuf lateFrame = text("too late");
         ByteBuf head = text("too ");
         ByteBuf body = text("late");
 
         onClient(() -> {
-            conn.send(whole);
+            conn.send(lateFrame);
             conn.send(head, body);
         });
 
-        assertThat(whole.refCnt()).isZero();
+        assertThat(lateFrame.refCnt()).isZero();
         assertThat(head.refCnt()).isZero();
         assertThat(body.refCnt()).isZero();
         await(listening.closed);
     }
 
     @Test
-    void anExceptionFromTheHandlerClosesTheConnection() {
+    void closesConnectionIfHandlerThrows() {
         Peer listening = new Peer(false) {
             @Override
             public void onFrame(Conn conn, ByteBuf frame) {
@@ -243,12 +243,12 @@ public abstract class TransportContract {
     @Test
     void failsToConnectWithoutAListener() {
         Transport.Listener listener = listen(new Peer(false));
-        HostPort there = reach(listener.address());
+        HostPort serverAddress = reach(listener.address());
         listener.close();
 
-        assertThatThrownBy(() -> await(refused(there)))
+        assertThatThrownBy(() -> await(tryConnect(serverAddress)))
                 .isInstanceOf(TransportException.class)
-                .hasMessageContaining(there.toString());
+                .hasMessageContaining(serverAddress.toString());
     }
 
     @Test
@@ -290,7 +290,7 @@ public abstract class TransportContract {
     }
 
     @Test
-    void bindsAPortWhenAskedForAny() {
+    void bindsFreePortForPortZero() {
         assertThat(listen(new Peer(false)).address().port()).isPositive();
     }
 
@@ -312,8 +312,8 @@ public abstract class TransportContract {
         return conn;
     }
 
-    private CompletionStage<Conn> refused(HostPort there) {
-        return client().connect(there, clientLoop(), new Peer(false), CONNECT_TIMEOUT);
+    private CompletionStage<Conn> tryConnect(HostPort serverAddress) {
+        return client().connect(serverAddress, clientLoop(), new Peer(false), CONNECT_TIMEOUT);
     }
 
     private void onClient(Runnable task) {

@@ -39,7 +39,7 @@ public abstract class ClockContract {
     }
 
     @Test
-    void aDeadlineExpiresWhenItsTimeHasPassed() {
+    void expiresDeadlineAfterTimeout() {
         Deadline now = Deadline.after(clock(), Duration.ZERO);
         Deadline far = Deadline.after(clock(), Duration.ofHours(1));
 
@@ -51,7 +51,7 @@ public abstract class ClockContract {
     }
 
     @Test
-    void aDeadlineOfForeverIsFarAway() {
+    void supportsDeadlineWithUnlimitedTimeout() {
         Deadline forever = Deadline.after(clock(), Duration.ofSeconds(Long.MAX_VALUE));
 
         assertThat(forever.remainingNanos(clock()))

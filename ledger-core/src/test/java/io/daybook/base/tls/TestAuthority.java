@@ -19,21 +19,21 @@ import java.util.function.UnaryOperator;
 /** A certificate authority for tests. It issues certificates like {@code daybook tls init}, and also invalid ones. */
 public final class TestAuthority {
     private final Path directory;
-    private final X509Bundle own;
+    private final X509Bundle authorityBundle;
     private final Path file;
 
     /** Creates an authority that stores its files in {@code directory}. */
     public TestAuthority(Path directory, String name) {
         this.directory = directory;
         try {
-            this.own = new CertificateBuilder()
+            this.authorityBundle = new CertificateBuilder()
                     .subject("O=daybook, CN=" + name)
                     .setIsCertificateAuthority(true)
                     .setKeyUsage(true, KeyUsage.keyCertSign, KeyUsage.cRLSign)
                     .buildSelfSigned();
-            this.file = write(directory, name + ".pem", pem(own.getCertificate()));
-        } catch (Exception refused) {
-            throw new IllegalStateException(refused);
+            this.file = write(directory, name + ".pem", pem(authorityBundle.getCertificate()));
+        } catch (Exception failure) {
+            throw new IllegalStateException(failure);
         }
     }
 
@@ -43,7 +43,7 @@ public final class TestAuthority {
     }
 
     X509Bundle bundle() {
-        return own;
+        return authorityBundle;
     }
 
     /** Returns a valid configuration for a peer on this machine, such as {@code bookie/b1}. */
@@ -56,23 +56,23 @@ public final class TestAuthority {
      * same name is replaced atomically.
      */
     public Path issue(String name, UnaryOperator<CertificateBuilder> change) {
-        return written(name, () -> pem(change.apply(good(name)).buildIssuedBy(own)));
+        return writePem(name, () -> pem(change.apply(good(name)).buildIssuedBy(authorityBundle)));
     }
 
     /** Issues a certificate for the given key pair. */
     public Path issue(String name, KeyPair pair) {
-        return written(
+        return writePem(
                 name,
                 () -> pem("PRIVATE KEY", pair.getPrivate().getEncoded())
                         + pem(good(name)
                                 .publicKey(pair.getPublic())
-                                .buildIssuedBy(own)
+                                .buildIssuedBy(authorityBundle)
                                 .getCertificate()));
     }
 
     /** Creates a self-signed certificate. */
     public Path selfSigned(String name) {
-        return written(
+        return writePem(
                 name,
                 () -> pem(good(name)
                         .setIsCertificateAuthority(true)
@@ -81,28 +81,29 @@ public final class TestAuthority {
     }
 
     /**
-     * Issues a certificate through an intermediate authority, whose certificate is included only if {@code whole} is
+     * Issues a certificate through an intermediate authority, whose certificate is included only if {@code includeIntermediate} is
      * set.
      */
-    public Path issueByIntermediate(String name, boolean whole) {
-        return written(name, () -> {
-            X509Bundle second = new CertificateBuilder()
+    public Path issueByIntermediate(String name, boolean includeIntermediate) {
+        return writePem(name, () -> {
+            X509Bundle intermediate = new CertificateBuilder()
                     .subject("O=daybook, CN=second")
                     .setIsCertificateAuthority(true)
                     .setKeyUsage(true, KeyUsage.keyCertSign)
-                    .buildIssuedBy(own);
-            return pem(good(name).buildIssuedBy(second)) + (whole ? pem(second.getCertificate()) : "");
+                    .buildIssuedBy(authorityBundle);
+            return pem(good(name).buildIssuedBy(intermediate))
+                    + (includeIntermediate ? pem(intermediate.getCertificate()) : "");
         });
     }
 
     /**
-     * Issues a certificate that is valid only for servers if {@code accepting} is set, and otherwise only for clients.
+     * Issues a certificate that is valid only for servers if {@code forServers} is set, and otherwise only for clients.
      */
-    public Path issueFor(String name, boolean accepting) {
-        return written(name, () -> {
+    public Path issueFor(String name, boolean forServers) {
+        return writePem(name, () -> {
             CertificateBuilder some = withoutUsage(name, "daybook://daybook/" + name, "localhost", "127.0.0.1");
-            return pem((accepting ? some.addExtendedKeyUsageServerAuth() : some.addExtendedKeyUsageClientAuth())
-                    .buildIssuedBy(own));
+            return pem((forServers ? some.addExtendedKeyUsageServerAuth() : some.addExtendedKeyUsageClientAuth())
+                    .buildIssuedBy(authorityBundle));
         });
     }
 
@@ -111,43 +112,44 @@ public final class TestAuthority {
      * bookies.
      */
     public Path issueForMachine(String name) {
-        return written(
+        return writePem(
                 name,
                 () -> pem(new CertificateBuilder()
                         .subject("O=daybook, CN=" + name)
                         .addSanIpAddress("127.0.0.1")
-                        .buildIssuedBy(own)));
+                        .buildIssuedBy(authorityBundle)));
     }
 
     /** Issues a certificate for a peer of another cluster. */
     public Path issueOfCluster(String cluster, String name) {
-        return written(
+        return writePem(
                 cluster + "-" + name,
-                () -> pem(made(name, "daybook://%s/%s".formatted(cluster, name), "localhost", "127.0.0.1")
-                        .buildIssuedBy(own)));
+                () -> pem(peerCertificate(name, "daybook://%s/%s".formatted(cluster, name), "localhost", "127.0.0.1")
+                        .buildIssuedBy(authorityBundle)));
     }
 
     /** Issues a certificate for a peer on another host. */
     public Path issueForHost(String host, String name) {
-        return written(
+        return writePem(
                 host + "-" + name,
-                () -> pem(made(name, "daybook://daybook/" + name, host, "10.9.8.7")
-                        .buildIssuedBy(own)));
+                () -> pem(peerCertificate(name, "daybook://daybook/" + name, host, "10.9.8.7")
+                        .buildIssuedBy(authorityBundle)));
     }
 
-    private Path written(String name, Callable<String> text) {
+    private Path writePem(String name, Callable<String> text) {
         try {
             return write(directory, name.replace('/', '-') + ".pem", text.call());
-        } catch (Exception refused) {
-            throw new IllegalStateException(refused);
+        } catch (Exception failure) {
+            throw new IllegalStateException(failure);
         }
     }
 
     static CertificateBuilder good(String name) throws Exception {
-        return made(name, "daybook://daybook/" + name, "localhost", "127.0.0.1");
+        return peerCertificate(name, "daybook://daybook/" + name, "localhost", "127.0.0.1");
     }
 
-    private static CertificateBuilder made(String name, String uri, String host, String address) throws Exception {
+    private static CertificateBuilder peerCertificate(String name, String uri, String host, String address)
+            throws Exception {
         return withoutUsage(name, uri, host, address)
                 .addExtendedKeyUsageServerAuth()
                 .addExtendedKeyUsageClientAuth();
@@ -172,9 +174,9 @@ public final class TestAuthority {
         return pem("CERTIFICATE", certificate.getEncoded());
     }
 
-    static String pem(String what, byte[] encoded) {
+    static String pem(String label, byte[] encoded) {
         return "-----BEGIN %s-----\n%s\n-----END %s-----\n"
-                .formatted(what, Base64.getMimeEncoder().encodeToString(encoded), what);
+                .formatted(label, Base64.getMimeEncoder().encodeToString(encoded), label);
     }
 
     /** Atomically writes a file that only its owner can read. */

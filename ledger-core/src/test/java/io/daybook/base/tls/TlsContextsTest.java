@@ -30,7 +30,7 @@ class TlsContextsTest {
     private TestAuthority authority;
 
     @BeforeEach
-    void found() {
+    void createAuthority() {
         authority = new TestAuthority(directory, "authority");
     }
 
@@ -92,18 +92,18 @@ class TlsContextsTest {
                 TestAuthority.pem("PRIVATE KEY", one.getKeyPair().getPrivate().getEncoded());
         String certificate = TestAuthority.pem(one.getCertificate());
 
-        refused(key + TestAuthority.pem(other.getCertificate()), "another key");
-        refused(key + certificate + TestAuthority.pem(other.getCertificate()), "not signed by the next");
-        refused(certificate, "no private key");
-        refused(key, "no certificate");
-        refused("", "no private key");
-        refused(key.replace("PRIVATE KEY", "EC PRIVATE KEY") + certificate, "openssl pkcs8");
-        refused(key.substring(0, 60) + "\n-----END PRIVATE KEY-----\n" + certificate, "damaged");
-        refused(key + certificate.substring(0, 200) + "\n-----END CERTIFICATE-----\n", "cannot be read");
-        refused(weak(), "too short");
+        assertRejected(key + TestAuthority.pem(other.getCertificate()), "another key");
+        assertRejected(key + certificate + TestAuthority.pem(other.getCertificate()), "not signed by the next");
+        assertRejected(certificate, "no private key");
+        assertRejected(key, "no certificate");
+        assertRejected("", "no private key");
+        assertRejected(key.replace("PRIVATE KEY", "EC PRIVATE KEY") + certificate, "openssl pkcs8");
+        assertRejected(key.substring(0, 60) + "\n-----END PRIVATE KEY-----\n" + certificate, "damaged");
+        assertRejected(key + certificate.substring(0, 200) + "\n-----END CERTIFICATE-----\n", "cannot be read");
+        assertRejected(weakKeyPem(), "too short");
     }
 
-    private String weak() throws Exception {
+    private String weakKeyPem() throws Exception {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
         generator.initialize(1024);
         var pair = generator.generateKeyPair();
@@ -114,11 +114,11 @@ class TlsContextsTest {
         return TestAuthority.pem("PRIVATE KEY", pair.getPrivate().getEncoded()) + TestAuthority.pem(certified);
     }
 
-    private void refused(String text, String why) throws Exception {
+    private void assertRejected(String text, String expectedMessage) throws Exception {
         Path file = TestAuthority.write(directory, "wrong.pem", text);
         assertThatThrownBy(() -> TlsCredentials.load(TlsConfig.of(file, authority.file())))
                 .isInstanceOf(TlsException.class)
-                .hasMessageContaining(why)
+                .hasMessageContaining(expectedMessage)
                 .hasMessageContaining("wrong.pem");
     }
 

@@ -27,7 +27,7 @@ final class BookieRegistryTest {
     private ClusterLayout cluster = world.await(ClusterLayout.init(client.metaStore(), URI, client.entropy(), loop));
 
     @Test
-    void theLastListStaysInUseDuringAnOutage() {
+    void keepsLastListDuringOutage() {
         bookie("b1");
         bookie("b2");
         BookieRegistry registry = follow();
@@ -50,7 +50,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void aFailedFirstReadIsRetried() {
+    void retriesFailedFirstRead() {
         bookie("b1");
         world.metadata().outage(true);
         BookieRegistry registry = new BookieRegistry(client.metaStore(), cluster);
@@ -65,7 +65,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void theListSurvivesTheExpiryOfTheClientsSession() {
+    void keepsListWhenClientSessionExpires() {
         bookie("b1");
         BookieRegistry registry = follow();
 
@@ -78,7 +78,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void aBookieThatRestartsAtAnotherAddressIsResolvedToIt() {
+    void resolvesNewAddressOfRestartedBookie() {
         SimNode bookie = bookie("b1");
         BookieRegistry registry = follow();
         BookieRegistry own = new BookieRegistry(bookie.metaStore(), cluster);
@@ -97,7 +97,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void aBookieThatIsNotRegisteredIsNotResolvedEvenIfItsIdLooksLikeAnAddress() {
+    void doesNotResolveUnregisteredBookieWhoseIdIsAnAddress() {
         BookieRegistry registry = new BookieRegistry(client.metaStore(), cluster);
 
         assertThatThrownBy(() -> world.await(registry.resolve(new BookieId("10.0.0.1:3181"), loop)))
@@ -108,7 +108,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void anEmptyRegistrationMeansThatTheIdIsTheAddress() {
+    void usesIdAsAddressForEmptyRegistration() {
         world.await(client.metaStore().create("/ledgers/available/10.0.0.1:3181", new byte[0], Mode.EPHEMERAL, loop));
         BookieRegistry registry = new BookieRegistry(client.metaStore(), cluster);
 
@@ -117,7 +117,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void aMalformedRegistrationIsIgnored() {
+    void ignoresMalformedRegistration() {
         bookie("b1");
         world.await(client.metaStore().create("/ledgers/available/odd", new byte[] {1, 2}, Mode.EPHEMERAL, loop));
 
@@ -128,7 +128,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void noBookieDisappearsWhileItChangesStateOrReadsFail() {
+    void keepsBookiesListedDuringStateChangesAndFailedReads() {
         int changes = 0;
         List<String> missing = new ArrayList<>();
         for (long seed = 0; seed < 60; seed++) {
@@ -180,7 +180,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void anEmptyListAfterAnOutageIsAccepted() {
+    void acceptsEmptyListAfterOutage() {
         SimNode bookie = bookie("b1");
         BookieRegistry registry = follow();
         BookieRegistry own = new BookieRegistry(bookie.metaStore(), cluster);
@@ -200,7 +200,7 @@ final class BookieRegistryTest {
     }
 
     @Test
-    void theListConvergesAfterAllFaultsHaveEnded() {
+    void convergesAfterFaultsEnd() {
         for (long seed = 0; seed < 40; seed++) {
             world = new SimWorld(seed);
             client = world.node("client");

@@ -28,11 +28,11 @@ final class BookieServiceInfoTest {
             }
             TreeMap<String, String> properties = new TreeMap<>();
             Vectors.map(vector.get("properties")).forEach((key, value) -> properties.put(key, (String) value));
-            BookieServiceInfo meant = new BookieServiceInfo(endpoints(vector.get("endpoints")), properties);
+            BookieServiceInfo expectedInfo = new BookieServiceInfo(endpoints(vector.get("endpoints")), properties);
 
-            assertThat(meant.encode()).as(name).isEqualTo(data);
+            assertThat(expectedInfo.encode()).as(name).isEqualTo(data);
             if (data.length > 0) {
-                assertThat(BookieServiceInfo.decode(BOOKIE, data)).as(name).isEqualTo(meant);
+                assertThat(BookieServiceInfo.decode(BOOKIE, data)).as(name).isEqualTo(expectedInfo);
             }
         }
     }
@@ -55,7 +55,7 @@ final class BookieServiceInfoTest {
     }
 
     @Test
-    void aBookieWithoutUsableEndpointHasNoAddress() {
+    void returnsNoAddressWithoutUsableEndpoint() {
         assertThat(BookieServiceInfo.decode(new BookieId("my-bookie"), new byte[0])
                         .address())
                 .isNull();
@@ -65,14 +65,14 @@ final class BookieServiceInfoTest {
     }
 
     @Test
-    void malformedBytesAreRejected() {
+    void rejectsMalformedBytes() {
         assertThatThrownBy(() -> BookieServiceInfo.decode(BOOKIE, new byte[] {1, 2, 3}))
                 .isInstanceOf(MalformedMetadataException.class)
                 .hasMessageContaining("10.0.0.7:3181");
     }
 
     @Test
-    void featuresAndLabelsAreReadFromProperties() {
+    void readsFeaturesAndLabelsFromProperties() {
         TreeMap<String, String> properties = new TreeMap<>();
         properties.put(BookieServiceInfo.FEATURES, "identity, durable-fence,");
         properties.put(BookieServiceInfo.LABELS, "zone=a,ssd");

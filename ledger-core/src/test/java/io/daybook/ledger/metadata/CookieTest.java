@@ -20,14 +20,14 @@ final class CookieTest {
     void encodingMatchesBookKeeper() {
         for (Map<String, Object> vector : Vectors.of("cookies", "vectors")) {
             byte[] data = Vectors.hex(vector.get("dataHex"));
-            Cookie meant = fromFields(vector);
+            Cookie expectedCookie = fromFields(vector);
             if (!(boolean) vector.get("reparsesToEqualCookie")) {
                 assertThatThrownBy(() -> Cookie.decode(data)).isInstanceOf(MalformedMetadataException.class);
                 continue;
             }
 
-            assertThat(Cookie.decode(data)).as((String) vector.get("name")).isEqualTo(meant);
-            assertThat(meant.encode()).as((String) vector.get("name")).isEqualTo(data);
+            assertThat(Cookie.decode(data)).as((String) vector.get("name")).isEqualTo(expectedCookie);
+            assertThat(expectedCookie.encode()).as((String) vector.get("name")).isEqualTo(data);
         }
     }
 
@@ -51,7 +51,7 @@ final class CookieTest {
     }
 
     @Test
-    void cookiesOfABookKeeperClusterRoundTrip() {
+    void roundTripsCookiesOfBookKeeperCluster() {
         int cookies = 0;
         for (Map<String, Object> node : Vectors.of("znode-tree", "nodes")) {
             if (((String) node.get("path")).startsWith("/ledgers/cookies/")) {
@@ -65,13 +65,14 @@ final class CookieTest {
 
     @Test
     void describesEachDifferingField() {
-        Cookie here = new Cookie(new BookieId("a:1"), List.of("/j"), List.of("/l"), "i1", null);
+        Cookie configured = new Cookie(new BookieId("a:1"), List.of("/j"), List.of("/l"), "i1", null);
 
-        assertThat(here.differences(here)).isEmpty();
-        assertThat(here.differences(new Cookie(here.bookie(), List.of("/k"), List.of("/m", "/n"), "i1", List.of("/o"))))
+        assertThat(configured.differences(configured)).isEmpty();
+        assertThat(configured.differences(
+                        new Cookie(configured.bookie(), List.of("/k"), List.of("/m", "/n"), "i1", List.of("/o"))))
                 .as("directories that have moved")
                 .isEmpty();
-        assertThat(here.differences(new Cookie(new BookieId("b:1"), List.of("/j"), List.of("/m"), "i2", null)))
+        assertThat(configured.differences(new Cookie(new BookieId("b:1"), List.of("/j"), List.of("/m"), "i2", null)))
                 .anyMatch(text -> text.contains("bookie id is a:1 here but b:1 there"))
                 .anyMatch(text -> text.contains("instance id is i1 here but i2 there"))
                 .hasSize(2);

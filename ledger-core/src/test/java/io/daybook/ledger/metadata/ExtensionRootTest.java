@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Tests where Daybook's own nodes are stored, including after a cluster has been initialized again. */
 final class ExtensionRootTest {
     private static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
-    private static final String BELOW = "/ledgers/daybook";
+    private static final String LEGACY_PATH = "/ledgers/daybook";
 
     private final SimWorld world = new SimWorld(1);
     private final SimNode node = world.node("a");
@@ -25,26 +25,26 @@ final class ExtensionRootTest {
     private final MetaStore store = node.metaStore();
 
     @Test
-    void aNewClusterUsesAPathWithItsInstanceId() {
-        ClusterLayout made = world.await(ClusterLayout.init(store, URI, node.entropy(), loop));
+    void usesPathWithInstanceIdForNewCluster() {
+        ClusterLayout created = world.await(ClusterLayout.init(store, URI, node.entropy(), loop));
 
-        assertThat(made.ownRoot()).isEqualTo("/ledgers-daybook/" + made.instanceId());
-        assertThat(open()).isEqualTo(made);
+        assertThat(created.ownRoot()).isEqualTo("/ledgers-daybook/" + created.instanceId());
+        assertThat(open()).isEqualTo(created);
         assertThat(world.await(store.children("/ledgers", loop))).doesNotContain("daybook");
     }
 
     @Test
-    void aClusterWithTheLegacyPathKeepsIt() {
+    void keepsExistingLegacyPath() {
         createLegacyCluster("first");
-        assertThat(open().ownRoot()).as("with tombstones and notes alone").isEqualTo(BELOW);
+        assertThat(open().ownRoot()).as("with tombstones and notes alone").isEqualTo(LEGACY_PATH);
 
         addBookie("b1", "first");
 
-        assertThat(open().ownRoot()).isEqualTo(BELOW);
+        assertThat(open().ownRoot()).isEqualTo(LEGACY_PATH);
     }
 
     @Test
-    void theLegacyPathOfAnEarlierClusterIsIgnored() {
+    void ignoresLegacyPathOfEarlierCluster() {
         createLegacyCluster("first");
         addBookie("b1", "first");
         world.await(store.cas("/ledgers/INSTANCEID", bytes("second"), 0, loop));
@@ -56,11 +56,11 @@ final class ExtensionRootTest {
     }
 
     @Test
-    void aMalformedIdentityKeepsTheLegacyPathInUse() {
+    void keepsLegacyPathIfIdentityIsMalformed() {
         createLegacyCluster("first");
-        world.await(store.create(BELOW + "/bookies/b1", bytes("?"), Mode.PERSISTENT, loop));
+        world.await(store.create(LEGACY_PATH + "/bookies/b1", bytes("?"), Mode.PERSISTENT, loop));
 
-        assertThat(open().ownRoot()).isEqualTo(BELOW);
+        assertThat(open().ownRoot()).isEqualTo(LEGACY_PATH);
     }
 
     private ClusterLayout open() {
@@ -71,14 +71,14 @@ final class ExtensionRootTest {
     private void createLegacyCluster(String instance) {
         world.await(store.ensure("/ledgers/available/readonly", loop));
         world.await(store.create("/ledgers/INSTANCEID", bytes(instance), Mode.PERSISTENT, loop));
-        world.await(store.ensure(BELOW + "/bookies", loop));
-        world.await(store.ensure(BELOW + "/tombstones/07/7", loop));
+        world.await(store.ensure(LEGACY_PATH + "/bookies", loop));
+        world.await(store.ensure(LEGACY_PATH + "/tombstones/07/7", loop));
     }
 
     private void addBookie(String name, String instance) {
         byte[] identity =
                 new BookieIdentity(new BookieId(name), instance, 1, 1, new TreeMap<>(Map.of("/d", "1")), true).encode();
-        world.await(store.create(BELOW + "/bookies/" + name, identity, Mode.PERSISTENT, loop));
+        world.await(store.create(LEGACY_PATH + "/bookies/" + name, identity, Mode.PERSISTENT, loop));
     }
 
     private static byte[] bytes(String text) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class LabelsTest {
 
     @Test
-    void labelsRoundTripThroughARegistration() {
+    void roundTripsThroughRegistration() {
         Labels labels = Labels.parse(" zone=eu-1a , rack=r1,ssd, weight=20");
 
         assertThat(labels).hasToString("rack=r1,ssd,weight=20,zone=eu-1a");
@@ -36,12 +36,12 @@ final class LabelsTest {
                 "weight=1001|weight is '1001' but must be between 0 and 1000",
                 "weight=-1|weight is '-1'"
             })
-    void errorsDescribeTheInvalidLabel(String text, String sentence) {
-        assertThatThrownBy(() -> Labels.parse(text)).hasMessageContaining(sentence);
+    void errorsDescribeTheInvalidLabel(String text, String expectedMessage) {
+        assertThatThrownBy(() -> Labels.parse(text)).hasMessageContaining(expectedMessage);
     }
 
     @Test
-    void theNumberOfLabelsIsLimited() {
+    void limitsNumberOfLabels() {
         String many = IntStream.range(0, 17).mapToObj(i -> "k" + i).collect(Collectors.joining(","));
 
         assertThatThrownBy(() -> Labels.parse(many)).hasMessageContaining("at most 16");
@@ -49,7 +49,7 @@ final class LabelsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"weight=", "weight=x", "weight=99999999999", "weight=1001", "weight"})
-    void anInvalidWeightFallsBackToTheDefault(String published) {
+    void usesDefaultForInvalidWeight(String published) {
         assertThat(Labels.published(published).weight(1)).isEqualTo(1);
     }
 }

@@ -39,7 +39,7 @@ final class LeaderElectionTest {
 
     @ParameterizedTest
     @EnumSource
-    void aStandbyTakesOverWhenTheLeaderCloses(Layout layout) {
+    void electsStandbyWhenLeaderCloses(Layout layout) {
         LeaderElection first = started(layout, "a");
         LeaderElection second = started(layout, "b");
         assertThat(leaders).containsExactly("a");
@@ -55,7 +55,7 @@ final class LeaderElectionTest {
 
     @ParameterizedTest
     @EnumSource
-    void oneLeaderRemainsAfterTheLeadersSessionHasExpired(Layout layout) {
+    void hasOneLeaderAfterLeaderSessionExpires(Layout layout) {
         started(layout, "a");
         started(layout, "b");
 
@@ -67,7 +67,7 @@ final class LeaderElectionTest {
 
     @ParameterizedTest
     @EnumSource
-    void oneLeaderRemainsAfterTheLeadersNodeWasDeleted(Layout layout) {
+    void hasOneLeaderAfterLeaderNodeIsDeleted(Layout layout) {
         started(layout, "a");
         started(layout, "b");
 
@@ -80,7 +80,7 @@ final class LeaderElectionTest {
 
     @ParameterizedTest
     @EnumSource
-    void aCandidateRecognizesItsNodeAfterALostResponse(Layout layout) {
+    void recognizesOwnNodeAfterLostResponse(Layout layout) {
         world.metadata().loseNextReply(true);
 
         started(layout, "a");
@@ -91,7 +91,7 @@ final class LeaderElectionTest {
 
     @ParameterizedTest
     @EnumSource
-    void aCandidateWaitsForTheDirectory(Layout layout) {
+    void waitsUntilDirectoryExists(Layout layout) {
         world.await(operator.delete("/election", 0, loop));
         assertThat(world.await(started(layout, "a").check())).isFalse();
 
@@ -103,7 +103,7 @@ final class LeaderElectionTest {
 
     @ParameterizedTest
     @EnumSource
-    void theLeaderStepsDownWhileItCannotCheck(Layout layout) {
+    void stepsDownWhileChecksFail(Layout layout) {
         LeaderElection election = started(layout, "a");
 
         world.metadata().outage(true);
@@ -117,7 +117,7 @@ final class LeaderElectionTest {
 
     @ParameterizedTest
     @EnumSource
-    void closingAtAnyStepOfACheckLeavesNoNode(Layout layout) {
+    void leavesNoNodeWhenClosedDuringCheck(Layout layout) {
         for (int micros = 0; micros < 30_000; micros += 250) {
             LeaderElection election = candidate(layout, "a");
             election.start();
@@ -130,9 +130,9 @@ final class LeaderElectionTest {
         }
     }
 
-    /** Earlier releases create the janitor's node directly, without this class. */
+    /** Processes of earlier releases create the leader node directly, without using {@link LeaderElection}. */
     @Test
-    void aSingleNodeOfAnotherProcessIsRespected() {
+    void respectsLeaderNodeCreatedByAnotherProcess() {
         world.await(operator.create("/election/leader", new byte[0], Mode.EPHEMERAL, loop));
         LeaderElection closed = started(Layout.SINGLE_NODE, "a");
         started(Layout.SINGLE_NODE, "b");

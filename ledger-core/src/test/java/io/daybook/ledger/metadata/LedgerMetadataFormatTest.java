@@ -43,17 +43,17 @@ final class LedgerMetadataFormatTest {
     }
 
     @Test
-    void bookKeepersBytesRoundTrip() {
+    void roundTripsBytesWrittenByBookKeeper() {
         for (Map<String, Object> vector : Vectors.of("ledger-metadata", "vectors")) {
             byte[] data = Vectors.hex(vector.get("dataHex"));
 
             LedgerMetadata read = LedgerMetadataFormat.decode(data, NODE_CREATED);
 
-            LedgerMetadata meant = fromFields(vector);
+            LedgerMetadata expectedMetadata = fromFields(vector);
             Map<String, Object> stock = Vectors.map(vector.get("decodedByStock"));
             assertThat(LedgerMetadataFormat.encode(read)).as(name(vector)).isEqualTo(data);
-            assertThat(read.state()).isEqualTo(meant.state());
-            assertThat(read.fragments()).isEqualTo(meant.fragments());
+            assertThat(read.state()).isEqualTo(expectedMetadata.state());
+            assertThat(read.fragments()).isEqualTo(expectedMetadata.fragments());
             assertThat(read.replication().ackQuorum()).isEqualTo(((Long) stock.get("ackQuorumSize")).intValue());
             assertThat(read.hasPassword()).isEqualTo(stock.get("hasPassword"));
             assertThat(read.createdMillis()).isEqualTo(stock.get("ctimeWhenStoreCtimeIs1600000000000"));
@@ -61,9 +61,9 @@ final class LedgerMetadataFormatTest {
             assertThat(read.length()).isEqualTo(stock.get("length"));
             assertThat(read.creationToken()).isEqualTo(stock.get("cToken"));
             if (read.hasPassword()) {
-                assertThat(read.password()).isEqualTo(meant.password());
-                assertThat(read.digestType()).isEqualTo(meant.digestType());
-                assertThat(read.custom()).containsExactlyEntriesOf(meant.custom());
+                assertThat(read.password()).isEqualTo(expectedMetadata.password());
+                assertThat(read.digestType()).isEqualTo(expectedMetadata.digestType());
+                assertThat(read.custom()).containsExactlyEntriesOf(expectedMetadata.custom());
             }
         }
     }
@@ -118,7 +118,7 @@ final class LedgerMetadataFormatTest {
                 .setFirstEntryId(0)
                 .addEnsembleMember("b1:1")
                 .setUnknownFields(future);
-        LedgerRecord record = LedgerRecord.newBuilder()
+        LedgerRecord metadata = LedgerRecord.newBuilder()
                 .setQuorumSize(1)
                 .setEnsembleSize(1)
                 .setLength(0)
@@ -130,7 +130,7 @@ final class LedgerMetadataFormatTest {
                 .build();
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.writeBytes("BookieMetadataFormatVersion\t3\n".getBytes(StandardCharsets.US_ASCII));
-        record.writeDelimitedTo(out);
+        metadata.writeDelimitedTo(out);
 
         LedgerMetadata read = LedgerMetadataFormat.decode(out.toByteArray(), NODE_CREATED);
         LedgerMetadata changed = read.withLastFragment(new Fragment(10, List.of(new BookieId("b2:1"))))
@@ -139,11 +139,12 @@ final class LedgerMetadataFormatTest {
         byte[] written = LedgerMetadataFormat.encode(changed);
 
         byte[] body = Arrays.copyOfRange(written, 30, written.length);
-        LedgerRecord again = LedgerRecord.parseDelimitedFrom(new ByteArrayInputStream(body));
-        assertThat(again.getUnknownFields()).isEqualTo(future);
-        assertThat(again.getSegment(0).getUnknownFields()).isEqualTo(future);
-        assertThat(again.getSegment(1).getUnknownFields().getSerializedSize()).isZero();
-        assertThat(again.getState()).isEqualTo(LedgerRecord.State.CLOSED);
+        LedgerRecord reparsed = LedgerRecord.parseDelimitedFrom(new ByteArrayInputStream(body));
+        assertThat(reparsed.getUnknownFields()).isEqualTo(future);
+        assertThat(reparsed.getSegment(0).getUnknownFields()).isEqualTo(future);
+        assertThat(reparsed.getSegment(1).getUnknownFields().getSerializedSize())
+                .isZero();
+        assertThat(reparsed.getState()).isEqualTo(LedgerRecord.State.CLOSED);
     }
 
     @Test
@@ -169,10 +170,10 @@ final class LedgerMetadataFormatTest {
             if ((Long) vector.get("formatVersion") != 3) {
                 continue;
             }
-            byte[] whole = Vectors.hex(vector.get("dataHex"));
-            for (int length = 0; length < whole.length; length++) {
-                byte[] cut = Arrays.copyOf(whole, length);
-                assertThatThrownBy(() -> LedgerMetadataFormat.decode(cut, NODE_CREATED))
+            byte[] encoded = Vectors.hex(vector.get("dataHex"));
+            for (int length = 0; length < encoded.length; length++) {
+                byte[] truncated = Arrays.copyOf(encoded, length);
+                assertThatThrownBy(() -> LedgerMetadataFormat.decode(truncated, NODE_CREATED))
                         .isInstanceOf(MalformedMetadataException.class);
             }
         }
@@ -194,21 +195,22 @@ final class LedgerMetadataFormatTest {
                         .build())
                 .build()
                 .toByteArray();
-        byte[] whole = Arrays.copyOf(data, data.length + 1 + body.length);
-        whole[data.length] = (byte) body.length;
-        System.arraycopy(body, 0, whole, data.length + 1, body.length);
+        byte[] encoded = Arrays.copyOf(data, data.length + 1 + body.length);
+        encoded[data.length] = (byte) body.length;
+        System.arraycopy(body, 0, encoded, data.length + 1, body.length);
 
-        assertThatThrownBy(() -> LedgerMetadataFormat.decode(whole, NODE_CREATED))
+        assertThatThrownBy(() -> LedgerMetadataFormat.decode(encoded, NODE_CREATED))
                 .hasMessageContaining("digest type");
     }
 
     @Property(tries = 300)
-    void roundTrips(@ForAll("records") LedgerMetadata record) {
-        LedgerMetadata read = LedgerMetadataFormat.decode(LedgerMetadataFormat.encode(record), record.createdMillis());
+    void roundTrips(@ForAll("records") LedgerMetadata metadata) {
+        LedgerMetadata read =
+                LedgerMetadataFormat.decode(LedgerMetadataFormat.encode(metadata), metadata.createdMillis());
 
         assertThat(read)
                 .usingRecursiveComparison()
-                .isEqualTo(record.formatVersion() == 3 ? record : record.withCreationToken(0));
+                .isEqualTo(metadata.formatVersion() == 3 ? metadata : metadata.withCreationToken(0));
     }
 
     @Provide
@@ -228,10 +230,10 @@ final class LedgerMetadataFormatTest {
                         custom)
                 .as((e, digest, password, state, starts, version, number, pairs) -> {
                     List<Fragment> fragments = new ArrayList<>();
-                    TreeMap<Long, Integer> firsts = new TreeMap<>();
-                    firsts.put(0L, 0);
-                    starts.forEach(start -> firsts.put(start, 0));
-                    firsts.keySet().forEach(first -> fragments.add(new Fragment(first, bookies(e))));
+                    TreeMap<Long, Integer> fragmentsByFirstEntry = new TreeMap<>();
+                    fragmentsByFirstEntry.put(0L, 0);
+                    starts.forEach(start -> fragmentsByFirstEntry.put(start, 0));
+                    fragmentsByFirstEntry.keySet().forEach(first -> fragments.add(new Fragment(first, bookies(e))));
                     boolean closed = state == LedgerState.CLOSED;
                     return new LedgerMetadata(
                             new Replication(e, (e + 1) / 2, (e + 3) / 4),

@@ -30,7 +30,7 @@ final class LedgerTreeTest {
     }
 
     @Property(tries = 500)
-    void everyPathParsesBackToItsLedgerId(@ForAll @LongRange(min = 0) long id) {
+    void parsesEveryPathBackToLedgerId(@ForAll @LongRange(min = 0) long id) {
         for (LedgerTree tree : LedgerTree.values()) {
             if (tree != LedgerTree.LEGACY_HIERARCHICAL || id < 10_000_000_000L) {
                 assertThat(tree.ledgerAt(tree.path(new LedgerId(id)))).isEqualTo(id);
@@ -39,7 +39,7 @@ final class LedgerTreeTest {
     }
 
     @Property(tries = 500)
-    void onlyCanonicalPathsParseAsLedgers(@ForAll String anything) {
+    void acceptsOnlyCanonicalPaths(@ForAll String anything) {
         for (LedgerTree tree : LedgerTree.values()) {
             long id = tree.ledgerAt("/" + anything);
             assertThat(id == -1 || tree.path(new LedgerId(id)).equals("/" + anything))
@@ -48,7 +48,7 @@ final class LedgerTreeTest {
     }
 
     @Test
-    void otherNodesBelowTheRootAreNotLedgers() {
+    void doesNotMistakeOtherNodesForLedgers() {
         for (String path : new String[] {
             "/available", "/cookies", "/LAYOUT", "/INSTANCEID", "/underreplication", "/idgen", "/idgen-long",
                     "/ID-0000000001",
@@ -62,7 +62,7 @@ final class LedgerTreeTest {
     }
 
     @Test
-    void theLayoutNodeMatchesBookKeeper() {
+    void writesSameLayoutNodeAsBookKeeper() {
         for (Map<String, Object> vector : Vectors.of("layout", "vectors")) {
             byte[] data = Vectors.hex(vector.get("dataHex"));
 
@@ -81,7 +81,7 @@ final class LedgerTreeTest {
     }
 
     @Test
-    void aMalformedLayoutNodeIsRejected() {
+    void rejectsMalformedLayoutNode() {
         for (String text : new String[] {"", "2", "3\nx:1", "2\nx", "2\nx:1:2", "2\norg.example.Other:1", "2\nx:y"}) {
             assertThatThrownBy(() -> LayoutFormat.decode(text.getBytes()))
                     .as(text)
@@ -91,7 +91,7 @@ final class LedgerTreeTest {
     }
 
     @Test
-    void bookieIdsAreValidatedAsInBookKeeper() {
+    void validatesBookieIdsLikeBookKeeper() {
         for (Map<String, Object> vector : Vectors.of("bookie-ids", "vectors")) {
             String id = (String) vector.get("bookieId");
             assertThat(BookieId.valid(id)).as(id).isEqualTo(vector.get("valid"));

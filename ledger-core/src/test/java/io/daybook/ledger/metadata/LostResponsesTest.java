@@ -46,12 +46,12 @@ final class LostResponsesTest {
     }
 
     @Test
-    void aClusterIsInitializedOnce() {
+    void initializesClusterOnce() {
         withEachResponseLost(false, store -> {
-            ClusterLayout made = world.await(ClusterLayout.init(store, URI, node.entropy(), loop));
+            ClusterLayout created = world.await(ClusterLayout.init(store, URI, node.entropy(), loop));
 
-            assertThat(made.tree()).isEqualTo(LedgerTree.HIERARCHICAL);
-            assertThat(made.instanceId())
+            assertThat(created.tree()).isEqualTo(LedgerTree.HIERARCHICAL);
+            assertThat(created.instanceId())
                     .matches("[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}");
             assertThat(world.metadata().children("/cluster/ledgers"))
                     .containsExactlyInAnyOrder("INSTANCEID", "LAYOUT", "available");
@@ -60,33 +60,33 @@ final class LostResponsesTest {
                             MetaException.class,
                             refused -> assertThat(refused.kind()).isEqualTo(MetaException.Kind.NODE_EXISTS));
             assertThat(world.await(ClusterLayout.openOrInit(node.metaStore(), URI, node.entropy(), loop)))
-                    .isEqualTo(made);
+                    .isEqualTo(created);
         });
     }
 
     @Test
-    void aLedgerIsCreatedOnceAndRecognizedByItsToken() {
+    void createsLedgerOnceAndRecognizesItByToken() {
         withEachResponseLost(true, store -> {
-            NewLedger made = world.await(ledgers(store).create(LEDGER, record(), loop));
+            NewLedger created = world.await(ledgers(store).create(LEDGER, newMetadata(), loop));
 
-            assertThat(made).isNotNull();
-            assertThat(made.record().version()).isZero();
+            assertThat(created).isNotNull();
+            assertThat(created.record().version()).isZero();
             LedgerMetadata stored =
                     world.await(ledgers(node.metaStore()).read(LEDGER, loop)).value();
             assertThat(stored.creationToken())
                     .isPositive()
-                    .isEqualTo(made.record().value().creationToken());
+                    .isEqualTo(created.record().value().creationToken());
         });
     }
 
     @Test
-    void aLedgerOfAnotherClientIsAConflict() {
+    void reportsConflictForLedgerOfAnotherClient() {
         withEachResponseLost(true, store -> {
-            world.await(ledgers(node.metaStore()).create(LEDGER, record(), loop));
+            world.await(ledgers(node.metaStore()).create(LEDGER, newMetadata(), loop));
             byte[] theirs =
                     world.metadata().node("/cluster/ledgers/00/0000/L0007").data();
 
-            assertThat(world.await(ledgers(store).create(LEDGER, record(), loop)))
+            assertThat(world.await(ledgers(store).create(LEDGER, newMetadata(), loop)))
                     .isNull();
 
             assertThat(world.metadata().node("/cluster/ledgers/00/0000/L0007").data())
@@ -95,26 +95,26 @@ final class LostResponsesTest {
     }
 
     @Test
-    void anIdIsNeverGeneratedTwice() {
+    void neverGeneratesIdTwice() {
         withEachResponseLost(true, store -> {
-            LedgerMetadataStore mine = ledgers(store);
-            NewLedger first = world.await(mine.create(record(), loop));
-            NewLedger second = world.await(mine.create(record(), loop));
-            NewLedger third = world.await(ledgers(node.metaStore()).create(record(), loop));
+            LedgerMetadataStore ownStore = ledgers(store);
+            NewLedger first = world.await(ownStore.create(newMetadata(), loop));
+            NewLedger second = world.await(ownStore.create(newMetadata(), loop));
+            NewLedger third = world.await(ledgers(node.metaStore()).create(newMetadata(), loop));
 
             assertThat(first.id()).isLessThan(second.id());
             assertThat(second.id()).isLessThan(third.id());
-            assertThat(world.await(mine.list(loop)))
+            assertThat(world.await(ownStore.list(loop)))
                     .containsExactly(
                             first.id().value(), second.id().value(), third.id().value());
         });
     }
 
     @Test
-    void aChangeIsAppliedOnceAndItsVersionKnown() {
+    void appliesChangeOnceAndReturnsItsVersion() {
         withEachResponseLost(true, store -> {
-            world.await(ledgers(node.metaStore()).create(LEDGER, record(), loop));
-            LedgerMetadata next = record().withState(LedgerState.IN_RECOVERY);
+            world.await(ledgers(node.metaStore()).create(LEDGER, newMetadata(), loop));
+            LedgerMetadata next = newMetadata().withState(LedgerState.IN_RECOVERY);
 
             CasOutcome outcome = world.await(ledgers(store).compareAndSet(LEDGER, next, 0, loop));
 
@@ -128,14 +128,14 @@ final class LostResponsesTest {
     }
 
     @Test
-    void aConflictReturnsTheCurrentMetadata() {
+    void returnsCurrentMetadataOnConflict() {
         withEachResponseLost(true, store -> {
             LedgerMetadataStore other = ledgers(node.metaStore());
-            world.await(other.create(LEDGER, record(), loop));
-            world.await(other.compareAndSet(LEDGER, record().withClosed(3, 30), 0, loop));
+            world.await(other.create(LEDGER, newMetadata(), loop));
+            world.await(other.compareAndSet(LEDGER, newMetadata().withClosed(3, 30), 0, loop));
 
             CasOutcome outcome = world.await(
-                    ledgers(store).compareAndSet(LEDGER, record().withState(LedgerState.IN_RECOVERY), 0, loop));
+                    ledgers(store).compareAndSet(LEDGER, newMetadata().withState(LedgerState.IN_RECOVERY), 0, loop));
 
             assertThat(outcome).isInstanceOfSatisfying(CasOutcome.Conflict.class, conflict -> {
                 assertThat(conflict.current().version()).isEqualTo(1);
@@ -145,9 +145,9 @@ final class LostResponsesTest {
     }
 
     @Test
-    void aDeletedLedgerIsGoneWithItsEmptyParents() {
+    void deletesLedgerAndEmptyParents() {
         withEachResponseLost(true, store -> {
-            world.await(ledgers(node.metaStore()).create(LEDGER, record(), loop));
+            world.await(ledgers(node.metaStore()).create(LEDGER, newMetadata(), loop));
 
             CasOutcome outcome = world.await(ledgers(store).delete(LEDGER, 0, loop));
 
@@ -156,17 +156,17 @@ final class LostResponsesTest {
             assertThat(world.metadata().node(cluster.ownRoot() + "/tombstones/07/7"))
                     .isNotNull();
             assertThat(world.await(ledgers(store).deleted(LEDGER, loop))).isTrue();
-            assertThat(world.await(ledgers(store).create(LEDGER, record(), loop)))
+            assertThat(world.await(ledgers(store).create(LEDGER, newMetadata(), loop)))
                     .as("the id of a deleted ledger is never reused (R3)")
                     .isNull();
-            assertThat(world.await(ledgers(store).compareAndSet(LEDGER, record(), 0, loop)))
+            assertThat(world.await(ledgers(store).compareAndSet(LEDGER, newMetadata(), 0, loop)))
                     .isInstanceOf(CasOutcome.Gone.class);
             assertThat(world.await(ledgers(store).delete(LEDGER, 0, loop))).isInstanceOf(CasOutcome.Gone.class);
         });
     }
 
     @Test
-    void aCookieIsCreatedChangedAndRemovedOnce() {
+    void createsChangesAndRemovesCookieOnce() {
         withEachResponseLost(true, store -> {
             CookieStore cookies = new CookieStore(store, cluster);
             Cookie first = new Cookie(BOOKIE, List.of("/j"), List.of("/l"), cluster.instanceId(), null);
@@ -185,7 +185,7 @@ final class LostResponsesTest {
     }
 
     @Test
-    void aBookieIsRegisteredMovedAndUnregistered() {
+    void registersMovesAndUnregistersBookie() {
         withEachResponseLost(true, store -> {
             BookieRegistry registry = new BookieRegistry(store, cluster);
 
@@ -196,21 +196,23 @@ final class LostResponsesTest {
             assertThat(world.metadata().node(registry.path(BOOKIE, false))).isNull();
             assertThat(world.await(registry.find(BOOKIE, loop)).readOnly()).isTrue();
             assertThat(world.await(registry.resolve(BOOKIE, loop))).isEqualTo(new HostPort("b1", 3181));
-            BookieRegistry stranger = new BookieRegistry(world.node("other").metaStore(), cluster);
-            assertThat(world.await(stranger.register(BOOKIE, INFO, true, loop))).isFalse();
+            BookieRegistry otherRegistry =
+                    new BookieRegistry(world.node("other").metaStore(), cluster);
+            assertThat(world.await(otherRegistry.register(BOOKIE, INFO, true, loop)))
+                    .isFalse();
             world.await(registry.unregister(BOOKIE, loop));
             assertThat(world.await(registry.find(BOOKIE, loop))).isNull();
         });
     }
 
     @Test
-    void anAmbiguousWriteWaitsUntilTheStoreResponds() {
+    void waitsForStoreToResolveAmbiguousWrite() {
         newWorld(1);
         initCluster();
-        world.await(ledgers(node.metaStore()).create(LEDGER, record(), loop));
+        world.await(ledgers(node.metaStore()).create(LEDGER, newMetadata(), loop));
         CountedStore store = new CountedStore(node.metaStore(), world, 1, true);
 
-        var change = ledgers(store).compareAndSet(LEDGER, record().withClosed(3, 30), 0, loop);
+        var change = ledgers(store).compareAndSet(LEDGER, newMetadata().withClosed(3, 30), 0, loop);
         world.runFor(Duration.ofMillis(1));
         world.metadata().outage(true);
         world.runFor(Duration.ofMinutes(5));
@@ -221,13 +223,13 @@ final class LostResponsesTest {
     }
 
     @Test
-    void onlyAClosedStoreLeavesTheOutcomeUnknown() {
+    void reportsUnknownOutcomeOnlyIfStoreIsClosed() {
         newWorld(1);
         initCluster();
-        world.await(ledgers(node.metaStore()).create(LEDGER, record(), loop));
+        world.await(ledgers(node.metaStore()).create(LEDGER, newMetadata(), loop));
         CountedStore store = new CountedStore(node.metaStore(), world, 1, true);
 
-        var change = ledgers(store).compareAndSet(LEDGER, record().withClosed(3, 30), 0, loop);
+        var change = ledgers(store).compareAndSet(LEDGER, newMetadata().withClosed(3, 30), 0, loop);
         world.runFor(Duration.ofMillis(1));
         node.metaStore().close();
 
@@ -238,27 +240,30 @@ final class LostResponsesTest {
     }
 
     @Test
-    void concurrentChangesAreAllAppliedUnderAnyFault() {
+    void appliesAllConcurrentChangesUnderFaults() {
         for (long seed = 0; seed < 60; seed++) {
             world = SimWorld.exploring(seed, false);
             node = world.node("a");
             loop = node.loop("meta");
             initCluster();
-            world.await(retryUntilSuccess(() -> ledgers(node.metaStore()).create(LEDGER, record(), loop)));
+            world.await(retryUntilSuccess(() -> ledgers(node.metaStore()).create(LEDGER, newMetadata(), loop)));
             int applied = 0;
 
             for (int i = 0; i < 6; i++) {
                 var outcomes = List.of("b", "c").stream()
                         .map(name -> {
                             SimNode client = world.node(name);
-                            Loop own = client.loop("meta");
+                            Loop clientLoop = client.loop("meta");
                             LedgerMetadataStore store =
                                     new LedgerMetadataStore(client.metaStore(), cluster, client.entropy());
                             int expected = world.metadata()
                                     .node("/cluster/ledgers/00/0000/L0007")
                                     .version();
                             return store.compareAndSet(
-                                    LEDGER, record().withCustom(Map.of(name, new byte[] {1})), expected, own);
+                                    LEDGER,
+                                    newMetadata().withCustom(Map.of(name, new byte[] {1})),
+                                    expected,
+                                    clientLoop);
                         })
                         .toList();
                 for (var outcome : outcomes) {
@@ -278,7 +283,7 @@ final class LostResponsesTest {
 
     // ---- helpers
 
-    private void withEachResponseLost(boolean cluster, Scenario act) {
+    private void withEachResponseLost(boolean cluster, Scenario scenario) {
         for (boolean applied : new boolean[] {true, false}) {
             int writes = 1;
             for (int lost = 0; lost <= writes; lost++) {
@@ -288,7 +293,7 @@ final class LostResponsesTest {
                     initCluster();
                 }
                 CountedStore store = new CountedStore(node.metaStore(), world, lost, applied);
-                act.run(store);
+                scenario.run(store);
                 writes = Math.max(writes, lost == 0 ? store.writes() : 0);
             }
         }
@@ -314,7 +319,7 @@ final class LostResponsesTest {
         return new LedgerMetadataStore(store, cluster, node.entropy());
     }
 
-    private static LedgerMetadata record() {
+    private static LedgerMetadata newMetadata() {
         return LedgerMetadata.open(
                 new Replication(1, 1, 1), DigestType.CRC32C, Password.EMPTY, List.of(BOOKIE), 1000, 0, Map.of());
     }

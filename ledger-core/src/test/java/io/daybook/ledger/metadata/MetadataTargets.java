@@ -50,8 +50,8 @@ public final class MetadataTargets {
     private static void ledger(byte[] input) {
         LedgerMetadata read = LedgerMetadataFormat.decode(input, 1_600_000_000_000L);
         byte[] written = LedgerMetadataFormat.encode(read);
-        byte[] again = LedgerMetadataFormat.encode(LedgerMetadataFormat.decode(written, 1_600_000_000_000L));
-        check(Arrays.equals(written, again), "a ledger's record changed from one write to the next");
+        byte[] rewritten = LedgerMetadataFormat.encode(LedgerMetadataFormat.decode(written, 1_600_000_000_000L));
+        check(Arrays.equals(written, rewritten), "a ledger's record changed from one write to the next");
     }
 
     private static void cookie(byte[] input) {
@@ -130,9 +130,9 @@ public final class MetadataTargets {
         return text.getBytes(UTF_8);
     }
 
-    private static void check(boolean holds, String sentence, Object... values) {
+    private static void check(boolean holds, String message, Object... values) {
         if (!holds) {
-            throw new AssertionError(sentence.formatted(values));
+            throw new AssertionError(message.formatted(values));
         }
     }
 }

@@ -27,7 +27,7 @@ final class MetadataUriTest {
     }
 
     @Test
-    void theLayoutIsOptional() {
+    void acceptsUriWithoutLayout() {
         assertThat(MetadataUri.parse("zk://h:1/ledgers").tree()).isNull();
         assertThat(MetadataUri.parse("ZK+null://h:1/ledgers").tree()).isNull();
         assertThat(MetadataUri.parse("zk+LongHierarchical://h:1/ledgers").tree())
@@ -66,11 +66,11 @@ final class MetadataUriTest {
         assertInvalid("zk://[[::1]]/ledgers", "server '[[::1]]'");
     }
 
-    private static void assertInvalid(String text, String why) {
+    private static void assertInvalid(String text, String expectedMessage) {
         assertThatThrownBy(() -> MetadataUri.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(text)
-                .hasMessageContaining(why);
+                .hasMessageContaining(expectedMessage);
     }
 
     @Test

@@ -35,12 +35,12 @@ final class RepairHintStoreTest {
     }
 
     @Test
-    void aNewLedgerHasNoHints() {
+    void returnsNoHintsForNewLedger() {
         assertThat(world.await(hints.read(LEDGER, loop))).isEmpty();
     }
 
     @Test
-    void newHintsAreMergedWithStoredOnes() {
+    void mergesNewHintsWithStoredOnes() {
         world.await(hints.add(LEDGER, List.of(new RepairHint(0, 1, B1, 3, 5), new RepairHint(0, 2, B2, 4, 4)), loop));
         world.await(
                 hints.add(LEDGER, List.of(new RepairHint(0, 1, B1, 6, 9), new RepairHint(10, 1, B1, 12, 12)), loop));
@@ -53,7 +53,7 @@ final class RepairHintStoreTest {
     }
 
     @Test
-    void concurrentAdditionsAreBothKept() {
+    void keepsBothConcurrentAdditions() {
         var one = hints.add(LEDGER, List.of(new RepairHint(0, 1, B1, 3, 5)), loop);
         var other = hints.add(LEDGER, List.of(new RepairHint(0, 2, B2, 3, 5)), loop);
         world.await(one);
@@ -63,7 +63,7 @@ final class RepairHintStoreTest {
     }
 
     @Test
-    void tooManyRangesOfASlotAreMergedAcrossGaps() {
+    void mergesRangesAcrossGapsIfThereAreTooMany() {
         List<RepairHint> many = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
             many.add(new RepairHint(0, 1, B1, i * 10L, i * 10L));
@@ -104,7 +104,7 @@ final class RepairHintStoreTest {
                 "DaybookRepairHints\t1\n4\t1\tb1:3181\t3\t5\n",
                 "DaybookRepairHints\t1\n0\t1\tb1:3181\t5\t3\n"
             })
-    void malformedHintsAreRejected(String text) {
+    void rejectsMalformedHints(String text) {
         assertThatThrownBy(() -> RepairHintFormat.decode(text.getBytes(StandardCharsets.UTF_8)))
                 .isInstanceOf(MalformedMetadataException.class);
     }

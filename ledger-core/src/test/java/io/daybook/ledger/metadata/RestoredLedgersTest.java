@@ -33,7 +33,7 @@ final class RestoredLedgersTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"hierarchical", "flat"})
-    void aGeneratorNeverRepeatsItsOwnIds(String tree) {
+    void neverRepeatsIdsOfSameGenerator(String tree) {
         init(tree);
         LedgerIdGenerator ids = generator();
         SimMetadata.Backup backup = world.metadata().backup();
@@ -49,7 +49,7 @@ final class RestoredLedgersTest {
     }
 
     @Test
-    void aGeneratorWaitsForTheBookiesAfterItsSessionHasEnded() {
+    void waitsForBookieHeartbeatsInNewSession() {
         init("hierarchical");
         BookieId bookie = new BookieId("b1");
         Heartbeats heartbeats = new Heartbeats(node.metaStore(), cluster);
@@ -69,7 +69,7 @@ final class RestoredLedgersTest {
     }
 
     @Test
-    void aRunningGeneratorFollowsAnAdvanceByAnother() {
+    void skipsIdsAfterAnotherGeneratorAdvances() {
         init("hierarchical");
         LedgerIdGenerator running = generator();
         next(running);
@@ -84,15 +84,15 @@ final class RestoredLedgersTest {
     }
 
     @Test
-    void aRepeatedVersionDoesNotReopenAClosedLedger() {
+    void doesNotReopenClosedLedgerWhenVersionRepeats() {
         init("hierarchical");
-        LedgerMetadataStore writer = records();
+        LedgerMetadataStore writer = newMetadataStore();
         NewLedger ledger = world.await(writer.create(OPEN, loop));
         LedgerMetadata open = world.await(writer.read(ledger.id(), loop)).value();
         SimMetadata.Backup backup = world.metadata().backup();
         world.await(writer.compareAndSet(ledger.id(), open, 0, loop));
         restore(backup);
-        world.await(records().compareAndSet(ledger.id(), open.withClosed(4, 40), 0, loop));
+        world.await(newMetadataStore().compareAndSet(ledger.id(), open.withClosed(4, 40), 0, loop));
 
         assertThat(world.await(writer.compareAndSet(ledger.id(), open, 1, loop)))
                 .isInstanceOf(CasOutcome.Conflict.class);
@@ -101,14 +101,14 @@ final class RestoredLedgersTest {
     }
 
     @Test
-    void aWriterDoesNotChangeAnotherLedgerWithItsId() {
+    void doesNotChangeNewerLedgerWithSameId() {
         init("hierarchical");
-        LedgerMetadataStore writer = records();
+        LedgerMetadataStore writer = newMetadataStore();
         SimMetadata.Backup backup = world.metadata().backup();
         LedgerId id = world.await(writer.create(OPEN, loop)).id();
         LedgerMetadata open = world.await(writer.read(id, loop)).value();
         restore(backup);
-        assertThat(world.await(records().create(OPEN, loop)).id()).isEqualTo(id);
+        assertThat(world.await(newMetadataStore().create(OPEN, loop)).id()).isEqualTo(id);
 
         assertThat(world.await(writer.compareAndSet(id, open.withClosed(9, 90), 0, loop)))
                 .isInstanceOf(CasOutcome.Gone.class);
@@ -128,7 +128,7 @@ final class RestoredLedgersTest {
         return new LedgerIdGenerator(node.metaStore(), cluster);
     }
 
-    private LedgerMetadataStore records() {
+    private LedgerMetadataStore newMetadataStore() {
         return new LedgerMetadataStore(node.metaStore(), cluster, node.entropy());
     }
 

@@ -42,7 +42,7 @@ final class StockTreeTest {
     }
 
     @Test
-    void listsExactlyTheLedgers() {
+    void listsAllLedgersAndNothingElse() {
         world.await(store.ensure("/ledgers/daybook/bookies", loop));
 
         assertThat(world.await(ledgers().list(loop))).containsExactly(0, 2, 3, 4, 5_000_000_000L);
@@ -74,7 +74,7 @@ final class StockTreeTest {
     }
 
     @Test
-    void theErrorForAMissingClusterNamesTheInitCommand() {
+    void suggestsInitCommandForMissingCluster() {
         assertThatThrownBy(() -> open("zk://metadata:2181/elsewhere"))
                 .isInstanceOfSatisfying(
                         MetaException.class,
@@ -83,7 +83,7 @@ final class StockTreeTest {
     }
 
     @Test
-    void theFirstClientWritesAMissingLayout() {
+    void writesMissingLayoutNode() {
         world.await(store.delete("/ledgers/LAYOUT", MetaStore.ANY_VERSION, loop));
         world.await(store.delete("/ledgers/INSTANCEID", MetaStore.ANY_VERSION, loop));
 
@@ -110,18 +110,18 @@ final class StockTreeTest {
     }
 
     @Test
-    void idsContinueAfterThoseOfBookKeeper() {
-        assertThat(world.await(ledgers().create(record(), loop)).id().value())
+    void continuesIdsAfterThoseOfBookKeeper() {
+        assertThat(world.await(ledgers().create(readMetadata(), loop)).id().value())
                 .as("the simulated counter is that of the parent's children")
                 .isGreaterThanOrEqualTo(0);
     }
 
     @Test
-    void longIdsAreGeneratedAsInBookKeeper() {
+    void generatesLongIdsLikeBookKeeper() {
         world.await(store.ensure("/ledgers/idgen-long", loop));
 
-        NewLedger first = world.await(ledgers().create(record(), loop));
-        NewLedger second = world.await(ledgers().create(record(), loop));
+        NewLedger first = world.await(ledgers().create(readMetadata(), loop));
+        NewLedger second = world.await(ledgers().create(readMetadata(), loop));
 
         assertThat(first.id()).isEqualTo(new LedgerId(4_294_967_296L));
         assertThat(second.id().value()).isGreaterThan(first.id().value());
@@ -131,23 +131,23 @@ final class StockTreeTest {
     }
 
     @Test
-    void theNewestIdBlockIsUsedAndOlderOnesAreKept() {
+    void usesNewestIdBlockAndKeepsOlderOnes() {
         for (String high : List.of("HOB-0000000001", "HOB-0000000007", "not-one")) {
             world.await(store.ensure("/ledgers/idgen-long/" + high, loop));
         }
 
-        assertThat(world.await(ledgers().create(record(), loop)).id().value() >>> 32)
+        assertThat(world.await(ledgers().create(readMetadata(), loop)).id().value() >>> 32)
                 .isEqualTo(7);
     }
 
     @Test
-    void idsDoNotDependOnTheLocale() {
+    void generatesIdsIndependentlyOfLocale() {
         // The ids of this block are already in use.
         world.await(store.ensure("/ledgers/idgen-long/HOB-۰۰۰۰۰۰۰۰۰۷", loop));
         Locale before = Locale.getDefault();
         Locale.setDefault(Locale.forLanguageTag("fa-IR-u-nu-arabext"));
         try {
-            assertThat(world.await(ledgers().create(record(), loop)).id().value() >>> 32)
+            assertThat(world.await(ledgers().create(readMetadata(), loop)).id().value() >>> 32)
                     .isEqualTo(8);
             assertThat(world.metadata().node("/ledgers/idgen-long/HOB-0000000008"))
                     .isNotNull();
@@ -157,7 +157,7 @@ final class StockTreeTest {
     }
 
     @Test
-    void theErrorForMalformedMetadataNamesTheLedger() {
+    void namesLedgerInErrorForMalformedMetadata() {
         world.await(store.cas(
                 "/ledgers/00/0000/L0002", "rubbish".getBytes(StandardCharsets.UTF_8), MetaStore.ANY_VERSION, loop));
 
@@ -169,7 +169,7 @@ final class StockTreeTest {
     }
 
     @Test
-    void anIncompleteListingFails() {
+    void failsIfListingIsIncomplete() {
         world.metadata().outage(true);
         assertThatThrownBy(() -> world.await(ledgers(new ClusterLayout("/ledgers", LedgerTree.HIERARCHICAL, null))
                         .list(loop)))
@@ -178,7 +178,7 @@ final class StockTreeTest {
     }
 
     @Test
-    void aWatchReportsAChangeAndADeletion() {
+    void notifiesWatcherOfChangeAndDeletion() {
         int[] calls = {0};
         MetaStore.Watch watch = ledgers().watch(new LedgerId(0), () -> calls[0]++, loop);
         world.runUntilIdle();
@@ -210,7 +210,7 @@ final class StockTreeTest {
         return new LedgerMetadataStore(store, layout, node.entropy());
     }
 
-    private static LedgerMetadata record() {
+    private static LedgerMetadata readMetadata() {
         return LedgerMetadata.open(
                 new Replication(1, 1, 1), DigestType.CRC32C, Password.EMPTY, List.of(BOOKIE), 1000, 0, Map.of());
     }

@@ -105,9 +105,9 @@ final class LeaderFailoverContractTest extends MetaStoreContract {
     @Override
     protected void expireSession() {
         try {
-            ZooKeeper own = store.connection();
+            ZooKeeper originalClient = store.connection();
             CompletableFuture<Void> connected = new CompletableFuture<>();
-            ZooKeeper twin = new ZooKeeper(
+            ZooKeeper secondClient = new ZooKeeper(
                     ensemble.uri().connectString(),
                     (int) TIMEOUT.toMillis(),
                     event -> {
@@ -115,10 +115,10 @@ final class LeaderFailoverContractTest extends MetaStoreContract {
                             connected.complete(null);
                         }
                     },
-                    own.getSessionId(),
-                    own.getSessionPasswd());
+                    originalClient.getSessionId(),
+                    originalClient.getSessionPasswd());
             await(connected);
-            twin.close();
+            secondClient.close();
         } catch (Exception failed) {
             throw new AssertionError(failed);
         }

@@ -53,9 +53,9 @@ final class LeaderFailoverTest {
         loop.close();
     }
 
-    /** The writes are unconditional, so a repetition would show as another version or another child. */
+    /** The writes are unconditional, so a repeated write would be visible as an extra version or an extra child. */
     @Test
-    void writesWithLostResponsesAreAmbiguousAndAreNotRepeated() throws Exception {
+    void reportsLostResponseAsAmbiguousAndDoesNotRepeatWrite() throws Exception {
         try (SilentRelay relay = SilentRelay.to(ensemble.follower());
                 ZooKeeperMetaStore observer = open(ensemble.uri());
                 ZooKeeperMetaStore client = open(new MetadataUri(List.of(relay.address()), null, "/ledgers"))) {
@@ -111,7 +111,7 @@ final class LeaderFailoverTest {
 
     @Test
     @Tag("long")
-    void aStreamOfWritesIsAppliedAtMostOnceAcrossSeveralFailovers() throws Exception {
+    void appliesEachWriteAtMostOnceAcrossFailovers() throws Exception {
         try (ZooKeeperMetaStore client = open(ensemble.uri())) {
             AtomicBoolean stop = new AtomicBoolean();
             List<Writer> writers = new ArrayList<>();

@@ -48,9 +48,9 @@ final class SilentRelay implements AutoCloseable {
     private void accept() throws IOException {
         while (true) {
             Socket client = listening.accept();
-            Socket behind = new Socket(server.host(), server.port());
-            start(() -> copy(client, behind, false));
-            start(() -> copy(behind, client, true));
+            Socket serverSocket = new Socket(server.host(), server.port());
+            start(() -> copy(client, serverSocket, false));
+            start(() -> copy(serverSocket, client, true));
         }
     }
 

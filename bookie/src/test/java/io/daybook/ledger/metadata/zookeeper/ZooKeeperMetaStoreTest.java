@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 final class ZooKeeperMetaStoreTest extends MetaStoreContract {
-    private static final Duration SESSION = Duration.ofSeconds(4);
+    private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(4);
 
     @TempDir
     static Path directory;
@@ -78,8 +78,8 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
     @BeforeEach
     void connect() {
         tests++;
-        store = Awaiting.real(ZooKeeperMetaStore.open(server.uri(), SESSION, loop));
-        other = Awaiting.real(ZooKeeperMetaStore.open(server.uri(), SESSION, loop));
+        store = Awaiting.real(ZooKeeperMetaStore.open(server.uri(), SESSION_TIMEOUT, loop));
+        other = Awaiting.real(ZooKeeperMetaStore.open(server.uri(), SESSION_TIMEOUT, loop));
     }
 
     @AfterEach
@@ -115,16 +115,16 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
     @Override
     protected void expireSession() {
         try {
-            ZooKeeper own = store.connection();
+            ZooKeeper originalClient = store.connection();
             CompletableFuture<Void> connected = new CompletableFuture<>();
-            ZooKeeper twin = new ZooKeeper(
+            ZooKeeper secondClient = new ZooKeeper(
                     server.address().toString(),
-                    (int) SESSION.toMillis(),
+                    (int) SESSION_TIMEOUT.toMillis(),
                     event -> connected.complete(null),
-                    own.getSessionId(),
-                    own.getSessionPasswd());
+                    originalClient.getSessionId(),
+                    originalClient.getSessionPasswd());
             Awaiting.real(connected);
-            twin.close();
+            secondClient.close();
         } catch (Exception failed) {
             throw new AssertionError(failed);
         }
@@ -143,7 +143,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
         }
         MetadataUri uri = new MetadataUri(List.of(silent), null, "/ledgers");
 
-        assertThatThrownBy(() -> await(ZooKeeperMetaStore.open(uri, SESSION, Duration.ofMillis(300), loop)))
+        assertThatThrownBy(() -> await(ZooKeeperMetaStore.open(uri, SESSION_TIMEOUT, Duration.ofMillis(300), loop)))
                 .isInstanceOfSatisfying(
                         MetaException.class,
                         failure -> assertThat(failure.kind()).isEqualTo(Kind.UNAVAILABLE))
@@ -161,7 +161,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
-    void aRequestBoundToASessionIsNeverSentInAnother() {
+    void neverSendsSessionBoundRequestInAnotherSession() {
         MetaStore bound = store.inSession(store.sessionId());
         assertThat(await(bound.get("/", loop))).isNotNull();
         CompletableFuture<Void> renewed = new CompletableFuture<>();
@@ -201,7 +201,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
     void waitsDuringAnOutageAndThenReportsThatNoServerResponds(@TempDir Path elsewhere) {
         EmbeddedZooKeeper first = EmbeddedZooKeeper.start(elsewhere, 0);
         int port = first.address().port();
-        try (ZooKeeperMetaStore client = Awaiting.real(ZooKeeperMetaStore.open(first.uri(), SESSION, loop))) {
+        try (ZooKeeperMetaStore client = Awaiting.real(ZooKeeperMetaStore.open(first.uri(), SESSION_TIMEOUT, loop))) {
             await(client.ensure("/a/b", loop));
             await(client.ensure("/c", loop));
             CompletableFuture<Void> suspended = new CompletableFuture<>();
@@ -252,7 +252,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
         }
     }
 
-    /** Counts transaction ids, which ZooKeeper assigns only to operations that a quorum commits. */
+    /** The test counts transactions by their ids, which ZooKeeper assigns only to operations that a quorum commits. */
     @Test
     void linearizableReadsShareTransactions() {
         ZxidClient connection = (ZxidClient) store.connection();
@@ -270,7 +270,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
 
     @ParameterizedTest
     @ValueSource(ints = {ZooDefs.Perms.READ, ZooDefs.Perms.CREATE})
-    void aLinearizableReadIsCommittedWhateverTheRootPermits(int permissions) throws Exception {
+    void commitsLinearizableReadRegardlessOfRootAcl(int permissions) throws Exception {
         ZxidClient connection = (ZxidClient) store.connection();
         await(store.ensure(root(), loop));
         ACL restricted = new ACL(permissions | ZooDefs.Perms.ADMIN, ZooDefs.Ids.ANYONE_ID_UNSAFE);
@@ -295,7 +295,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
             List<CompletionStage<ZooKeeperMetaStore>> opening = new ArrayList<>();
             for (int i = 0; i < 10; i++) {
                 // Each client starts with a random server, so the test opens several.
-                opening.add(ZooKeeperMetaStore.open(uri, SESSION, Duration.ofSeconds(3), loop));
+                opening.add(ZooKeeperMetaStore.open(uri, SESSION_TIMEOUT, Duration.ofSeconds(3), loop));
             }
 
             opening.forEach(each -> await(each).close());
@@ -317,9 +317,9 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
 
     @Test
     void usesTheNegotiatedSessionTimeout() {
-        Duration asked = Duration.ofMinutes(5);
-        try (ZooKeeperMetaStore client = await(ZooKeeperMetaStore.open(server.uri(), asked, loop))) {
-            assertThat(client.sessionTimeout(asked)).isEqualTo(Duration.ofMinutes(1));
+        Duration requestedTimeout = Duration.ofMinutes(5);
+        try (ZooKeeperMetaStore client = await(ZooKeeperMetaStore.open(server.uri(), requestedTimeout, loop))) {
+            assertThat(client.sessionTimeout(requestedTimeout)).isEqualTo(Duration.ofMinutes(1));
         }
     }
 
@@ -330,7 +330,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
                         Map.of(
                                 "zookeeper.watchManagerName",
                                 "org.apache.zookeeper.server.watch.WatchManagerOptimized"));
-                ZooKeeperMetaStore client = await(ZooKeeperMetaStore.open(optimized.uri(), SESSION, loop))) {
+                ZooKeeperMetaStore client = await(ZooKeeperMetaStore.open(optimized.uri(), SESSION_TIMEOUT, loop))) {
             await(client.ensure("/a", loop));
             CompletableFuture<Void> grown = new CompletableFuture<>();
             client.watch(
@@ -353,7 +353,8 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
         try (EmbeddedZooKeeper strict = startWith(
                 elsewhere,
                 Map.of("zookeeper.enforce.auth.enabled", "true", "zookeeper.enforce.auth.schemes", "digest"))) {
-            assertThatThrownBy(() -> await(ZooKeeperMetaStore.open(strict.uri(), SESSION, Duration.ofSeconds(1), loop)))
+            assertThatThrownBy(() ->
+                            await(ZooKeeperMetaStore.open(strict.uri(), SESSION_TIMEOUT, Duration.ofSeconds(1), loop)))
                     .isInstanceOfSatisfying(
                             MetaException.class,
                             failure -> assertThat(failure.kind()).isEqualTo(Kind.REFUSED))
@@ -373,17 +374,18 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
 
     /** The server must enforce that a repair's metadata change comes from the session that holds the lock. */
     @Test
-    void aRepairLockIsInvalidOnceItsSessionHasEnded() {
+    void rejectsRepairLockOfEndedSession() {
         await(ClusterLayout.openOrInit(store, server.uri(), new SecureEntropy(), loop));
         SameClusterStore same = await(SameClusterStore.open(store, server.uri(), loop));
         await(new RepairMarks(same, same.cluster()).prepare(loop));
         BookieId bookie = new BookieId("b1");
         RepairLocks locks = new RepairLocks(same, same.cluster(), bookie);
-        LedgerMetadata record = LedgerMetadata.open(
+        LedgerMetadata metadata = LedgerMetadata.open(
                 new Replication(1, 1, 1), DigestType.CRC32C, Password.EMPTY, List.of(bookie), 0, 0, Map.of());
-        LedgerId ledger = await(new LedgerMetadataStore(same, same.cluster(), new SecureEntropy()).create(record, loop))
+        LedgerId ledger = await(
+                        new LedgerMetadataStore(same, same.cluster(), new SecureEntropy()).create(metadata, loop))
                 .id();
-        LedgerMetadata next = record.withClosed(-1, 0);
+        LedgerMetadata next = metadata.withClosed(-1, 0);
         RepairLocks.Lock first = await(locks.take(ledger, loop));
         assertThat(await(locks.take(ledger, loop))).isNull();
         assertThat(await(locks.compareAndSet(first, next, 0, new TreeMap<>(), loop)))

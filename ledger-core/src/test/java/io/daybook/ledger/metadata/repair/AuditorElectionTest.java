@@ -48,7 +48,7 @@ final class AuditorElectionTest {
     }
 
     @Test
-    void theSecondCandidateTakesOverWhenTheFirstCrashes() {
+    void electsSecondCandidateWhenFirstCrashes() {
         assertThat(auditors).containsExactly("b1");
         assertThat(auditor()).isEqualTo(new BookieId("b1"));
 
@@ -61,7 +61,7 @@ final class AuditorElectionTest {
     }
 
     @Test
-    void aCandidateWhoseSessionExpiresMovesToTheEndOfTheQueue() {
+    void movesCandidateToEndOfQueueAfterSessionExpiry() {
         world.metadata().expireSession("b1");
         world.runFor(SETTLE_TIME);
         assertThat(auditors).containsExactly("b2");
@@ -73,7 +73,7 @@ final class AuditorElectionTest {
     }
 
     @Test
-    void aClosedCandidateIsSkipped() {
+    void skipsClosedCandidate() {
         world.node("b2").loop("main").execute(() -> candidates.get(1).close());
         world.runFor(SETTLE_TIME);
         world.node("b1").loop("main").execute(() -> candidates.get(0).close());

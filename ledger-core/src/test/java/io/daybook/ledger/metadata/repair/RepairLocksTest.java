@@ -33,25 +33,25 @@ final class RepairLocksTest {
     private static final BookieId B2 = new BookieId("b2");
 
     private final SimWorld world = new SimWorld(1);
-    private final SimNode one = world.node("n1");
+    private final SimNode firstNode = world.node("n1");
     private final SimNode other = world.node("n2");
-    private final Loop loop = one.loop("main");
-    private final SortedMap<BookieId, Long> none = new TreeMap<>();
+    private final Loop loop = firstNode.loop("main");
+    private final SortedMap<BookieId, Long> noTargets = new TreeMap<>();
     private ClusterLayout layout;
     private RepairLocks ours;
     private RepairLocks theirs;
-    private LedgerMetadataStore records;
+    private LedgerMetadataStore metadataStore;
     private NewLedger ledger;
     private LedgerMetadata repaired;
 
     @BeforeEach
     void openCluster() {
-        layout = world.await(ClusterLayout.init(one.metaStore(), URI, one.entropy(), loop));
-        world.await(new RepairMarks(one.metaStore(), layout).prepare(loop));
-        ours = new RepairLocks(one.metaStore(), layout, B1);
+        layout = world.await(ClusterLayout.init(firstNode.metaStore(), URI, firstNode.entropy(), loop));
+        world.await(new RepairMarks(firstNode.metaStore(), layout).prepare(loop));
+        ours = new RepairLocks(firstNode.metaStore(), layout, B1);
         theirs = new RepairLocks(other.metaStore(), layout, B2);
-        records = new LedgerMetadataStore(one.metaStore(), layout, one.entropy());
-        ledger = world.await(records.create(
+        metadataStore = new LedgerMetadataStore(firstNode.metaStore(), layout, firstNode.entropy());
+        ledger = world.await(metadataStore.create(
                 LedgerMetadata.open(
                         new Replication(1, 1, 1), DigestType.CRC32C, Password.EMPTY, List.of(B1), 0, 0, Map.of()),
                 loop));
@@ -59,67 +59,69 @@ final class RepairLocksTest {
     }
 
     @Test
-    void onlyOneBookieHoldsTheLock() {
-        Loop there = other.loop("main");
+    void grantsLockToOnlyOneBookie() {
+        Loop otherLoop = other.loop("main");
         RepairLocks.Lock lock = world.await(ours.take(ledger.id(), loop));
 
         assertThat(lock).isNotNull();
-        assertThat(world.await(theirs.take(ledger.id(), there))).isNull();
+        assertThat(world.await(theirs.take(ledger.id(), otherLoop))).isNull();
         world.await(ours.release(lock, loop));
-        assertThat(world.await(theirs.take(ledger.id(), there))).isNotNull();
+        assertThat(world.await(theirs.take(ledger.id(), otherLoop))).isNotNull();
         // Releasing a lock that another bookie now holds has no effect.
         world.await(ours.release(lock, loop));
         assertThat(world.await(ours.take(ledger.id(), loop))).isNull();
     }
 
     @Test
-    void theLockHolderChangesTheMetadataOnce() {
+    void appliesChangeOfLockHolderOnce() {
         RepairLocks.Lock lock = world.await(ours.take(ledger.id(), loop));
 
-        CasOutcome first = world.await(ours.compareAndSet(lock, repaired, 0, none, loop));
-        CasOutcome second = world.await(ours.compareAndSet(lock, repaired, 0, none, loop));
+        CasOutcome first = world.await(ours.compareAndSet(lock, repaired, 0, noTargets, loop));
+        CasOutcome second = world.await(ours.compareAndSet(lock, repaired, 0, noTargets, loop));
 
         assertThat(first).isInstanceOf(CasOutcome.Applied.class);
         assertThat(second).isInstanceOf(CasOutcome.Conflict.class);
-        assertThat(world.await(records.readLinearizable(ledger.id(), loop)))
+        assertThat(world.await(metadataStore.readLinearizable(ledger.id(), loop)))
                 .satisfies(found -> assertThat(found.value().lastFragment()).isEqualTo(new Fragment(0, List.of(B2))))
                 .satisfies(found -> assertThat(found.version()).isEqualTo(1));
     }
 
-    /** Another bookie holds the lock by then, so a check of the lock node's version alone would pass. */
+    /** Another bookie has taken the lock meanwhile, so checking only the lock node's version would allow the write. */
     @Test
-    void aHolderWhoseSessionHasExpiredCannotWrite() {
+    void rejectsWriteAfterHolderSessionExpires() {
         RepairLocks.Lock lock = world.await(ours.take(ledger.id(), loop));
         world.metadata().expireSession("n1");
         world.runFor(Duration.ofSeconds(5));
         assertThat(world.await(theirs.take(ledger.id(), other.loop("main")))).isNotNull();
 
-        assertThatThrownBy(() -> world.await(ours.compareAndSet(lock, repaired, 0, none, loop)))
+        assertThatThrownBy(() -> world.await(ours.compareAndSet(lock, repaired, 0, noTargets, loop)))
                 .isInstanceOf(MetaException.class)
                 .hasMessageContaining("is lost");
-        assertThat(world.await(records.readLinearizable(ledger.id(), loop)).version())
+        assertThat(world.await(metadataStore.readLinearizable(ledger.id(), loop))
+                        .version())
                 .isZero();
     }
 
     @Test
-    void aLostResponseIsResolvedByReadingBack() {
+    void resolvesLostResponseByReadingBack() {
         RepairLocks.Lock lock = world.await(ours.take(ledger.id(), loop));
 
-        for (boolean happened : new boolean[] {true, false}) {
-            int before =
-                    world.await(records.readLinearizable(ledger.id(), loop)).version();
-            world.metadata().loseNextReply(happened);
-            CasOutcome outcome = world.await(ours.compareAndSet(lock, repaired, before, none, loop));
+        for (boolean applied : new boolean[] {true, false}) {
+            int before = world.await(metadataStore.readLinearizable(ledger.id(), loop))
+                    .version();
+            world.metadata().loseNextReply(applied);
+            CasOutcome outcome = world.await(ours.compareAndSet(lock, repaired, before, noTargets, loop));
 
             assertThat(outcome).isInstanceOf(CasOutcome.Applied.class);
-            assertThat(world.await(records.readLinearizable(ledger.id(), loop)).version())
+            assertThat(world.await(metadataStore.readLinearizable(ledger.id(), loop))
+                            .version())
                     .isEqualTo(before + 1);
         }
     }
 
-    /** The copies were lost with the old incarnation, and the bookie does not know that it ever had them. */
+    /** The target bookie has lost its data after it received the copies, so it must not be added to the ensemble. */
     @Test
-    void aTargetThatHasLostDataIsNotAddedToTheEnsemble() {
+    void rejectsWriteIfTargetBookieLostData() {
         writeIdentity(1, 1);
         SortedMap<BookieId, Long> targets = world.await(ours.incarnations(List.of(B1, B2), loop));
         assertThat(targets).containsExactly(Map.entry(B2, 1L));
@@ -138,7 +140,7 @@ final class RepairLocksTest {
     private void writeIdentity(long incarnation, long generation) {
         byte[] data = new BookieIdentity(B2, null, incarnation, generation, new TreeMap<>(), true).encode();
         String path = BookieIdentity.path(layout, B2);
-        world.await(one.metaStore().ensure(path, loop));
-        world.await(one.metaStore().cas(path, data, (int) generation - 1, loop));
+        world.await(firstNode.metaStore().ensure(path, loop));
+        world.await(firstNode.metaStore().cas(path, data, (int) generation - 1, loop));
     }
 }

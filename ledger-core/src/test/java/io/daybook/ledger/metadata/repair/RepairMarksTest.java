@@ -48,7 +48,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void aRepairFailureIsStoredWithTheMark() {
+    void storesRepairFailureWithMark() {
         world.await(marks.add(LEDGER, List.of(B1), RepairReason.GONE, 1, loop));
         RepairMark mark = world.await(marks.read(LEDGER, loop));
 
@@ -109,7 +109,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void marksAreListedForIdsOfAnySize() {
+    void listsMarksForIdsOfAnySize() {
         List<LedgerId> ledgers = LongStream.of(0, 1, 65_535, 65_536, 1L << 40, Long.MAX_VALUE)
                 .mapToObj(LedgerId::new)
                 .toList();
@@ -119,7 +119,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void anEmptyDirectoryIsNotAMarkAndCanBeRemoved() {
+    void findsNoMarkInEmptyDirectoryAndRemovesIt() {
         world.await(node.metaStore().ensure(NODE.substring(0, NODE.lastIndexOf('/')), loop));
         assertThat(world.await(marks.read(LEDGER, loop))).isNull();
 
@@ -129,7 +129,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void marksOfOneLedgerAreMergedAndKeepTheirReasons() {
+    void mergesMarksOfOneLedgerAndKeepsReasons() {
         var one = marks.add(LEDGER, List.of(B1), RepairReason.GONE, 1000, loop);
         var other = marks.add(LEDGER, List.of(B2), RepairReason.INCOMPLETE, 2000, loop);
         world.await(one);
@@ -146,7 +146,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void aBookKeeperMarkIsReadAndPreserved() {
+    void readsAndPreservesBookKeeperMark() {
         world.await(node.metaStore().ensure(NODE.substring(0, NODE.lastIndexOf('/')), loop));
         world.await(node.metaStore().create(NODE, bytes("replica: \"" + B1 + "\"\n"), Mode.PERSISTENT, loop));
 
@@ -157,7 +157,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void aMarkThatHasChangedIsNotRemoved() {
+    void doesNotRemoveChangedMark() {
         world.await(marks.add(LEDGER, List.of(B1), RepairReason.GONE, 1000, loop));
         RepairMark read = world.await(marks.read(LEDGER, loop));
         world.await(marks.add(LEDGER, List.of(B2), RepairReason.GONE, 1000, loop));
@@ -172,7 +172,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void aReturningBookieIsWithdrawnUnlessItLacksEntries() {
+    void withdrawsReturningBookieUnlessItLacksEntries() {
         world.await(marks.add(LEDGER, List.of(B1, B2), RepairReason.GONE, 1000, loop));
         world.await(marks.add(LEDGER, List.of(B2), RepairReason.INCOMPLETE, 1000, loop));
 
@@ -192,7 +192,7 @@ final class RepairMarksTest {
     }
 
     @Test
-    void anUnknownLayoutIsRejected() {
+    void rejectsUnknownLayout() {
         byte[] other = RepairPaths.encode(
                 MarkLayoutRecord.newBuilder().setType("OTHER").setVersion(1).build());
         world.await(node.metaStore().cas("/ledgers/underreplication/LAYOUT", other, 0, loop));
@@ -203,32 +203,32 @@ final class RepairMarksTest {
     }
 
     @Test
-    void repairIsDisabledAndEnabledForTheWholeCluster() {
-        RepairSettings power =
+    void disablesAndEnablesRepairForWholeCluster() {
+        RepairSettings settings =
                 new RepairSettings(node.metaStore(), new ClusterLayout("/ledgers", LedgerTree.HIERARCHICAL, null));
 
-        world.await(power.setEnabled(false, loop));
-        world.await(power.setEnabled(false, loop));
-        assertThat(world.await(power.isEnabled(loop))).isFalse();
-        world.await(power.setEnabled(true, loop));
-        world.await(power.setEnabled(true, loop));
+        world.await(settings.setEnabled(false, loop));
+        world.await(settings.setEnabled(false, loop));
+        assertThat(world.await(settings.isEnabled(loop))).isFalse();
+        world.await(settings.setEnabled(true, loop));
+        world.await(settings.setEnabled(true, loop));
 
-        assertThat(world.await(power.isEnabled(loop))).isTrue();
+        assertThat(world.await(settings.isEnabled(loop))).isTrue();
     }
 
     @Test
-    void aMalformedDelayCanBeOverwritten() {
-        RepairSettings power =
+    void overwritesMalformedDelay() {
+        RepairSettings settings =
                 new RepairSettings(node.metaStore(), new ClusterLayout("/ledgers", LedgerTree.HIERARCHICAL, null));
-        world.await(power.setDelay(Duration.ofMinutes(5), loop));
+        world.await(settings.setDelay(Duration.ofMinutes(5), loop));
         String path = new RepairPaths(new ClusterLayout("/ledgers", LedgerTree.HIERARCHICAL, null)).delay();
         world.await(node.metaStore().cas(path, bytes("3153600000"), 0, loop));
-        assertThatThrownBy(() -> world.await(power.delay(Duration.ZERO, loop)))
+        assertThatThrownBy(() -> world.await(settings.delay(Duration.ZERO, loop)))
                 .isInstanceOf(MalformedMetadataException.class);
 
-        world.await(power.setDelay(Duration.ofMinutes(7), loop));
+        world.await(settings.setDelay(Duration.ofMinutes(7), loop));
 
-        assertThat(world.await(power.delay(Duration.ZERO, loop)).value()).isEqualTo(Duration.ofMinutes(7));
+        assertThat(world.await(settings.delay(Duration.ZERO, loop)).value()).isEqualTo(Duration.ofMinutes(7));
     }
 
     private static byte[] bytes(String text) {
