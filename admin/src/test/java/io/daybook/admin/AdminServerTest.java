@@ -79,7 +79,7 @@ final class AdminServerTest {
     }
 
     @Test
-    void theLongestPrefixWins() throws Exception {
+    void routesToLongestMatchingPrefix() throws Exception {
         try (AdminServer server = AdminServer.builder()
                 .serviceUnder("/api/", (context, request) -> AdminJson.response("short"))
                 .serviceUnder("/api/v2/", (context, request) -> AdminJson.response("long"))

@@ -83,7 +83,7 @@ class HeaderTimeoutTest {
     }
 
     @Test
-    void timesHeadersButNotSlowResponses() throws IOException {
+    void timesOutSlowHeadersButNotSlowResponses() throws IOException {
         try (Socket socket = connect()) {
             for (int i = 0; i < 2; i++) {
                 socket.getOutputStream().write(COMPLETE_REQUEST.getBytes(US_ASCII));

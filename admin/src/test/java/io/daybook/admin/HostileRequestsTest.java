@@ -232,12 +232,12 @@ final class HostileRequestsTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("cases")
-    void refuses(Case one) throws Exception {
+    void rejectsHostileRequest(Case testCase) throws Exception {
         int before = CHANGES.get();
 
-        RawHttp.RawResponse response = RawHttp.exchange(server.address(), one.request());
+        RawHttp.RawResponse response = RawHttp.exchange(server.address(), testCase.request());
 
-        assertThat(response.status()).as(response.toString()).isIn(one.statuses());
+        assertThat(response.status()).as(response.toString()).isIn(testCase.statuses());
         assertThat(response.headers().toLowerCase(Locale.ROOT)).doesNotContain("access-control-", "set-cookie");
         assertThat(response.body()).doesNotContain("Exception", "\tat ", TOKEN, "root:");
         if (response.status() != 0) {
@@ -253,10 +253,10 @@ final class HostileRequestsTest {
 
     @ParameterizedTest
     @MethodSource("friendly")
-    void servesLegitimateRequests(Case one) throws Exception {
-        RawHttp.RawResponse response = RawHttp.exchange(server.address(), one.request());
+    void servesLegitimateRequests(Case testCase) throws Exception {
+        RawHttp.RawResponse response = RawHttp.exchange(server.address(), testCase.request());
 
-        assertThat(response.status()).as(response.toString()).isIn(one.statuses());
+        assertThat(response.status()).as(response.toString()).isIn(testCase.statuses());
         assertThat(response.headers().toLowerCase(Locale.ROOT)).contains("x-content-type-options: nosniff");
     }
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ProblemTest {
     @Test
-    void aRequestThatIsEndedByAShutdownCanBeRetried() {
+    void reportsShutdownAsRetriable() {
         AggregatedHttpResponse response =
                 Problem.of(ShuttingDownException.get()).aggregate().join();
 

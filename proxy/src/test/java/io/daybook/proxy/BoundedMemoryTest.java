@@ -72,11 +72,11 @@ class BoundedMemoryTest {
     }
 
     @AfterEach
-    void clientsThatLeaveFreeEverything() throws Exception {
+    void disconnectClientsAndAwaitRelease() throws Exception {
         for (AutoCloseable client : clients) {
             client.close();
         }
-        awaitNothingHeld();
+        awaitNoMemoryInUse();
     }
 
     @AfterAll
@@ -109,7 +109,7 @@ class BoundedMemoryTest {
         return proxies.metric(url, "daybook.proxy.memory." + name, budget);
     }
 
-    private static void awaitNothingHeld() {
+    private static void awaitNoMemoryInUse() {
         Awaiting.until("all memory is free", () -> proxies.metric(url, "daybook.proxy.memory.used.bytes") == 0);
     }
 
@@ -131,7 +131,7 @@ class BoundedMemoryTest {
     }
 
     @Test
-    void pagesWaitForTheMemoryThatASlowClientHolds() throws Exception {
+    void delaysPagesWhileSlowClientHoldsMemory() throws Exception {
         Socket slow = stallReading("application/json");
         var waiting = HTTP.sendAsync(request("large/records").build(), BodyHandlers.ofString());
         Awaiting.until("the page waits", () -> metric("waiting", "responses") == 1);
@@ -142,7 +142,7 @@ class BoundedMemoryTest {
     }
 
     @Test
-    void followersOfBothProtocolsShareTheBudgetAndWait() throws Exception {
+    void sharesOneBudgetBetweenHttpAndGrpcFollowers() throws Exception {
         Socket slow = stallReading("text/event-stream");
         Iterator<ReadResponse> session = DataGrpc.newBlockingStub(channel)
                 .readSession(ReadRequest.newBuilder()
@@ -162,7 +162,7 @@ class BoundedMemoryTest {
     }
 
     @Test
-    void idleLongPollsAndFollowersHoldNothing() throws Exception {
+    void reservesNoMemoryForIdleLongPollsAndFollowers() throws Exception {
         append("idle", "x".repeat(1_000));
         stall("GET", "idle/records?from=tail&wait=60000", "Accept: application/json", "");
         stall("GET", "idle/records", "Accept: text/event-stream", "");
@@ -175,11 +175,11 @@ class BoundedMemoryTest {
         }
 
         Awaiting.until("all three follow", () -> proxies.metric(url, "daybook.proxy.followers") == 3);
-        awaitNothingHeld();
+        awaitNoMemoryInUse();
     }
 
     @Test
-    void largeRequestsAreRejectedWhileUploadsHoldTheBudget() throws Exception {
+    void rejectsLargeRequestsWhileUploadsHoldTheBudget() throws Exception {
         String partial = "x".repeat(2 << 20);
         stall("POST", "uploads/records", "Content-Type: text/plain\r\nContent-Length: 8000000", partial);
         Awaiting.until("the upload is held", () -> metric("used.bytes", "requests") == 2L * partial.length());
@@ -206,7 +206,7 @@ class BoundedMemoryTest {
     }
 
     @Test
-    void anAppendSessionIsChargedOnlyForItsRequestsInFlight() throws Exception {
+    void chargesAppendSessionOnlyForRequestsInFlight() throws Exception {
         send(request("session").PUT(BodyPublishers.noBody()));
         AtomicInteger responses = new AtomicInteger();
         CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -234,7 +234,7 @@ class BoundedMemoryTest {
         }
 
         Awaiting.until("all appends are acknowledged", () -> responses.get() == 30);
-        awaitNothingHeld();
+        awaitNoMemoryInUse();
         session.onCompleted();
         Awaiting.real(ended);
     }
@@ -242,7 +242,7 @@ class BoundedMemoryTest {
     /** This test waits for the real timeouts. {@code MemoryBudgetTest} checks them in virtual time. */
     @Test
     @Tag("long")
-    void aPageIsRejectedUntilAStalledClientIsDisconnected() throws Exception {
+    void rejectsPageUntilStalledClientIsDisconnected() throws Exception {
         stallReading("application/json");
 
         HttpResponse<String> rejected = send(request("large/records"));
@@ -254,7 +254,7 @@ class BoundedMemoryTest {
 
     @Test
     @Tag("long")
-    void stalledGrpcSessionsAreDisconnectedWhenTheirMemoryIsNeeded() throws Exception {
+    void disconnectsStalledGrpcSessionsWhenMemoryIsScarce() throws Exception {
         long evictions = metric("evictions", "responses");
         for (int i = 0; i < 6; i++) {
             ManagedChannel own = connect();

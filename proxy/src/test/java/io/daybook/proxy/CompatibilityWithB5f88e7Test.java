@@ -68,7 +68,7 @@ final class CompatibilityWithB5f88e7Test {
     Path directory;
 
     @Test
-    void theCompiledProgramRuns() throws Exception {
+    void runsProgramCompiledAgainstOldApi() throws Exception {
         URL jar = getClass().getResource("b5f88e7/program.jar");
 
         // The program uses the default namespace, which no other test in this module uses.
@@ -84,7 +84,7 @@ final class CompatibilityWithB5f88e7Test {
     }
 
     @Test
-    void theDataOpensCompletelyAndAcceptsWrites() throws Exception {
+    void readsOldDataAndAcceptsNewWrites() throws Exception {
         unpack();
         assertThat(contents("bookie-0/data/entries")).contains("flushed-4").doesNotContain("journaled-");
         assertThat(contents("bookie-0/journal")).contains("journaled-4");

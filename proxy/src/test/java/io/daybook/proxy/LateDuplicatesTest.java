@@ -68,7 +68,7 @@ class LateDuplicatesTest {
     }
 
     @BeforeEach
-    void forget() {
+    void clearRecordedRequests() {
         RECORDED.clear();
     }
 
@@ -84,7 +84,7 @@ class LateDuplicatesTest {
     }
 
     @Test
-    void lateChangesDoNotAffectANewStreamWithTheSameName() {
+    void ignoresLateChangesAfterStreamNameIsReused() {
         daybook.createIfMissing("reused");
         append("reused");
         relayed.truncate("reused", StartPosition.offset(1));
@@ -103,7 +103,7 @@ class LateDuplicatesTest {
     }
 
     @Test
-    void aLateTruncationAtTheTailKeepsNewerRecords() {
+    void keepsNewerRecordsAfterLateTruncationAtTail() {
         daybook.createIfMissing("truncated");
         append("truncated");
         assertThat(relayed.truncate("truncated", StartPosition.tail()).head()).isEqualTo(1);
@@ -115,7 +115,7 @@ class LateDuplicatesTest {
     }
 
     @Test
-    void changesThatWereUndoneStayUndone() {
+    void doesNotReapplyChangesThatWereUndone() {
         relayed.createIfMissing("undone/deleted");
         daybook.delete("undone/deleted");
         daybook.createIfMissing("undone/a");
@@ -135,7 +135,7 @@ class LateDuplicatesTest {
     }
 
     @Test
-    void aPositionOfAnotherStreamTruncatesNothing() {
+    void rejectsTruncationAtPositionOfAnotherStream() {
         daybook.createIfMissing("positions");
         append("positions");
         StartPosition foreign = StartPosition.token(new PositionToken(new StreamId(1), 1, 0, 0));
@@ -144,7 +144,7 @@ class LateDuplicatesTest {
     }
 
     @Test
-    void aNamespaceInTheAddressOrTheSettingsIsRefused() {
+    void rejectsNamespaceInUriOrSettings() {
         String uri = "daybook://127.0.0.1:" + relay.activeLocalPort();
 
         assertThatThrownBy(() -> Daybook.connect(uri + "/staging")).hasMessageContaining("namespace");

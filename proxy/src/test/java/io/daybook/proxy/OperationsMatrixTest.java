@@ -308,7 +308,7 @@ class OperationsMatrixTest {
     }
 
     @Test
-    void everyOperationHasARow() {
+    void coversEveryOperation() {
         assertThat(CALLS.keySet())
                 .containsExactlyInAnyOrderElementsOf(methods().stream()
                         .map(MethodDescriptor::getFullMethodName)
@@ -329,7 +329,7 @@ class OperationsMatrixTest {
      * with a revoked token, and with the right permission.
      */
     @Test
-    void onlyAuthorizedCallersAreAccepted() throws Exception {
+    void acceptsOnlyAuthorizedCallers() throws Exception {
         Map<Permission, Secret> all = new LinkedHashMap<>();
         Map<Permission, Secret> allButOne = new LinkedHashMap<>();
         for (Permission each : Permission.values()) {
@@ -339,7 +339,7 @@ class OperationsMatrixTest {
             allow("but-" + each, "orders", describes ? Set.of() : others);
             allow("but-" + each, "", describes ? Set.of() : others);
             allButOne.put(each, token("but-" + each));
-            allow("only-" + each, "", companions(each));
+            allow("only-" + each, "", withRequiredPermissions(each));
             all.put(each, token("only-" + each));
         }
         allow("elsewhere", "orders-old", EnumSet.allOf(Permission.class));
@@ -409,7 +409,7 @@ class OperationsMatrixTest {
     }
 
     /** Returns {@code permission} together with the other permissions that some of its operations need. */
-    private static Set<Permission> companions(Permission permission) {
+    private static Set<Permission> withRequiredPermissions(Permission permission) {
         return switch (permission) {
             // Changing a stream's settings also needs TRUNCATE.
             case CREATE -> Set.of(Permission.CREATE, Permission.TRUNCATE);
@@ -420,7 +420,7 @@ class OperationsMatrixTest {
     }
 
     @Test
-    void openSessionsEndWhenTheirPermissionIsRemoved() throws Exception {
+    void endsOpenSessionsWhenPermissionIsRemoved() throws Exception {
         allow("victim", "", EnumSet.allOf(Permission.class));
         allow("loser", "", EnumSet.allOf(Permission.class));
         allow("maker", "", EnumSet.allOf(Permission.class));
@@ -497,7 +497,7 @@ class OperationsMatrixTest {
     /** A revocation must end many sessions within 5 s. */
     @Test
     @Tag("benchmark")
-    void aThousandSessionsEndWithTheirTokens() throws Exception {
+    void endsThousandSessionsWhenTheirTokensAreRevoked() throws Exception {
         allow("crowd", "", EnumSet.allOf(Permission.class));
         await(() -> send("GET ", token("crowd")) == 200);
         send("PUT /crowded", token("crowd"));

@@ -260,7 +260,7 @@ class ProxyTlsTest {
     }
 
     @Test
-    void aTlsClientSendsNothingToAPlaintextProxy() {
+    void sendsNothingFromTlsClientToPlaintextProxy() {
         ProxyServer plain = ProxyServer.listen(ProxyConfig.DEFAULT);
         proxies.add(plain);
         try (ProxyLinks links = ProxyLinks.over(ProxyTls.open(authority.peer("client/app")), () -> null)) {
@@ -276,7 +276,7 @@ class ProxyTlsTest {
     // ---- certificate renewal
 
     @Test
-    void newConnectionsGetTheNewCertificateWhileOldOnesStay() throws Exception {
+    void usesRenewedCertificateWithoutClosingOldConnections() throws Exception {
         TlsConfig files = authority.peer("proxy/renewed");
         ProxyServer proxy = proxy(files, ClientAuth.NONE);
         TlsConfig client = authority.peer("client/app");

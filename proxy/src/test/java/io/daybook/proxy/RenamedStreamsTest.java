@@ -82,7 +82,7 @@ class RenamedStreamsTest {
     }
 
     @Test
-    void aWriterFollowsItsStream() {
+    void continuesWritingAfterRename() {
         daybook.createIfMissing("written");
         StreamWriter writer = namespace.openWriter("written").join();
         append(writer, "a");
@@ -99,7 +99,7 @@ class RenamedStreamsTest {
     }
 
     @Test
-    void aWriterFollowsItsStreamIfItsFirstCallIsNotAnAppend() {
+    void followsRenameWhenFirstWriterCallIsNotAnAppend() {
         daybook.createIfMissing("asked");
         StreamWriter writer = namespace.openWriter("asked").join();
         append(writer, "a");
@@ -113,7 +113,7 @@ class RenamedStreamsTest {
     }
 
     @Test
-    void aReaderFollowsItsStreamAfterItsProxyStops() {
+    void reconnectsReaderToRenamedStreamAfterProxyStops() {
         String ending = proxies.start(ProxyConfig.DEFAULT);
         daybook.createIfMissing("followed");
         StreamWriter writer = namespace.openWriter("followed").join();
@@ -131,7 +131,7 @@ class RenamedStreamsTest {
     }
 
     @Test
-    void aHandleFollowsItsStream() {
+    void keepsHandleBoundToRenamedStream() {
         daybook.createIfMissing("found");
         LogStream stream = namespace.open("found").join();
         append(stream.openWriter(WriterOptions.DEFAULT).join(), "a");
@@ -152,7 +152,7 @@ class RenamedStreamsTest {
     }
 
     @Test
-    void aDeletedStreamIsNotConfusedWithItsSuccessor() {
+    void distinguishesDeletedStreamFromNewStreamWithSameName() {
         daybook.createIfMissing("gone");
         LogStream stream = namespace.open("gone").join();
         daybook.delete("gone");
@@ -168,7 +168,7 @@ class RenamedStreamsTest {
     }
 
     @Test
-    void aPlainGrpcClientReceivesTheNewName() {
+    void reportsNewNameToPlainGrpcClient() {
         daybook.createIfMissing("told");
         long id = daybook.describe("told").id().value();
         rename("told", "told-2");

@@ -90,7 +90,7 @@ class ServicesTest {
     }
 
     @Test
-    void recordsCanBeAppendedAndReadInTheirStoredForm() {
+    void appendsAndReadsRecordsInStoredForm() {
         daybook.createIfMissing("encoded");
         AppendRequest request = Messages.append(EncodedRecords.encode(records(1_000), Codec.LZ4), AppendOptions.DEFAULT)
                 .setStream("encoded")
@@ -119,7 +119,7 @@ class ServicesTest {
     }
 
     @Test
-    void undecodableRecordsAreRejectedWithAReason() {
+    void rejectsUndecodableRecordsWithReason() {
         daybook.createIfMissing("refused");
         Encoded whole = Messages.append(EncodedRecords.encode(records(100), Codec.LZ4), AppendOptions.DEFAULT)
                 .getEncoded();
@@ -183,7 +183,7 @@ class ServicesTest {
     }
 
     @Test
-    void aSessionIsForwardedIfTheClientCannotReachTheOwner() throws Exception {
+    void forwardsSessionIfClientCannotReachOwner() throws Exception {
         ProxyCalls calls = new ProxyCalls();
         // Listing the states makes the proxies discover each other.
         calls.states(first).join();
@@ -220,7 +220,7 @@ class ServicesTest {
     }
 
     @Test
-    void aProxyKeepsWorkingIfAnOwnersAddressIsUnreachable() throws Exception {
+    void keepsServingIfOwnerAddressIsUnreachable() throws Exception {
         HostPort anyPort = new HostPort("127.0.0.1", 0);
         String nowhere = proxies.start(new ProxyConfig(anyPort, "127.0.0.1:1", Limits.idle(Duration.ofMinutes(10))));
         daybook.createIfMissing("nowhere");
@@ -245,7 +245,7 @@ class ServicesTest {
     }
 
     @Test
-    void oneBadRequestOfAnIndependentSessionHarmsNoOther() throws Exception {
+    void failsOnlyTheInvalidRequestOfAnIndependentSession() throws Exception {
         daybook.createIfMissing("independent");
         BlockingQueue<AppendResponse> responses = new LinkedBlockingQueue<>();
         StreamObserver<AppendRequest> session = GrpcClients.newClient(second, DataGrpc.DataStub.class)
@@ -280,7 +280,7 @@ class ServicesTest {
     }
 
     @Test
-    void aReaderSeesWhatAnotherProxyHasJustStoredAndMayEndThere() {
+    void readsUpToRecordsJustStoredByAnotherProxy() {
         daybook.createIfMissing("fresh");
         DataGrpc.DataBlockingStub elsewhere = GrpcClients.newClient(second, DataGrpc.DataBlockingStub.class);
         for (int i = 0; i < 10; i++) {
@@ -351,7 +351,7 @@ class ServicesTest {
 
     /** The client cannot tell whether a proxy rejects the records themselves or does not support their encoding. */
     @Test
-    void aRejectedEncodedAppendIsRetriedAsPlainRecords() {
+    void retriesRejectedEncodedAppendAsPlainRecords() {
         daybook.create("fenced", StreamConfig.DEFAULT.withFenceRequired(true));
         StreamWriter writer = daybook.async().openWriter("fenced").join();
         assertThatThrownBy(

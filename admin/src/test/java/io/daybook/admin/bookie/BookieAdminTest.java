@@ -133,7 +133,7 @@ final class BookieAdminTest {
 
     /** The status must have every field that openapi.json describes. */
     @Test
-    void theStatusMatchesTheOpenApiDescription() throws Exception {
+    void returnsStatusThatMatchesOpenApiDescription() throws Exception {
         String described = get("/api/v2/openapi.json").body();
         String status = get("/api/v2/bookie").body();
 
@@ -303,9 +303,9 @@ final class BookieAdminTest {
     void switchesReadOnlyModeOnRequest() throws Exception {
         HttpResponse<String> refused = put("/api/v1/bookie/state/readonly", "{\"readOnly\":1}");
         HttpResponse<String> on = put("/api/v1/bookie/state/readonly", "{ \"readOnly\" : true }");
-        String during = until("\"READ_ONLY\"");
+        String during = awaitState("\"READ_ONLY\"");
         put("/api/v1/bookie/state/readonly", "{\"readOnly\":false}");
-        until("\"WRITABLE\"");
+        awaitState("\"WRITABLE\"");
 
         assertThat(refused.statusCode()).isEqualTo(400);
         assertThat(on.body()).contains("\"readOnly\" : true");
@@ -314,7 +314,7 @@ final class BookieAdminTest {
     }
 
     /** Waits until the bookie's description contains {@code state}, and returns the description. */
-    private static String until(String state) throws Exception {
+    private static String awaitState(String state) throws Exception {
         return Awaiting.value(state, () -> get("/api/v2/bookie").body(), body -> body.contains(state));
     }
 
@@ -322,7 +322,7 @@ final class BookieAdminTest {
     @Test
     void opensOnlyLoopbackAddresses() throws IOException {
         assumeTrue(Files.exists(Path.of("/proc/net/tcp")), "only Linux tells who listens");
-        assertThat(listening())
+        assertThat(listeningAddresses())
                 .isNotEmpty()
                 .allSatisfy(address -> assertThat(address)
                         .isIn("0100007F", "00000000000000000000000001000000", "0000000000000000FFFF00000100007F"));
@@ -332,7 +332,7 @@ final class BookieAdminTest {
     }
 
     /** Returns the addresses that this process listens on, in the kernel's hexadecimal notation. */
-    private static List<String> listening() throws IOException {
+    private static List<String> listeningAddresses() throws IOException {
         TreeSet<String> ours = new TreeSet<>();
         try (Stream<Path> open = Files.list(Path.of("/proc/self/fd"))) {
             for (Path file : open.toList()) {
@@ -362,7 +362,7 @@ final class BookieAdminTest {
     }
 
     @Test
-    void keepsItsTokenOnADiskThatWorks(@TempDir Path other) throws Exception {
+    void storesTokenOnHealthyDisk(@TempDir Path other) throws Exception {
         ConfigTree tree = ConfigTree.builder("test")
                 .value("bookie.storage.directories", other.resolve("dead") + "," + other, 1)
                 .build();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 final class ClusterApiTest {
 
     @Test
-    void openApiListsExactlyTheServedPaths() throws IOException {
+    void listsExactlyTheServedPathsInOpenApi() throws IOException {
         SimNode server = new SimWorld(1).node("server");
         ClusterLayout cluster = new ClusterLayout("/ledgers", LedgerTree.HIERARCHICAL, null);
         ClusterApi api = new ClusterApi(

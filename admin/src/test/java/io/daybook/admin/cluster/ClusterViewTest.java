@@ -54,7 +54,7 @@ final class ClusterViewTest {
     }
 
     @Test
-    void anUnresponsiveBookieDoesNotDelayTheSnapshot() {
+    void doesNotDelaySnapshotForUnresponsiveBookie() {
         bookie("b1", true);
         bookie("b2", true);
         reports.put("b1", CompletableFuture.completedFuture(Map.of("journals", List.of())));
@@ -97,7 +97,7 @@ final class ClusterViewTest {
     }
 
     @Test
-    void aRemoteLoopbackAdminPortIsNotConfusedWithTheLocalBookie() {
+    void distinguishesRemoteLoopbackAdminPortFromLocalBookie() {
         // Both bookies advertise this address, but only the local bookie b1 responds at it.
         HostPort home = new HostPort("127.0.0.1", 8080);
         bookie("b1", true, home);
@@ -166,7 +166,7 @@ final class ClusterViewTest {
     }
 
     @Test
-    void anOperatorsReadOnlyCommandIsOnlyANote() {
+    void reportsOperatorReadOnlyCommandAsNote() {
         bookie("b1", true);
         reports.put("b1", CompletableFuture.completedFuture(Map.of("journals", List.of())));
         OperatorCommandStore orders = new OperatorCommandStore(server.metaStore(), cluster);
@@ -185,7 +185,7 @@ final class ClusterViewTest {
     }
 
     @Test
-    void doesNotClaimAllCopiesWhileABookieIsDown() {
+    void doesNotReportFullReplicationWhileBookieIsDown() {
         bookie("b1", true);
         reports.put("b1", CompletableFuture.completedFuture(Map.of("journals", List.of())));
         assertThat(repair(state()).allCopies()).isTrue();

@@ -11,7 +11,7 @@ final class FirstSeenTimesTest {
     private final FirstSeenTimes times = new FirstSeenTimes();
 
     @Test
-    void aFindingOfTheFirstCheckMayHaveBegunEarlier() {
+    void marksFindingsOfFirstCheckAsPossiblyOlder() {
         assertThat(times.update(List.of(down("b1")), 1_000))
                 .containsExactly(down("b1").withSince(1_000, true));
 
@@ -20,7 +20,7 @@ final class FirstSeenTimesTest {
     }
 
     @Test
-    void aKnownStartTimeIsUsedAndNeverMovesForward() {
+    void usesKnownStartTimeAndNeverMovesItForward() {
         times.update(List.of(down("b1").withSince(400, false)), 1_000);
 
         assertThat(times.update(List.of(down("b1").withSince(900, false)), 2_000))
@@ -28,7 +28,7 @@ final class FirstSeenTimesTest {
     }
 
     @Test
-    void aFindingThatReappearsGetsANewStartTime() {
+    void resetsStartTimeWhenFindingReappears() {
         times.update(List.of(down("b1")), 1_000);
         times.update(List.of(), 2_000);
 

@@ -102,7 +102,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void aVerifiedTokenIsCachedAcrossReloadsUntilItExpires() throws IOException {
+    void cachesVerifiedTokenAcrossKeyReloadsUntilExpiry() throws IOException {
         Path file = file(OLD_KEY);
         Authenticator authenticator = authenticator(file);
         String token = bearer(OLD, "old");
@@ -121,7 +121,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void aBrokenFileKeepsItsKeysAndDoesNotHoldUpTheOthers() throws IOException {
+    void keepsKeysOfBrokenFileAndReloadsOtherFiles() throws IOException {
         Path broken = file(NEW_KEY);
         Path rotated = file(OLD_KEY);
         Authenticator authenticator = authenticator(broken, rotated);
@@ -136,7 +136,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void anUnknownKeyIdCausesOneDownloadPerBackoff() throws IOException {
+    void rateLimitsKeyDownloadsForUnknownKeyIds() throws IOException {
         try (TestIssuer issuer = new TestIssuer()) {
             issuer.publish(OLD_KEY);
             Authenticator authenticator = authenticator(issuer);
@@ -161,7 +161,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void aSignatureMismatchCausesOneDownloadPerBackoff() throws IOException {
+    void rateLimitsKeyDownloadsForSignatureMismatches() throws IOException {
         try (TestIssuer issuer = new TestIssuer()) {
             issuer.publish(OLD_KEY);
             Authenticator authenticator = authenticator(issuer);
@@ -176,7 +176,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void aDeniedListNamesThePrefixesThatAreAllowed() throws IOException {
+    void suggestsAllowedPrefixesWhenListIsDenied() throws IOException {
         AuthenticatedRequest caller = authenticate(authenticator(file(OLD_KEY)), bearer(OLD, "old"));
 
         for (String prefix : List.of("", "ord", "orders")) {
@@ -190,7 +190,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void removingAKeyEndsItsCachedTokensTicketsAndSessions() throws IOException {
+    void invalidatesTokensTicketsAndSessionsWhenKeyIsRemoved() throws IOException {
         try (TestIssuer issuer = new TestIssuer()) {
             issuer.publish(OLD_KEY, NEW_KEY);
             Authenticator authenticator = authenticator(issuer);
@@ -211,7 +211,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void duringAnOutageKnownKeysWorkAndUnknownOnesAreRetryable() throws IOException {
+    void acceptsKnownKeysAndFailsUnknownKeysAsRetriableDuringOutage() throws IOException {
         try (TestIssuer issuer = new TestIssuer()) {
             issuer.publish(OLD_KEY);
             issuer.respondWith(503);
@@ -231,7 +231,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void aTicketReadsOneStreamOnAnyProxyAndDoesNothingElse() throws IOException {
+    void limitsTicketToReadingOneStreamOnAnyProxy() throws IOException {
         String ticket = ticket(authenticator(file(OLD_KEY)));
         Authenticator other = authenticator(TestSigner.write(directory, TestSigner.pem("PUBLIC KEY", OLD.der())));
         AuthenticatedRequest reader = authenticate(other, ticket);
@@ -257,7 +257,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void aTicketExpiresAfterItsLifetimeOrWithItsToken() throws IOException {
+    void expiresTicketAfterItsLifetimeOrWithItsToken() throws IOException {
         Authenticator authenticator = authenticator(file(OLD_KEY));
         String first = ticket(authenticator);
         clock.advance(Duration.ofMinutes(59));
@@ -275,7 +275,7 @@ class AuthenticatorTest {
     }
 
     @Test
-    void aTicketIsRevokedWithItsTokenPrincipalOrRule() throws IOException {
+    void rejectsTicketAfterTokenPrincipalOrRuleIsRevoked() throws IOException {
         Authenticator authenticator = authenticator(file(OLD_KEY));
         clock.advance(Duration.ofMinutes(1));
         String ticket = ticket(authenticator);

@@ -69,7 +69,7 @@ class ProxyCursorTest {
     }
 
     @Test
-    void openingIsRetriedWhenTheProxyIsUnavailable() {
+    void retriesOpenWhileProxyIsUnavailable() {
         failNextRequest.set(true);
 
         assertThat(open(CursorOptions.DEFAULT).offset()).isZero();
@@ -77,7 +77,7 @@ class ProxyCursorTest {
     }
 
     @Test
-    void commitsQueuedBehindAnInFlightCommitShareOneRequest() {
+    void combinesQueuedCommitsIntoOneRequest() {
         StreamCursor cursor = open(CursorOptions.DEFAULT);
         requests.clear();
 
@@ -93,13 +93,13 @@ class ProxyCursorTest {
     }
 
     @Test
-    void aStartPositionThatTheProxyIgnoresIsReported() {
+    void failsIfProxyIgnoresStartPosition() {
         assertThatThrownBy(() -> open(CursorOptions.DEFAULT.withStart(StartPosition.tail())))
                 .isInstanceOf(StreamException.Unsupported.class);
     }
 
     @Test
-    void aCursorThatCannotBeResumedIsNotReacquired() {
+    void doesNotReacquireCursorThatCannotBeResumed() {
         StreamCursor cursor = open(CursorOptions.DEFAULT);
         failNextRequest.set(true);
 

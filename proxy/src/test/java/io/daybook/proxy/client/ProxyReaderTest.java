@@ -57,36 +57,36 @@ class ProxyReaderTest {
                         .open());
     }
 
-    private void opensAndFails(StreamException failure) {
+    private void scriptFailureAfterOpen(StreamException failure) {
         sessions.add(client -> {
             client.onNext(ReadResponse.getDefaultInstance());
             client.onError(Failures.of(failure));
         });
     }
 
-    private void rejects(StreamException failure) {
+    private void scriptRejection(StreamException failure) {
         sessions.add(client -> client.onError(Failures.of(failure)));
     }
 
     @Test
-    void aLateTokenRenewalDoesNotFailARead() {
-        opensAndFails(new StreamException.Unavailable(Outcome.UNKNOWN, "the token has expired", null));
-        rejects(new StreamException.Unauthenticated(Outcome.NOT_APPLIED, "the token has expired"));
+    void retriesReadWhileTokenRenewalIsLate() {
+        scriptFailureAfterOpen(new StreamException.Unavailable(Outcome.UNKNOWN, "the token has expired", null));
+        scriptRejection(new StreamException.Unauthenticated(Outcome.NOT_APPLIED, "the token has expired"));
 
         assertThat(Awaiting.real(open().next()).size()).isEqualTo(1);
     }
 
     @Test
-    void openingWaitsForAnOverloadedProxy() {
-        rejects(new StreamException.Throttled("busy"));
-        rejects(new StreamException.Unavailable(Outcome.NOT_APPLIED, "busy", null));
+    void retriesOpenWhileProxyIsOverloaded() {
+        scriptRejection(new StreamException.Throttled("busy"));
+        scriptRejection(new StreamException.Unavailable(Outcome.NOT_APPLIED, "busy", null));
 
         assertThat(Awaiting.real(open().next()).size()).isEqualTo(1);
     }
 
     @Test
-    void aStalledReadIsReportedAndTheNextReadStartsAgain() {
-        opensAndFails(new StreamException.ReadStalled("no bookie responds", null));
+    void reportsStalledReadAndReconnectsOnNextRead() {
+        scriptFailureAfterOpen(new StreamException.ReadStalled("no bookie responds", null));
         StreamReader reader = open();
 
         assertThatThrownBy(() -> Awaiting.real(reader.next())).isInstanceOf(StreamException.ReadStalled.class);
@@ -94,7 +94,7 @@ class ProxyReaderTest {
     }
 
     @Test
-    void aReadFailsWithTheAddressWhenTheProxyStaysUnreachable() {
+    void failsReadWithProxyAddressWhenProxyStaysUnreachable() {
         sessions.add(client -> client.onNext(ReadResponse.getDefaultInstance()));
         CompletableFuture<Records> next = open().next();
         String address = proxy.address().toString();

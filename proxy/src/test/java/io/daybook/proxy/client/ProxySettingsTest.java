@@ -23,7 +23,7 @@ class ProxySettingsTest {
     }
 
     @Test
-    void everySettingOfTheDirectClientIsAppliedRejectedOrReported() {
+    void appliesRejectsOrReportsEverySettingOfTheDirectClient() {
         ConfigTree direct = ConfigTree.of("direct", Map.of());
         ClientConfig.from(direct.section("client"));
         WriterConfig.from(direct.section("client").section("stream"));
@@ -45,7 +45,7 @@ class ProxySettingsTest {
     }
 
     @Test
-    void theSettingsOfWritersAreApplied() {
+    void appliesWriterSettings() {
         ProxyClientConfig config = ProxyClientConfig.of(Map.of(
                 "client.stream.queue-size-max", "1MiB",
                 "client.stream.target-batch-size", "2KiB",
@@ -62,7 +62,7 @@ class ProxySettingsTest {
     }
 
     @Test
-    void aGuaranteeThatOnlyTheProxyCanGiveIsRejected() {
+    void rejectsSettingsThatOnlyTheProxyCanGuarantee() {
         Map<String, String> settings = Map.of("client.placement.policy", "rack-aware");
 
         assertThatThrownBy(() -> ProxyClientConfig.of(settings))
@@ -72,13 +72,13 @@ class ProxySettingsTest {
     }
 
     @Test
-    void settingsThatCannotChangeAResultKeepWorking() {
+    void acceptsSettingsThatCannotChangeResults() {
         assertThat(ProxyClientConfig.of(Map.of("client.add-timeout", "9s", "client.placement.policy", "random")))
                 .isEqualTo(ProxyClientConfig.DEFAULT);
     }
 
     @Test
-    void requiredTlsUsesTheGeneralFilesUnlessThereAreFilesForProxies() {
+    void fallsBackToGeneralTlsFilesWhenTlsIsRequired() {
         Properties settings = new Properties();
         settings.setProperty("client.tls.mode", "required");
         assertThatThrownBy(() -> ProxyClientConfig.of(settings)).isInstanceOf(ConfigProblems.class);

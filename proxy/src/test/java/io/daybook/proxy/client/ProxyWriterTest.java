@@ -121,7 +121,7 @@ class ProxyWriterTest {
     }
 
     @Test
-    void aLateTokenRenewalDoesNotFailAnAppend() {
+    void retriesAppendWhileTokenRenewalIsLate() {
         stream.sessionFailures.add(new SessionFailure(2, LOST, Duration.ZERO));
         stream.sessionFailures.add(new SessionFailure(
                 0, new StreamException.Unauthenticated(Outcome.NOT_APPLIED, "ended"), Duration.ZERO));
@@ -135,7 +135,7 @@ class ProxyWriterTest {
     }
 
     @Test
-    void sequenceNumbersOfAppendsInDoubtAreNotReused() {
+    void doesNotReuseSequenceNumbersOfAppendsInDoubt() {
         stream.sessionFailures.add(new SessionFailure(2, LOST, Duration.ZERO));
         stream.sessionFailures.add(
                 new SessionFailure(0, new StreamException.Denied(Outcome.NOT_APPLIED, "denied"), Duration.ZERO));
@@ -150,7 +150,7 @@ class ProxyWriterTest {
     }
 
     @Test
-    void rejectedAppendsFreeTheQueue() {
+    void freesQueueSpaceOfRejectedAppends() {
         for (int i = 0; i < 40; i++) {
             stream.sessionFailures.add(
                     new SessionFailure(0, new StreamException.Denied(Outcome.NOT_APPLIED, "denied"), Duration.ZERO));
@@ -166,7 +166,7 @@ class ProxyWriterTest {
     }
 
     @Test
-    void anAppendInDoubtStaysUnknownAfterTheRetryTimeout() {
+    void reportsUnknownOutcomeForAppendInDoubtAfterRetryTimeout() {
         stream.sessionFailures.add(new SessionFailure(2, LOST, Duration.ZERO));
         stream.sessionFailures.add(new SessionFailure(
                 0,
@@ -183,7 +183,7 @@ class ProxyWriterTest {
     }
 
     @Test
-    void anOverloadedProxyIsRetried() {
+    void retriesWhileProxyIsOverloaded() {
         stream.sessionFailures.add(new SessionFailure(0, new StreamException.Throttled("busy"), Duration.ZERO));
         stream.sessionFailures.add(new SessionFailure(
                 0, new StreamException.Unavailable(Outcome.NOT_APPLIED, "busy", null), Duration.ZERO));
@@ -192,7 +192,7 @@ class ProxyWriterTest {
     }
 
     @Test
-    void anAppendThatReachedNoProxyIsNotAppliedAndNamesTheAddress() {
+    void reportsNotAppliedWithAddressIfNoProxyWasReached() {
         String address = proxy.address().toString();
         proxy.stopServer();
         CompletableFuture<AppendResult> append = append("a");
@@ -208,14 +208,14 @@ class ProxyWriterTest {
     }
 
     @Test
-    void anAppendInDoubtIsNotResentOnceTheStreamMayHaveForgottenItsProducer() {
+    void doesNotResendAppendInDoubtAfterResendWindow() {
         stream.sessionFailures.add(new SessionFailure(1, LOST, Duration.ofMinutes(5)));
 
         assertThat(failure(append("a")).outcome()).isEqualTo(Outcome.UNKNOWN);
     }
 
     @Test
-    void successiveWritersShareOneProducer() {
+    void reusesProducerIdOfClosedWriter() {
         for (int i = 0; i < 5; i++) {
             ProxyWriter next = new ProxyWriter(proxy.pool(), idleProducers, INFO, WriterOptions.DEFAULT);
             assertThat(next.append(LogRecord.of("a")).join().firstOffset()).isEqualTo(i);
@@ -227,7 +227,7 @@ class ProxyWriterTest {
     }
 
     @Test
-    void theProducerOfAnAbortedWriterIsNotReused() {
+    void doesNotReuseProducerIdOfAbortedWriter() {
         append("a").join();
         writer.abort();
         new ProxyWriter(proxy.pool(), idleProducers, INFO, WriterOptions.DEFAULT)
@@ -238,7 +238,7 @@ class ProxyWriterTest {
     }
 
     @Test
-    void aReusedProducerThatTheStreamHasLostIsReplaced() {
+    void replacesReusedProducerIdIfStreamHasLostIt() {
         append("a").join();
         writer.close().join();
         stream.sessionFailures.add(

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class WaitingAppendsTest {
 
     @Test
-    void aBatchStaysWithinTheLimitOfTheStream() {
+    void keepsBatchWithinStreamLimit() {
         StreamConfig usual = StreamConfig.DEFAULT;
         StreamConfig small = new StreamConfig(
                 usual.replication(),

@@ -71,7 +71,7 @@ class ContractCoverageTest {
     }
 
     @Test
-    void theContractCallsEveryMethodOfTheApi() {
+    void coversEveryApiMethodInContractTests() {
         Set<String> called = new ClassFileImporter()
                 .importPackagesOf(ClientContract.class).stream()
                         .filter(type ->
@@ -94,7 +94,7 @@ class ContractCoverageTest {
     }
 
     @Test
-    void theBlockingAndAsynchronousFormsHaveTheSameCalls() {
+    void offersSameMethodsInBlockingAndAsyncApis() {
         assertThat(calls(Daybook.class)).containsExactlyInAnyOrderElementsOf(calls(Namespace.class));
         assertThat(calls(LogWriter.class)).containsAll(calls(StreamWriter.class, "writable", "closed"));
         assertThat(calls(LogReader.class)).containsAll(calls(CursorReader.class, "next", "release"));
@@ -111,7 +111,7 @@ class ContractCoverageTest {
     }
 
     @Test
-    void theProxyClientImplementsEveryMethodOrTheManualSaysWhyNot() throws ReflectiveOperationException, IOException {
+    void documentsEveryMethodThatProxyClientLacks() throws ReflectiveOperationException, IOException {
         String manual = Files.readString(Path.of("../docs/proxy-client.md"));
         for (Map.Entry<Class<?>, String> api : IMPLEMENTATIONS.entrySet()) {
             Class<?> implementation = Class.forName("io.daybook.proxy.client." + api.getValue());
@@ -130,7 +130,7 @@ class ContractCoverageTest {
     }
 
     @Test
-    void theDirectClientHasEveryMetricOfTheProxyClient() {
+    void findsEveryProxyClientMetricInDirectClient() {
         try (Daybook direct = ClientKind.DIRECT.connect();
                 Daybook proxied = ClientKind.PROXY.connect()) {
             String stream = ClientContract.newName();

@@ -31,7 +31,7 @@ class CursorContractTest extends ClientContract {
     }
 
     @Test
-    void aConsumerContinuesAfterItsLastCommit() {
+    void resumesAfterLastCommit() {
         createWith("a", "b", "c");
         try (LogReader reader = daybook.openReader(name, "c")) {
             reader.next();
@@ -50,7 +50,7 @@ class CursorContractTest extends ClientContract {
     }
 
     @Test
-    void autoCommitStoresTheOffsetOnClose() {
+    void autoCommitsOffsetOnClose() {
         createWith("a", "b");
         try (LogReader reader = daybook.openReader(name, "c", ConsumerOptions.DEFAULT.withAutoCommit(true))) {
             assertThat(texts(reader.toTail())).containsExactly("a", "b");
@@ -60,7 +60,7 @@ class CursorContractTest extends ClientContract {
     }
 
     @Test
-    void aNewCursorFollowsItsOptionsAndAnExistingOneKeepsItsOffset() {
+    void appliesOptionsToNewCursorAndKeepsOffsetOfExistingCursor() {
         createWith("a", "b", "c");
         StreamCursor created = open(CursorOptions.DEFAULT.withKept(false).withStart(StartPosition.last(1)));
 
@@ -74,7 +74,7 @@ class CursorContractTest extends ClientContract {
     }
 
     @Test
-    void aCommitOnlyAdvancesAndARejectedOneKeepsTheCursor() {
+    void rejectsBackwardCommitAndKeepsHoldingCursor() {
         createWith("a", "b", "c");
         StreamCursor cursor = open(CursorOptions.DEFAULT);
         await(cursor.commit(2));
@@ -87,7 +87,7 @@ class CursorContractTest extends ClientContract {
     }
 
     @Test
-    void releasingWritesEarlierCommitsAndRejectsLaterOnes() {
+    void storesCommitsBeforeReleaseAndRejectsLaterCommits() {
         createWith("a", "b", "c");
         StreamCursor cursor = open(CursorOptions.DEFAULT);
         List<CompletableFuture<Void>> commits = new ArrayList<>();
@@ -104,7 +104,7 @@ class CursorContractTest extends ClientContract {
     }
 
     @Test
-    void anIdleHolderLearnsThatItsCursorWasTaken() {
+    void notifiesIdleHolderOfCursorTakeover() {
         createWith("a");
         StreamCursor first = open(CursorOptions.DEFAULT);
         open(TAKE_OVER);
@@ -116,7 +116,7 @@ class CursorContractTest extends ClientContract {
     }
 
     @Test
-    void aWaitingReaderLearnsThatItsCursorWasTaken() {
+    void notifiesWaitingReaderOfCursorTakeover() {
         createWith();
         try (LogReader reader = daybook.openReader(name, "c")) {
             namespace.openCursor(name, "c", TAKE_OVER);
@@ -126,7 +126,7 @@ class CursorContractTest extends ClientContract {
     }
 
     @Test
-    void aHolderLearnsThatItsCursorWasDeleted() {
+    void notifiesHolderOfCursorDeletion() {
         createWith();
         LogStream stream = await(namespace.open(name));
         StreamCursor cursor = await(stream.openCursor("c", CursorOptions.DEFAULT));
@@ -139,7 +139,7 @@ class CursorContractTest extends ClientContract {
     }
 
     @Test
-    void aConsumerThatStopsWaitingDoesNotKeepTheCursor() {
+    void doesNotHoldCursorAfterOpenIsCancelled() {
         createWith();
         StreamCursor held = open(CursorOptions.DEFAULT);
         CompletableFuture<StreamCursor> waiting = namespace.openCursor(name, "c", CursorOptions.DEFAULT);

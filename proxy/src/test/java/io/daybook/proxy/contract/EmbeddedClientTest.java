@@ -42,7 +42,7 @@ class EmbeddedClientTest {
     }
 
     @Test
-    void aClientDoesNotKeepTheJvmAliveAndWorksInAShutdownHook(@TempDir Path directory) throws Exception {
+    void allowsJvmExitAndWorksInShutdownHook(@TempDir Path directory) throws Exception {
         String name = ClientContract.newName();
         String classPath = Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> !entry.matches(".*(armeria|jackson|zookeeper|curator|epoll)[^/]*\\.jar"))

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 class LifecycleContractTest extends ClientContract {
 
     @Test
-    void unknownKeysAndInvalidValuesAreConfigurationProblems() {
+    void rejectsUnknownKeysAndInvalidValues() {
         Map.of(
                         "nonsense", "x",
                         "client.add-timout", "5s",
@@ -46,7 +46,7 @@ class LifecycleContractTest extends ClientContract {
     }
 
     @Test
-    void theQueueOfAWriterIsBoundedAsConfigured() {
+    void limitsWriterQueueToConfiguredSize() {
         try (Daybook small = kind.connect(Map.of("client.stream.queue-size-max", "8KiB"))) {
             small.createIfMissing(name);
             StreamWriter writer = await(small.async().openWriter(name));
@@ -82,7 +82,7 @@ class LifecycleContractTest extends ClientContract {
     }
 
     @Test
-    void metricsHaveTheSameNames() {
+    void usesSameMetricNamesInBothClients() {
         try (Daybook own = kind.connect()) {
             own.createIfMissing(name);
             try (LogWriter writer = own.openWriter(name)) {
@@ -119,7 +119,7 @@ class LifecycleContractTest extends ClientContract {
     }
 
     @Test
-    void blockingOnTheThreadOfTheClientFailsImmediately() {
+    void failsBlockingCallOnClientThreadImmediately() {
         createWith();
         LogWriter writer = daybook.openWriter(name);
         StreamCursor cursor = await(namespace.openCursor(name, "c", CursorOptions.DEFAULT));
@@ -139,7 +139,7 @@ class LifecycleContractTest extends ClientContract {
     }
 
     @Test
-    void aSubscriberMayBlockWithoutHoldingUpAppends() {
+    void continuesAppendsWhileSubscriberBlocks() {
         createWith("a");
         String copy = newName();
         daybook.createIfMissing(copy);
@@ -184,7 +184,7 @@ class LifecycleContractTest extends ClientContract {
     }
 
     @Test
-    void closingFinishesEarlierWorkAndRejectsLaterCalls() {
+    void finishesPendingWorkOnCloseAndRejectsLaterCalls() {
         createWith();
         Namespace own = kind.connect().async();
         LogStream stream = await(own.open(name));
@@ -222,7 +222,7 @@ class LifecycleContractTest extends ClientContract {
     }
 
     @Test
-    void theThreadOfAClientIsADaemonAndEndsEvenIfItClosesTheClientItself() {
+    void stopsDaemonThreadEvenIfCloseIsCalledOnIt() {
         Daybook own = Daybook.of(kind.connect().async());
 
         Thread thread = await(onClientThread(own.async(), () -> {

@@ -27,7 +27,7 @@ class NamespaceContractTest extends ClientContract {
     private static final StreamConfig WEEKLY = StreamConfig.DEFAULT.withRetention(Retention.of(Duration.ofDays(7)));
 
     @Test
-    void aStreamIsCreatedOnceAndDescribed() {
+    void createsStreamOnceAndDescribesIt() {
         LogStream created = await(namespace.create(name, WEEKLY.withInitialOffset(5)));
 
         assertThat(created.name()).isEqualTo(name);
@@ -43,7 +43,7 @@ class NamespaceContractTest extends ClientContract {
     }
 
     @Test
-    void newStreamsFollowTheDefaults() {
+    void appliesDefaultsToNewStreams() {
         await(namespace.setDefaults(WEEKLY));
         try {
             assertThat(await(namespace.defaults())).isEqualTo(WEEKLY);
@@ -55,7 +55,7 @@ class NamespaceContractTest extends ClientContract {
     }
 
     @Test
-    void namesAreListedInOrderAndInPages() {
+    void listsNamesInOrderAndInPages() {
         List.of("/c", "/a", "/b").forEach(suffix -> daybook.createIfMissing(name + suffix));
 
         assertThat(daybook.list(name)).containsExactly(name + "/a", name + "/b", name + "/c");
@@ -66,7 +66,7 @@ class NamespaceContractTest extends ClientContract {
     }
 
     @Test
-    void aWatchReportsNewStreams() throws Exception {
+    void notifiesWatchOfNewStreams() throws Exception {
         AtomicBoolean listed = new AtomicBoolean();
         AutoCloseable watch = namespace.watch(() -> namespace.list(name).thenAccept(names -> {
             if (!names.isEmpty()) {
@@ -83,7 +83,7 @@ class NamespaceContractTest extends ClientContract {
     }
 
     @Test
-    void aStreamIsConfiguredTruncatedSealedRenamedAndDeletedByName() {
+    void managesStreamByName() {
         createWith("a", "b", "c");
 
         assertThat(daybook.configure(name, config -> WEEKLY).config()).isEqualTo(WEEKLY);
@@ -105,7 +105,7 @@ class NamespaceContractTest extends ClientContract {
     }
 
     @Test
-    void aHandleFollowsItsStreamAndNeverTheName() {
+    void bindsHandleToStreamInsteadOfName() {
         createWith("a", "b");
         LogStream stream = await(namespace.open(name));
         await(stream.rename(name + "-2"));
@@ -123,7 +123,7 @@ class NamespaceContractTest extends ClientContract {
     }
 
     @Test
-    void aHandleOfADeletedStreamSaysSo() {
+    void failsCallsOnHandleOfDeletedStream() {
         LogStream stream = await(namespace.create(name));
         await(stream.delete());
         daybook.createIfMissing(name);
@@ -141,7 +141,7 @@ class NamespaceContractTest extends ClientContract {
     }
 
     @Test
-    void aSegmentThatDoesNotExistCannotBeForceClosed() {
+    void rejectsForceCloseOfMissingSegment() {
         LogStream stream = await(namespace.create(name));
 
         assertThatFailureOf(namespace.forceClose(name, 9))
@@ -153,7 +153,7 @@ class NamespaceContractTest extends ClientContract {
     }
 
     @Test
-    void missingAndMalformedNamesFailEveryCall() {
+    void failsEveryCallForMissingOrMalformedName() {
         List<Function<String, CompletableFuture<?>>> calls = List.of(
                 namespace::open,
                 namespace::describe,
@@ -176,7 +176,7 @@ class NamespaceContractTest extends ClientContract {
     }
 
     @Test
-    void nullArgumentsAreThrownAtTheCaller() {
+    void throwsImmediatelyForNullArguments() {
         assertThatNullPointerException().isThrownBy(() -> namespace.open(null));
         assertThatNullPointerException().isThrownBy(() -> namespace.create(name, null));
         assertThatNullPointerException().isThrownBy(() -> namespace.list(null));
@@ -188,7 +188,7 @@ class NamespaceContractTest extends ClientContract {
     }
 
     @Test
-    void anExceptionOfAConfigurationChangeFailsOnlyThatCall() {
+    void failsOnlyOneCallIfConfigurationChangeThrows() {
         createWith();
 
         assertThatFailureOf(namespace.configure(name, config -> {
@@ -199,7 +199,7 @@ class NamespaceContractTest extends ClientContract {
     }
 
     @Test
-    void onlyTheDirectClientSeesIdsAndProcesses() {
+    void supportsFindAndProcessesOnlyInDirectClient() {
         LogStream stream = await(namespace.create(name));
 
         if (kind == ClientKind.DIRECT) {

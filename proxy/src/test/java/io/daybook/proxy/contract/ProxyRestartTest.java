@@ -46,7 +46,7 @@ class ProxyRestartTest {
     }
 
     @Test
-    void writersReadersAndCursorsMoveToAnotherProxyWhenTheirsStops() {
+    void failsOverWritersReadersAndCursorsWhenProxyStops() {
         String stopping = ClientKind.proxies().start(ProxyConfig.DEFAULT);
         try (Daybook daybook = connect(ClientKind.uriOf(stopping, ClientKind.proxyUrl()), Map.of());
                 LogReader reader = daybook.openReader(name, "c")) {
@@ -70,7 +70,7 @@ class ProxyRestartTest {
     }
 
     @Test
-    void everyOperationWaitsForTheOnlyProxyToReturn() throws IOException {
+    void retriesEveryOperationUntilOnlyProxyRestarts() throws IOException {
         try (TcpRelay relay = new TcpRelay(ClientKind.proxyUrl());
                 Daybook daybook = connect(ClientKind.uriOf(relay.address()), Map.of())) {
             Namespace namespace = daybook.async();
@@ -96,7 +96,7 @@ class ProxyRestartTest {
     }
 
     @Test
-    void aCursorThatAnotherConsumerTookMeanwhileIsNotResumedEvenIfItIsFreeAgain() throws IOException {
+    void doesNotResumeCursorAfterAnotherConsumerAcquiredAndReleasedIt() throws IOException {
         try (TcpRelay relay = new TcpRelay(ClientKind.proxyUrl());
                 Daybook daybook = connect(ClientKind.uriOf(relay.address()), Map.of());
                 Daybook other = ClientKind.PROXY.connect()) {
@@ -113,7 +113,7 @@ class ProxyRestartTest {
     }
 
     @Test
-    void operationsFailAfterTheRetryTimeoutAndWorkAgainWhenTheProxyReturns() throws IOException {
+    void failsAfterRetryTimeoutAndRecoversWhenProxyRestarts() throws IOException {
         try (TcpRelay relay = new TcpRelay(ClientKind.proxyUrl());
                 Daybook daybook =
                         connect(ClientKind.uriOf(relay.address()), Map.of("client.proxy.retry-timeout", "50ms"))) {
@@ -139,7 +139,7 @@ class ProxyRestartTest {
     }
 
     @Test
-    void anOrderedWriterStaysStoppedWhenTheProxyReturnsTooLate() throws IOException {
+    void keepsOrderedWriterStoppedAfterRetryTimeout() throws IOException {
         try (TcpRelay relay = new TcpRelay(ClientKind.proxyUrl());
                 Daybook daybook =
                         connect(ClientKind.uriOf(relay.address()), Map.of("client.proxy.retry-timeout", "50ms"))) {
@@ -163,7 +163,7 @@ class ProxyRestartTest {
     }
 
     @Test
-    void connectingFailsImmediatelyWithoutAProxy() throws IOException {
+    void failsToConnectImmediatelyWithoutProxy() throws IOException {
         try (TcpRelay relay = new TcpRelay(ClientKind.proxyUrl())) {
             relay.cut();
 
@@ -180,7 +180,7 @@ class ProxyRestartTest {
 
     @Test
     @Tag("long")
-    void aProxyThatAcceptsConnectionsButNeverRespondsIsSkipped() throws IOException {
+    void skipsProxyThatAcceptsConnectionsButNeverResponds() throws IOException {
         try (ServerSocket frozen = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             String uri = ClientKind.uriOf("127.0.0.1:" + frozen.getLocalPort(), ClientKind.proxyUrl());
 
@@ -189,7 +189,7 @@ class ProxyRestartTest {
     }
 
     @Test
-    void aMalformedAddressIsRejected() {
+    void rejectsMalformedAddress() {
         for (String uri : List.of(
                 "daybook:",
                 "daybook://",

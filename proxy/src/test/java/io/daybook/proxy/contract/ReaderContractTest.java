@@ -33,7 +33,7 @@ class ReaderContractTest extends ClientContract {
     }
 
     @Test
-    void aReaderStartsAtEveryKindOfPosition() {
+    void startsAtEveryKindOfPosition() {
         createWith("a", "b", "c");
         LogStream stream = await(namespace.open(name));
         StreamReader first = open(StartPosition.offset(2));
@@ -57,7 +57,7 @@ class ReaderContractTest extends ClientContract {
     }
 
     @Test
-    void aPositionOutsideTheStreamIsRejected() {
+    void rejectsPositionOutsideTheStream() {
         createWith("a", "b");
         daybook.truncate(name, StartPosition.offset(1));
         StartPosition foreign = StartPosition.token(
@@ -78,7 +78,7 @@ class ReaderContractTest extends ClientContract {
     }
 
     @Test
-    void truncatedRecordsAreSkippedOnRequest() {
+    void skipsTruncatedRecordsOnRequest() {
         createWith("a", "b", "c");
         daybook.truncate(name, StartPosition.offset(2));
         ReaderOptions skipping = ReaderOptions.skipping(Gap.Reason.TRUNCATED);
@@ -92,7 +92,7 @@ class ReaderContractTest extends ClientContract {
     }
 
     @Test
-    void aReadRespectsItsLimits() {
+    void respectsReadLimits() {
         createWith("aa", "bb", "cc", "dd", "ee");
         try (StreamReader reader = open(StartPosition.head())) {
             assertThat(texts(await(reader.next(2, 100, LONG_WAIT)))).containsExactly("aa", "bb");
@@ -105,7 +105,7 @@ class ReaderContractTest extends ClientContract {
     }
 
     @Test
-    void storedBatchesAreDeliveredOnRequest() {
+    void deliversStoredBatchesOnRequest() {
         createWith("a", "b");
         try (StreamReader reader =
                 await(namespace.openReader(name, StartPosition.head(), ReaderOptions.DEFAULT.withStored(true)))) {
@@ -115,7 +115,7 @@ class ReaderContractTest extends ClientContract {
     }
 
     @Test
-    void aReaderFollowsTheStreamUntilItIsSealed() {
+    void followsStreamUntilItIsSealed() {
         createWith();
         try (LogReader reader = daybook.openReader(name, StartPosition.tail());
                 LogWriter writer = daybook.openWriter(name)) {
@@ -132,7 +132,7 @@ class ReaderContractTest extends ClientContract {
     }
 
     @Test
-    void oneReadWaitsAtATimeAndCancellingItConsumesNothing() {
+    void allowsOnePendingReadAndConsumesNothingOnCancel() {
         createWith();
         try (StreamReader reader = open(StartPosition.head());
                 LogWriter writer = daybook.openWriter(name)) {
@@ -146,7 +146,7 @@ class ReaderContractTest extends ClientContract {
     }
 
     @Test
-    void closingFailsTheWaitingReadAndLaterOnes() {
+    void failsPendingAndLaterReadsOnClose() {
         createWith();
         StreamReader reader = open(StartPosition.head());
         CompletableFuture<Records> waiting = reader.next();
@@ -158,7 +158,7 @@ class ReaderContractTest extends ClientContract {
     }
 
     @Test
-    void deletingTheStreamFailsAWaitingRead() {
+    void failsPendingReadWhenStreamIsDeleted() {
         createWith();
         try (StreamReader reader = open(StartPosition.head())) {
             CompletableFuture<Records> waiting = reader.next();
@@ -169,7 +169,7 @@ class ReaderContractTest extends ClientContract {
     }
 
     @Test
-    void aReaderRetainsNothingThatItHasDelivered() {
+    void keepsNoReferenceToDeliveredRecords() {
         createWith();
         StreamWriter writer = await(namespace.openWriter(name));
         StreamReader reader = open(StartPosition.head());

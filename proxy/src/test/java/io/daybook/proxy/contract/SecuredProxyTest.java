@@ -115,7 +115,7 @@ class SecuredProxyTest {
     }
 
     @Test
-    void aRenewedTokenMovesTheCursorToANewSessionWithoutReleasingIt() throws IOException {
+    void movesCursorToNewSessionWhenTokenIsRenewed() throws IOException {
         try (Daybook daybook = connectAsAlice(ClientKind.uriOf(url))) {
             StreamCursor cursor = await(daybook.async().openCursor(name, "c", CursorOptions.DEFAULT));
             String first = holder(daybook, name);
@@ -133,7 +133,7 @@ class SecuredProxyTest {
 
     @Test
     @Tag("long")
-    void writersReadersAndCursorsOutliveTheirTokenEvenIfItIsRenewedLate() throws IOException {
+    void keepsWritersReadersAndCursorsOpenAcrossLateTokenRenewal() throws IOException {
         connectAsAlice(ClientKind.uriOf(url)).close();
         writeToken("alice", Instant.now().plusSeconds(5));
         try (Daybook daybook = Daybook.connect(ClientKind.uriOf(url), settings());
@@ -153,7 +153,7 @@ class SecuredProxyTest {
     }
 
     @Test
-    void failuresOfAccessHaveTheirOwnTypesAndHideTheToken() throws IOException {
+    void reportsAccessFailuresByTypeWithoutRevealingToken() throws IOException {
         String uri = ClientKind.uriOf(url);
         assertThatThrownBy(() -> Daybook.connect(uri, settings()))
                 .isInstanceOf(StreamException.Unauthenticated.class)
@@ -174,7 +174,7 @@ class SecuredProxyTest {
     }
 
     @Test
-    void requiredTlsNeverConnectsInPlaintext() {
+    void neverConnectsInPlaintextWhenTlsIsRequired() {
         Map<String, String> required = Map.of(
                 "client.tls.mode",
                 "required",
@@ -188,7 +188,7 @@ class SecuredProxyTest {
     }
 
     @Test
-    void aProxyWithAForeignAuthorityOrAnotherHostNameIsRefused() throws IOException {
+    void rejectsProxyWithUntrustedAuthorityOrWrongHostName() throws IOException {
         Map<String, String> foreign = Map.of(
                 "client.proxy.tls.authorities",
                 new TestAuthority(Files.createDirectory(directory.resolve("foreign")), "foreign")
@@ -210,7 +210,7 @@ class SecuredProxyTest {
 
     @Test
     @Tag("long")
-    void aNewConnectionUsesTheRenewedCertificate() throws IOException {
+    void usesRenewedCertificateForNewConnection() throws IOException {
         Path certificate = authority.issue("client/guest", builder -> builder);
         await(proxies.access().allow(new Rule("client/member", "", EnumSet.allOf(Permission.class))));
         try (TcpRelay relay = new TcpRelay(url);

@@ -78,7 +78,7 @@ final class TcpRelay implements AutoCloseable {
                     try {
                         task.run();
                     } catch (IOException closed) {
-                        // Closing its socket is how a task is stopped.
+                        // A task is stopped by closing its socket, so this exception is expected.
                     }
                 },
                 "tcp-relay");

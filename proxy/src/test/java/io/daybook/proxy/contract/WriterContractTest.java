@@ -41,7 +41,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void theBlockingWriterAppendsEveryKindOfRecord() {
+    void appendsEveryKindOfRecordWithBlockingWriter() {
         createWith();
         try (LogWriter writer = daybook.openWriter(name, WriterOptions.DEFAULT)) {
             assertThat(writer.append("a").firstOffset()).isZero();
@@ -62,7 +62,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void pipelinedAppendsKeepTheirOrderAndContent() {
+    void keepsOrderAndContentOfPipelinedAppends() {
         StreamWriter writer = newWriter();
         List<LogRecord> written = new ArrayList<>();
         List<CompletableFuture<AppendResult>> results = new ArrayList<>();
@@ -90,7 +90,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void theLargestAppendIsStoredAndRead() {
+    void storesAndReadsLargestAllowedAppend() {
         StreamWriter writer = newWriter();
         byte[] incompressible = new byte[(1 << 20) - 100];
         new Random(1).nextBytes(incompressible);
@@ -106,7 +106,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void aMalformedAppendIsRejectedImmediately() {
+    void rejectsMalformedAppendImmediately() {
         StreamWriter writer = newWriter();
 
         assertThatFailureOf(done(writer.append(List.of(), AppendOptions.DEFAULT)))
@@ -126,7 +126,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void aRejectedAppendFailsAloneAndInItsTurn() {
+    void failsOnlyTheRejectedAppendAndKeepsCompletionOrder() {
         StreamWriter writer = newWriter();
         CompletableFuture<AppendResult> before = writer.append(LogRecord.of("a"));
         CompletableFuture<AppendResult> rejected = append(writer, AppendOptions.DEFAULT.withExpectedOffset(7));
@@ -148,7 +148,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void aWriterThatStopsOnARefusalLeavesNoHole() {
+    void storesNothingAfterRefusalWithStopOnRefusal() {
         createWith();
         StreamWriter writer = await(namespace.openWriter(name, WriterOptions.DEFAULT.withStopOnRefusal(true)));
         writer.append(LogRecord.of("a"));
@@ -159,7 +159,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void txidsMustNotDecrease() {
+    void rejectsDecreasingTxids() {
         StreamWriter writer = newWriter(StreamConfig.DEFAULT.withTxidMode(TxidMode.APPLICATION));
         writer.append(LogRecord.of("a").withTxid(5));
 
@@ -171,7 +171,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void aFlushCompletesAfterTheAppendsBeforeIt() {
+    void completesFlushAfterEarlierAppends() {
         StreamWriter writer = newWriter();
         for (int i = 0; i < 20; i++) {
             CompletableFuture<AppendResult> append = writer.append(LogRecord.of("a"));
@@ -181,7 +181,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void aFenceAppliesToTheAppendsBehindItAndABarrierReturnsTheTail() {
+    void appliesFenceToLaterAppendsAndReturnsTailFromBarrier() {
         StreamWriter writer = newWriter();
         CompletableFuture<AppendResult> before = append(writer, AppendOptions.DEFAULT.withFence(6));
         CompletableFuture<Long> fenced = writer.fence(7);
@@ -200,7 +200,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void aNamedProducerIsDeduplicatedAndFenced() {
+    void deduplicatesAndFencesNamedProducer() {
         StreamWriter writer = newWriter();
         long id = ProducerSequence.idOf("import");
         assertThat(await(writer.lastSequence(id))).isEqualTo(-1);
@@ -223,7 +223,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void anAttemptIsResolved() {
+    void resolvesAppendAttempt() {
         StreamWriter writer = newWriter();
         await(writer.append(LogRecord.of("a")));
         long epoch = daybook.describe(name).epoch();
@@ -235,7 +235,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void aWriterStaysWithItsStreamWhenTheNameIsReused() {
+    void keepsWritingToSameStreamWhenNameIsReused() {
         StreamWriter writer = newWriter();
         await(writer.append(LogRecord.of("old")));
         daybook.rename(name, name + "-2");
@@ -248,7 +248,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void aWriterEndsWhenItsStreamIsDeleted() {
+    void endsWriterWhenStreamIsDeleted() {
         StreamWriter writer = newWriter();
         await(writer.append(LogRecord.of("a")));
         daybook.delete(name);
@@ -259,7 +259,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void closingStoresEarlierAppendsAndRejectsLaterCalls() {
+    void storesPendingAppendsOnCloseAndRejectsLaterCalls() {
         StreamWriter writer = newWriter();
         CompletableFuture<AppendResult> before = writer.append(LogRecord.of("a"));
         CompletableFuture<Void> closed = writer.close();
@@ -280,7 +280,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void sealingEndsTheStreamBehindEarlierAppends() {
+    void sealsStreamAfterEarlierAppends() {
         StreamWriter writer = newWriter();
         CompletableFuture<AppendResult> last = writer.append(LogRecord.of("a"));
         await(writer.seal());
@@ -293,7 +293,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void abortingCompletesEveryAppend() {
+    void completesEveryAppendOnAbort() {
         StreamWriter writer = newWriter();
         List<Throwable> failures = new CopyOnWriteArrayList<>();
         CompletableFuture<?> pending = writer.append(LogRecord.of("a")).exceptionally(failure -> {
@@ -309,7 +309,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void cancellingAFutureAffectsOnlyItsCaller() {
+    void isolatesCancelledFutureFromOtherCallers() {
         StreamWriter writer = newWriter();
         writer.append(LogRecord.of("a")).cancel(true);
         writer.closed().cancel(true);
@@ -322,7 +322,7 @@ class WriterContractTest extends ClientContract {
     }
 
     @Test
-    void onlyADirectWriterOwnsItsStream() {
+    void givesOwnershipOnlyToDirectWriter() {
         StreamWriter writer = newWriter();
         await(writer.append(LogRecord.of("a")));
         CompletableFuture<StreamWriter> second = namespace.openWriter(name, WriterOptions.DEFAULT);

@@ -20,7 +20,7 @@ class DeadlinesTest {
     }
 
     @Test
-    void aCallWithoutADeadlineGetsOneThatALongPollExtends() {
+    void appliesDefaultDeadlineAndExtendsItForLongPoll() {
         for (HttpRequest request : List.of(HttpRequest.of(HttpMethod.POST, "/"), request("0n"))) {
             ServiceRequestContext context = ServiceRequestContext.of(request);
 
@@ -33,7 +33,7 @@ class DeadlinesTest {
     }
 
     @Test
-    void theDeadlineOfAClientIsKept() {
+    void keepsClientDeadline() {
         HttpRequest request = request("2H");
         ServiceRequestContext context = ServiceRequestContext.of(request);
         long before = context.requestTimeoutMillis();

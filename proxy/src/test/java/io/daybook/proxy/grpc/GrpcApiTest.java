@@ -191,7 +191,7 @@ class GrpcApiTest {
     // ---- configuration
 
     @Test
-    void unsetFieldsKeepTheirValuesAndZeroCountsAsSet() {
+    void keepsUnsetFieldsAndAppliesExplicitZeros() {
         Config before = admin.defaults(DefaultsRequest.getDefaultInstance());
         Config defaults =
                 admin.setDefaults(Config.newBuilder().setRetentionSize(1L << 40).build());
@@ -221,7 +221,7 @@ class GrpcApiTest {
     }
 
     @Test
-    void concurrentPartialUpdatesAreAllApplied() {
+    void appliesAllConcurrentPartialUpdates() {
         create("concurrent");
         Config wanted = Config.newBuilder()
                 .setRetentionAge(60_000)
@@ -260,7 +260,7 @@ class GrpcApiTest {
     // ---- sizes and malformed requests
 
     @Test
-    void pagesFitTheDefaultLimitAndRequestsMayBeCompressed() {
+    void fitsPagesIntoDefaultLimitAndAcceptsCompressedRequests() {
         create("pages");
         for (int i = 0; i < 2; i++) {
             data.withCompression("gzip").append(append("pages", 2_500, 1 << 10).build());
@@ -275,7 +275,7 @@ class GrpcApiTest {
     }
 
     @Test
-    void anOversizedRequestIsRefusedAlsoIfItIsCompressed() {
+    void rejectsOversizedRequestEvenIfCompressed() {
         AppendRequest huge = append("oversized", 9, 1 << 20).build();
 
         assertFails(Status.Code.RESOURCE_EXHAUSTED, "", () -> data.append(huge));
@@ -286,7 +286,7 @@ class GrpcApiTest {
     }
 
     @Test
-    void aFailureThatQuotesALongValueFitsTheTrailers() {
+    void shortensLongErrorMessageToFitTrailers() {
         assertFails(
                 Status.Code.INVALID_ARGUMENT,
                 "codec must be one of",
@@ -294,7 +294,7 @@ class GrpcApiTest {
     }
 
     @Test
-    void valuesOutOfRangeAreRefused() {
+    void rejectsValuesOutOfRange() {
         create("ranges");
         Map<String, ThrowingCallable> calls = Map.of(
                 "place",
@@ -326,7 +326,7 @@ class GrpcApiTest {
     }
 
     @Test
-    void aProducerNeedsANameOrANumber() {
+    void rejectsProducerWithoutNameOrNumber() {
         create("anonymous");
         AppendRequest.Builder append = append("anonymous", 1, 1);
         LastSequenceRequest.Builder last = LastSequenceRequest.newBuilder().setStream("anonymous");
@@ -352,7 +352,7 @@ class GrpcApiTest {
     }
 
     @Test
-    void truncateAndConfigureNeedTheirArgument() {
+    void rejectsTruncateAndConfigureWithoutArgument() {
         create("unchanged");
         TruncateRequest.Builder truncate = TruncateRequest.newBuilder().setStream("unchanged");
 
@@ -372,7 +372,7 @@ class GrpcApiTest {
     }
 
     @Test
-    void aRecordSizeThatDoesNotFitABatchNamesTheBatchSizeToSet() {
+    void suggestsBatchSizeWhenRecordSizeDoesNotFit() {
         Config.Builder config = Config.newBuilder().setRecordSizeMax(4 << 20);
 
         assertFails(
@@ -383,7 +383,7 @@ class GrpcApiTest {
     }
 
     @Test
-    void theLastSequenceOfAProducerIsFoundByName() {
+    void findsLastSequenceByProducerName() {
         create("producer");
         data.append(append("producer", 1, 1)
                 .setProducer(Producer.newBuilder().setName("p"))
@@ -399,7 +399,7 @@ class GrpcApiTest {
     // ---- cancellation and flow control
 
     @Test
-    void manyCancelledCallsDisturbNoOtherAndLogNoError() throws Exception {
+    void toleratesManyCancelledCallsWithoutLoggingErrors() throws Exception {
         create("cancelled");
         PrintStream log = System.err;
         ByteArrayOutputStream logged = new ByteArrayOutputStream();
@@ -428,7 +428,7 @@ class GrpcApiTest {
     }
 
     @Test
-    void aCancelledLongPollClosesItsReader() {
+    void closesReaderOfCancelledLongPoll() {
         create("poll");
         for (long minOffset : new long[] {0, 5}) {
             awaitOpenReaders(0);
@@ -454,7 +454,7 @@ class GrpcApiTest {
      * response.
      */
     @Test
-    void theProxyReportsAnExpiredTimeLimitAsDeadlineExceeded() {
+    void reportsTimeoutAsDeadlineExceeded() {
         create("expired");
         byte[] poll = read("expired").setWaitMs(300_000).build().toByteArray();
         byte[] frame = ByteBuffer.allocate(5 + poll.length)
@@ -478,7 +478,7 @@ class GrpcApiTest {
 
     /** The proxy stops reading commits while they wait for a cursor that another call holds. */
     @Test
-    void aStalledSessionDoesNotBlockItsConnection() throws Exception {
+    void keepsConnectionUsableWhileSessionIsStalled() throws Exception {
         create("stalled");
         Received<CursorRequest, CursorResponse> holder = hold("stalled", CursorRequest.newBuilder());
         holder.next();
@@ -504,7 +504,7 @@ class GrpcApiTest {
     // ---- cursors
 
     @Test
-    void commitsThatDoNotWaitShareWrites() throws Exception {
+    void combinesWritesOfPipelinedCommits() throws Exception {
         create("commits");
         long writes = proxies.metric(url, "daybook.metadata.seconds", "write");
         Received<CursorRequest, CursorResponse> session = hold("commits", CursorRequest.newBuilder());
@@ -531,7 +531,7 @@ class GrpcApiTest {
     }
 
     @Test
-    void anIdleHolderLearnsThatItsCursorWasTaken() throws Exception {
+    void notifiesIdleHolderOfCursorTakeover() throws Exception {
         create("taken");
         Received<CursorRequest, CursorResponse> first = hold("taken", CursorRequest.newBuilder());
         long epoch = first.next().getLeaseEpoch();
@@ -550,7 +550,7 @@ class GrpcApiTest {
     // ---- standard services and shutdown
 
     @Test
-    void everyServiceHasAHealthStatus() {
+    void reportsHealthOfEveryService() {
         for (String service : List.of(
                 "",
                 DataGrpc.SERVICE_NAME,
@@ -567,7 +567,7 @@ class GrpcApiTest {
     }
 
     @Test
-    void reflectionIsServedUnderBothNames() {
+    void servesReflectionAsV1AndV1alpha() {
         for (String version : List.of("v1", "v1alpha")) {
             MethodDescriptor<ServerReflectionRequest, ServerReflectionResponse> method =
                     ServerReflectionGrpc.getServerReflectionInfoMethod().toBuilder()
@@ -585,7 +585,7 @@ class GrpcApiTest {
     }
 
     @Test
-    void aProxyThatStopsEndsItsCallsWithARetriableStatus() throws Exception {
+    void endsCallsWithRetriableStatusOnShutdown() throws Exception {
         create("stopping");
         String other = proxies.start(ProxyConfig.DEFAULT);
         ManagedChannel stopping = connect(other);

@@ -43,7 +43,7 @@ class ResponseSizeTest {
     }
 
     @Test
-    void aPageIsSplitByItsEncodedSize() {
+    void splitsPageByEncodedSize() {
         List<RecordHeader> headers = Collections.nCopies(200, new RecordHeader(new byte[1], new byte[0]));
         Map<LogRecord, Integer> pages = Map.of(
                 LogRecord.of(new byte[1 << 10]), 4096,
@@ -67,7 +67,7 @@ class ResponseSizeTest {
     }
 
     @Test
-    void aRecordThatCannotFitIsSentAlone() {
+    void sendsOversizedRecordAlone() {
         List<ReadRecord> records = new ArrayList<>(records(0, 1, LogRecord.of("small")));
         records.addAll(records(1, 1, LogRecord.of(new byte[4 << 20])));
         records.addAll(records(2, 1, LogRecord.of("small")));
@@ -77,7 +77,7 @@ class ResponseSizeTest {
     }
 
     @Test
-    void aGapIsReportedWithTheResponseThatPassesIt() {
+    void reportsGapInResponseThatCoversIt() {
         LogRecord large = LogRecord.of(new byte[3 << 20]);
         List<ReadRecord> records = new ArrayList<>(records(5, 2, large));
         records.addAll(records(9, 1, LogRecord.of("small")));
@@ -88,7 +88,7 @@ class ResponseSizeTest {
     }
 
     @Test
-    void storedBatchesAreSplitToo() {
+    void splitsStoredBatches() {
         byte[] bytes = new byte[3 << 20];
         List<StoredBatch> batches = List.of(new StoredBatch(0, 10, bytes), new StoredBatch(10, 10, bytes));
 
@@ -98,7 +98,7 @@ class ResponseSizeTest {
     }
 
     @Test
-    void longListsOfNamesArePaged() {
+    void paginatesLongListsOfNames() {
         List<String> names = IntStream.range(10_000, 20_000)
                 .mapToObj(i -> i + "x".repeat(507))
                 .toList();

@@ -154,7 +154,8 @@ class EventStreamTest {
         "last, last=1, old, 0",
         "time, since=2999-01-01T00:00:00Z, old, 1"
     })
-    void aBreakBeforeTheFirstRecordLosesNothing(String name, String query, String lines, int first) throws Exception {
+    void losesNoRecordsIfDisconnectedBeforeFirstRecord(String name, String query, String lines, int first)
+            throws Exception {
         String url = create(name, lines) + "?" + query;
         String id = idAtStart(url);
         send("POST", name + "/records", "a\nb");
@@ -167,7 +168,7 @@ class EventStreamTest {
     }
 
     @Test
-    void aClientThatIgnoresBlocksWithoutDataGetsTheFullIdAtTheStartAndAfterEachRecord() throws Exception {
+    void sendsFullIdInPositionEventAtStartAndAfterEachRecord() throws Exception {
         String url = create("positions", "a\nb");
         send("POST", "positions:seal", "");
 
@@ -185,7 +186,7 @@ class EventStreamTest {
     }
 
     @Test
-    void reverseProxiesAreToldNotToBufferAndClientsWhenToReconnect() throws Exception {
+    void disablesProxyBufferingAndSetsReconnectDelay() throws Exception {
         try (Events events = new Events(create("headers", ""))) {
             events.block();
 
@@ -197,7 +198,7 @@ class EventStreamTest {
     }
 
     @Test
-    void aClientThatHasAllOfASealedStreamIsToldToStop() throws Exception {
+    void stopsReconnectsAtEndOfSealedStream() throws Exception {
         String url = create("sealed", "a");
         send("POST", "sealed:seal", "");
 
@@ -213,12 +214,12 @@ class EventStreamTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"x", "-2", "+1", "1@", "1@zz", "0@0000000000000000", "9223372036854775807", "invalidated"})
-    void aMalformedIdIsRefused(String id) throws Exception {
+    void rejectsMalformedEventId(String id) throws Exception {
         assertThat(status(streams + "any/records", id)).isEqualTo(400);
     }
 
     @Test
-    void recordsThatWereTruncatedDuringABreakAreReportedAsAGap() throws Exception {
+    void reportsGapForRecordsTruncatedWhileDisconnected() throws Exception {
         String url = create("truncated", "a\nb\nc");
         String id = idAtStart(url);
         send("POST", "truncated:truncate", "{\"before\":2}");
@@ -233,7 +234,7 @@ class EventStreamTest {
     }
 
     @Test
-    void anIdFollowsItsStreamThroughARenameAndFitsNoOther() throws Exception {
+    void acceptsEventIdAfterRenameButNotForAnotherStream() throws Exception {
         String url = create("before", "");
         String id = idAtStart(url);
         send("POST", "before/records", "a");
@@ -247,7 +248,7 @@ class EventStreamTest {
     }
 
     @Test
-    void aClientCanResumeByUrlAndItsHeaderThenTakesPrecedence() throws Exception {
+    void resumesFromUrlParameterUnlessHeaderIsPresent() throws Exception {
         String url = create("by-url", "a\nb") + "?lastEventId=";
         send("POST", "by-url:seal", "");
 
@@ -260,7 +261,7 @@ class EventStreamTest {
     }
 
     @Test
-    void lineBreaksAndLargeValuesStayInOneEvent() throws Exception {
+    void keepsLineBreaksAndLargeValuesInOneEvent() throws Exception {
         String text = "a\\r\\n\\nevent: end\\rid: 9" + "x".repeat(200_000);
         String url = create("breaks", "{\"records\":[{\"text\":\"" + text + "\"}]}");
         send("POST", "breaks:seal", "");
@@ -272,7 +273,7 @@ class EventStreamTest {
     }
 
     @Test
-    void anHttp10ClientGetsNoChunks() throws Exception {
+    void sendsNoChunksToHttp10Client() throws Exception {
         URI url = URI.create(create("http10", "a"));
         send("POST", "http10:seal", "");
         try (Socket socket = new Socket(url.getHost(), url.getPort())) {
@@ -288,7 +289,7 @@ class EventStreamTest {
     }
 
     @Test
-    void aFailureHasItsOwnEventAndKeepsTheLastId() throws Exception {
+    void sendsFailureEventWithoutChangingLastId() throws Exception {
         try (Events events = new Events(create("deleted", ""))) {
             String id = events.block().id();
             send("DELETE", "deleted", "");
@@ -303,7 +304,7 @@ class EventStreamTest {
     }
 
     @Test
-    void aProxyThatIsStartingMakesEventSourceRetry() throws Exception {
+    void makesEventSourceRetryWhileProxyIsStarting() throws Exception {
         try (ProxyServer starting = ProxyServer.listen(ProxyConfig.DEFAULT);
                 Events events = new Events(starting.url() + "/v1/streams/s/records", "7")) {
             assertThat(events.response.statusCode()).isEqualTo(200);
@@ -315,7 +316,7 @@ class EventStreamTest {
     }
 
     @Test
-    void aProxyThatStopsEndsItsEventStreamsCleanly() throws Exception {
+    void endsEventStreamsCleanlyOnShutdown() throws Exception {
         create("stopping", "");
         String other = proxies.start(ProxyConfig.DEFAULT);
         try (Events events = new Events(other + "/v1/streams/stopping/records")) {
@@ -328,7 +329,7 @@ class EventStreamTest {
     }
 
     @Test
-    void aClientThatDisconnectsFreesItsReader() throws Exception {
+    void closesReaderWhenClientDisconnects() throws Exception {
         String proxy = streams.replace("/v1/streams/", "");
         Awaiting.until("no followers", () -> proxies.metric(proxy, "daybook.proxy.followers") == 0);
         try (Events events = new Events(create("left", ""))) {

@@ -83,7 +83,7 @@ class HttpApiTest {
     }
 
     @Test
-    void aRequestWithAnIdDoesNotReachAnotherStreamOfThatName() throws Exception {
+    void rejectsRequestWithIdOfReplacedStream() throws Exception {
         send("PUT", url + "/pinned", "");
         String id = appendText("pinned", "old")
                 .headers()
@@ -113,7 +113,7 @@ class HttpApiTest {
     }
 
     @Test
-    void eventsDoNotResumeInAnotherStreamOfThatName() throws Exception {
+    void doesNotResumeEventsInNewStreamWithSameName() throws Exception {
         send("PUT", url + "/resumed", "");
         appendText("resumed", "a\nb");
         send("POST", url + "/resumed:seal", "");
@@ -137,7 +137,7 @@ class HttpApiTest {
     }
 
     @Test
-    void eachLineIsARecord() throws Exception {
+    void storesEachLineAsRecord() throws Exception {
         send("PUT", url + "/lines", "");
         assertThat(appendText("lines", "one\n\ntwo").body()).startsWith("{\"firstOffset\":0,\"lastOffset\":2,");
         assertThat(appendText("lines", "three\r\n").body()).startsWith("{\"firstOffset\":3,\"lastOffset\":3,");
@@ -161,7 +161,7 @@ class HttpApiTest {
     }
 
     @Test
-    void recordsHaveKeysHeadersAndAnyBytes() throws Exception {
+    void storesKeysHeadersAndBinaryValues() throws Exception {
         send("PUT", url + "/rich", "");
         String record = "{\"value\":\"AP8=\",\"key\":\"k\",\"headers\":{\"a\":\"b\"}}";
         assertThat(appendJson("rich", "{\"records\":[" + record + ",{\"value\":null,\"key\":\"k\"}]}")
@@ -174,7 +174,7 @@ class HttpApiTest {
     }
 
     @Test
-    void anAppendHappensOnceOrNotAtAll() throws Exception {
+    void appliesAppendAtMostOnce() throws Exception {
         send("PUT", url + "/once", "");
         String numbered = "{\"records\":[{\"text\":\"x\"}],\"producer\":{\"id\":\"p\",\"epoch\":0,\"sequence\":0}}";
         assertThat(appendJson("once", numbered).body())
@@ -191,7 +191,7 @@ class HttpApiTest {
     }
 
     @Test
-    void anEventStreamIsLiveAndResumesAfterTheLastEventId() throws Exception {
+    void streamsNewRecordsAndResumesAfterLastEventId() throws Exception {
         send("PUT", url + "/live", "");
         appendText("live", "one\ntwo");
         HttpRequest tail = HttpRequest.newBuilder(URI.create(url + "/live/records"))
@@ -222,7 +222,7 @@ class HttpApiTest {
     }
 
     @Test
-    void aProxyForwardsRequestsToTheOwner() throws Exception {
+    void forwardsRequestsToTheOwner() throws Exception {
         send("PUT", url + "/shared", "");
         new ProxyCalls().fetch(url.replace("/v1/streams", ""), "shared").join();
         appendText("shared", "here");
@@ -233,7 +233,7 @@ class HttpApiTest {
     }
 
     @Test
-    void invalidRequestsGetAnExplanation() throws Exception {
+    void explainsWhyRequestIsInvalid() throws Exception {
         send("PUT", url + "/strict", "");
         String records = url + "/strict/records";
         assertThat(send("GET", url + "/strict/nothing", "").statusCode()).isEqualTo(404);
@@ -267,7 +267,7 @@ class HttpApiTest {
     }
 
     @Test
-    void destructiveRequestsRefuseUnknownQueryParameters() throws Exception {
+    void rejectsUnknownQueryParametersOnDestructiveRequests() throws Exception {
         send("PUT", url + "/misspelt", "");
         appendText("misspelt", "a");
 
@@ -281,7 +281,7 @@ class HttpApiTest {
     }
 
     @Test
-    void aPageEndsBeforeADeletedLedgerAndTheNextOneFails() throws Exception {
+    void endsPageBeforeDeletedLedgerAndFailsNextPage() throws Exception {
         try (Cluster cluster =
                         Cluster.open(SharedCluster.uri(), ClientConfig.DEFAULT).join();
                 LedgerClient ledgers = cluster.openLedgers().join();

@@ -89,7 +89,7 @@ class HttpStandardTest {
     }
 
     /** Returns the sum of a gauge over its tags. */
-    private static long level(String gauge) {
+    private static long gaugeSum(String gauge) {
         return Pattern.compile("name=" + gauge + ", tags=\\[[^]]*], value=(\\d+)")
                 .matcher(proxies.metrics())
                 .results()
@@ -105,7 +105,7 @@ class HttpStandardTest {
     }
 
     /** Sends a request that the JDK's client cannot, and returns the responses up to the end of the final one. */
-    private static String raw(String requestLine, String headers, String body) throws IOException {
+    private static String sendRaw(String requestLine, String headers, String body) throws IOException {
         try (Socket socket = open(requestLine + "\r\nHost: localhost\r\n" + headers + "\r\n" + body)) {
             InputStream in = socket.getInputStream();
             StringBuilder head = new StringBuilder();
@@ -120,7 +120,7 @@ class HttpStandardTest {
     }
 
     @Test
-    void aCompressedBodyIsStoredDecompressed() throws Exception {
+    void decompressesBodyBeforeStoringIt() throws Exception {
         create("gzip", "");
         String body = new String(RequestBodyTest.gzip("one\ntwo\n".getBytes(UTF_8)), ISO_8859_1);
 
@@ -133,7 +133,7 @@ class HttpStandardTest {
     }
 
     @Test
-    void theAcceptHeaderChoosesTheFormat() throws Exception {
+    void choosesFormatFromAcceptHeader() throws Exception {
         HttpResponse<String> axios = get("abc/records?minOffset=3", "Accept", "application/json, text/plain, */*");
 
         assertThat(axios.body()).contains("\"next\":3");
@@ -143,7 +143,7 @@ class HttpStandardTest {
     }
 
     @Test
-    void aPageSaysWhereToContinue() throws Exception {
+    void reportsNextOffsetWithPage() throws Exception {
         HttpResponse<String> first = get("abc/records?limit=2&minOffset=3", "Accept", TEXT);
         assertThat(first.body()).isEqualTo("a\nb\n");
         assertThat(header(first, "Daybook-Next-Offset")).isEqualTo("2");
@@ -156,7 +156,7 @@ class HttpStandardTest {
     }
 
     @Test
-    void appendOptionsInTheQueryApply() throws Exception {
+    void appliesAppendOptionsFromQuery() throws Exception {
         create("options", "");
         String once = "options/records?producer=p&sequence=0&key=k&_=1";
 
@@ -171,7 +171,7 @@ class HttpStandardTest {
     }
 
     @Test
-    void inputThatCannotBeAppliedIsRejected() throws Exception {
+    void rejectsInputThatCannotBeApplied() throws Exception {
         assertProblem(get("abc/records?offset=2"), 400, "'offset' does not apply");
         assertProblem(get("abc/records?limit=1", "Accept", "text/event-stream"), 400, "event stream");
         assertProblem(get("abc/records", "Last-Event-ID", "1"), 400, "only to event streams");
@@ -185,7 +185,7 @@ class HttpStandardTest {
     }
 
     @Test
-    void conditionalHeadersApplyOrAreRejected() throws Exception {
+    void appliesOrRejectsConditionalHeaders() throws Exception {
         assertProblem(send("DELETE", "abc", "", "If-Match", "\"1\""), 412, "If-Match");
         assertProblem(send("PUT", "abc", "", "If-None-Match", "*"), 412, "ALREADY_EXISTS");
         assertProblem(send("PUT", "absent", "", "If-Match", "*"), 412, "If-Match");
@@ -195,11 +195,11 @@ class HttpStandardTest {
     }
 
     @Test
-    void methodsFollowTheStandard() throws Exception {
+    void handlesMethodsAsTheStandardRequires() throws Exception {
         String page = "abc/records?minOffset=3";
         HttpResponse<String> head = send("HEAD", page, "");
         assertThat(header(head, "Content-Length")).isEqualTo(header(get(page), "Content-Length"));
-        assertThat(raw("HEAD /v1/streams/abc/records HTTP/1.1", "Accept: text/event-stream\r\n", ""))
+        assertThat(sendRaw("HEAD /v1/streams/abc/records HTTP/1.1", "Accept: text/event-stream\r\n", ""))
                 .contains("200 OK", "text/event-stream")
                 .doesNotContain("content-length")
                 .endsWith("\r\n\r\n");
@@ -213,15 +213,18 @@ class HttpStandardTest {
     }
 
     @Test
-    void theServersOwnErrorsAreProblemsToo() throws Exception {
+    void rendersServerLevelErrorsAsProblemJson() throws Exception {
         String post = "POST /v1/streams/abc/records HTTP/1.1";
         String text = "Content-Type: text/plain\r\n";
 
         assertThat(List.of(
-                        raw("GET /v1/streams/%zz HTTP/1.1", "", ""),
-                        raw(post, text + "Expect: a-miracle\r\nContent-Length: 1\r\n", "x"),
-                        raw(post, text + "Transfer-Encoding: chunked\r\n", "1\r\nx\r\nnonsense\r\n"),
-                        raw(post, text + "Transfer-Encoding: gzip, chunked\r\n", "3\r\n\u001f\u008b\b\r\n0\r\n\r\n")))
+                        sendRaw("GET /v1/streams/%zz HTTP/1.1", "", ""),
+                        sendRaw(post, text + "Expect: a-miracle\r\nContent-Length: 1\r\n", "x"),
+                        sendRaw(post, text + "Transfer-Encoding: chunked\r\n", "1\r\nx\r\nnonsense\r\n"),
+                        sendRaw(
+                                post,
+                                text + "Transfer-Encoding: gzip, chunked\r\n",
+                                "3\r\n\u001f\u008b\b\r\n0\r\n\r\n")))
                 .allSatisfy(response ->
                         assertThat(response).matches("(?s)HTTP/1.1 (400|417) .*application/problem\\+json.*"));
         assertThat(get("abc").body()).contains("\"tail\":3");
@@ -231,10 +234,10 @@ class HttpStandardTest {
     void servesHttp10AndExpectContinue() throws Exception {
         create("plain", "");
 
-        assertThat(raw("GET /v1/streams/abc/records?minOffset=3 HTTP/1.0", "Accept: text/plain\r\n", ""))
+        assertThat(sendRaw("GET /v1/streams/abc/records?minOffset=3 HTTP/1.0", "Accept: text/plain\r\n", ""))
                 .contains("content-length: 6")
                 .endsWith("\r\n\r\na\nb\nc\n");
-        assertThat(raw(
+        assertThat(sendRaw(
                         "POST /v1/streams/plain/records HTTP/1.1",
                         "Content-Type: text/plain\r\nExpect: 100-continue\r\nContent-Length: 1\r\n",
                         "x"))
@@ -243,22 +246,22 @@ class HttpStandardTest {
     }
 
     @Test
-    void aClientThatDisconnectsLeavesNothingBehind() throws Exception {
+    void releasesResourcesWhenClientDisconnects() throws Exception {
         create("left", "");
         Socket poll = open("GET /v1/streams/left/records?wait=300000 HTTP/1.1\r\nHost: localhost\r\n\r\n");
         Socket upload = open("POST /v1/streams/left/records HTTP/1.1\r\nHost: localhost\r\n"
                 + "Content-Type: text/plain\r\nContent-Length: 100\r\n\r\nhalf\n");
-        await().until(() -> level("daybook.proxy.requests.open") == 2 && level("daybook.stream.readers") == 1);
+        await().until(() -> gaugeSum("daybook.proxy.requests.open") == 2 && gaugeSum("daybook.stream.readers") == 1);
 
         poll.close();
         upload.close();
 
-        await().until(() -> level("daybook.proxy.requests.open") == 0 && level("daybook.stream.readers") == 0);
+        await().until(() -> gaugeSum("daybook.proxy.requests.open") == 0 && gaugeSum("daybook.stream.readers") == 0);
         assertThat(get("left").body()).contains("\"tail\":0");
     }
 
     @Test
-    void settingsAreSetDescribedAndUpdated() throws Exception {
+    void setsDescribesAndUpdatesSettings() throws Exception {
         HttpResponse<String> created = send("PUT", "a%2Fb%3Ac", "{\"retentionAge\":\"7d\",\"codec\":\"zstd\"}");
         assertThat(header(created, "Location")).isEqualTo("/v1/streams/a%2Fb%3Ac");
         assertThat(created.body()).contains("\"retentionAge\":\"7d\"", "\"codec\":\"ZSTD\"");
@@ -304,7 +307,7 @@ class HttpStandardTest {
     }
 
     @Test
-    void failuresNameTheRemediesOfTheHttpApi() throws Exception {
+    void givesHttpSpecificAdviceInErrorMessages() throws Exception {
         create("remedies", "");
         String records = "remedies/records?producer=p&epoch=1&sequence=";
         assertProblem(send("POST", records + 3, "a", TYPE, TEXT), 400, "does not know producer 'p'");
@@ -330,7 +333,7 @@ class HttpStandardTest {
     }
 
     @Test
-    void aBinaryBodyIsOneRecordThatCanBeReadRaw() throws Exception {
+    void storesBinaryBodyAsOneRecordAndReadsItRaw() throws Exception {
         create("binary", "");
         append("binary", BINARY, "\0\n\u00ff");
         append("binary", NDJSON, "{\"key\":\"k\",\"value\":null}\r\n");
@@ -343,7 +346,7 @@ class HttpStandardTest {
     }
 
     @Test
-    void whatIsReadCanBeAppendedAgain() throws Exception {
+    void acceptsReadResponseAsAppendBody() throws Exception {
         create("source", "{\"txidMode\":\"APPLICATION\",\"initialOffset\":\"9007199254740993\"}");
         create("target", "{\"txidMode\":\"APPLICATION\"}");
         append("source", NDJSON, "{\"text\":\"a\",\"key\":\"k\",\"headers\":{\"h\":\"v\"},\"txid\":7}");

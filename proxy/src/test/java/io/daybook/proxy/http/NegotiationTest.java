@@ -56,7 +56,7 @@ class NegotiationTest {
     }
 
     @Test
-    void aClientThatAlwaysAsksForTextCanStillAppend() {
+    void acceptsAppendFromClientThatAcceptsOnlyText() {
         assertThat(choose(Route.APPEND_RECORDS, "text/plain")).isEqualTo("application/json");
         assertThat(choose(Route.APPEND_RECORDS, "text/plain, application/json;q=0"))
                 .isEqualTo("406");

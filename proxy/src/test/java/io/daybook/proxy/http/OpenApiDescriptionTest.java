@@ -128,7 +128,7 @@ class OpenApiDescriptionTest {
     }
 
     @Test
-    void referencesResolveAndEveryOperationHasItsOwnId() {
+    void hasValidReferencesAndUniqueOperationIds() {
         assertThat(description.findParents("$ref"))
                 .noneMatch(node -> resolve(node).isMissingNode());
         assertThat(description.findValuesAsText("operationId"))
@@ -149,7 +149,7 @@ class OpenApiDescriptionTest {
     }
 
     @Test
-    void realRequestsAndResponsesOfEveryRouteMatchTheirSchemas() throws Exception {
+    void matchesRealRequestsAndResponsesOfEveryRoute() throws Exception {
         // Above 2^53, so that responses have the additional string fields.
         long first = 1L << 60;
         String append = """

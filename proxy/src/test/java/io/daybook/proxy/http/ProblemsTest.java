@@ -23,7 +23,7 @@ class ProblemsTest {
 
     /** Only failures that are rendered as 500 are logged. */
     @Test
-    void aClientThatHasGoneIsNoInternalError() {
+    void doesNotReportDisconnectAsInternalError() {
         assertThat(List.of(
                         new CancellationException(),
                         ClosedSessionException.get(),
@@ -34,12 +34,12 @@ class ProblemsTest {
     }
 
     @Test
-    void aRequestThatIsEndedByAShutdownCanBeRetried() {
+    void reportsShutdownAsRetriable() {
         assertThat(render(ShuttingDownException.get()).status()).isEqualTo(HttpStatus.SERVICE_UNAVAILABLE);
     }
 
     @Test
-    void overloadAndUnavailabilitySayWhenToRetry() {
+    void addsRetryDelayToOverloadAndUnavailability() {
         assertThat(List.of(
                         new StreamException.Throttled("full"),
                         new StreamException.Unavailable(Outcome.NOT_APPLIED, "starting", null)))
@@ -47,7 +47,7 @@ class ProblemsTest {
     }
 
     @Test
-    void everyUnauthorizedResponseHasAChallenge() {
+    void addsChallengeToEveryUnauthorizedResponse() {
         assertThat(List.of(
                         render(new StreamException.Unauthenticated(Outcome.NOT_APPLIED, "no token")),
                         Problems.of(HttpStatus.UNAUTHORIZED, "UNAUTHENTICATED", "no token")

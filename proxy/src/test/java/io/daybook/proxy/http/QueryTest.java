@@ -40,7 +40,7 @@ class QueryTest {
                 "since=2026-01-31T12:00:00",
                 "cursor=%FF"
             })
-    void rejectsWhatItCannotApply(String query) {
+    void rejectsInapplicableParameters(String query) {
         assertThatThrownBy(() -> start(query)).isInstanceOf(StreamException.Invalid.class);
     }
 
@@ -65,20 +65,20 @@ class QueryTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"expect", "exp", "expectOffset", "exp_off", "expectedVersion", "prod", "sequ"})
-    void anAppendRejectsAbbreviations(String name) {
+    void rejectsAbbreviatedAppendParameters(String name) {
         assertThatThrownBy(() -> Query.parse("/?" + name + "=1", Route.APPEND_RECORDS))
                 .hasMessageContaining("'" + name + "'")
                 .hasMessageContaining("expectedOffset");
     }
 
     @Test
-    void aTimeInSecondsIsRejected() {
+    void rejectsTimeInSeconds() {
         assertThatThrownBy(() -> start("since=1798297458")).hasMessageContaining("send since=1798297458000");
         assertThat(start("since=0")).isEqualTo(StartPosition.time(Instant.EPOCH));
     }
 
     @Test
-    void irreversibleRequestsRejectAllUnknownParameters() {
+    void rejectsAllUnknownParametersOnIrreversibleRequests() {
         assertThatThrownBy(() -> Query.parse("/?idd=1", Route.RENAME_STREAM)).hasMessageContaining("'idd'");
         assertThatThrownBy(() -> Query.parse("/?_=1", Route.DELETE_STREAM)).hasMessageContaining("accepts id");
     }

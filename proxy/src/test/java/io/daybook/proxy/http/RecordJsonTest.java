@@ -41,7 +41,7 @@ class RecordJsonTest {
     }
 
     @Test
-    void whatIsWrittenParsesToTheSameContent() {
+    void roundTripsRecordContent() {
         for (LogRecord record : List.of(
                 LogRecord.of(""),
                 LogRecord.of("two\nlines \uD83D\uDE00".repeat(50)),
@@ -57,7 +57,7 @@ class RecordJsonTest {
     }
 
     @Test
-    void aLargeTxidSurvivesRoundingByJavaScript() {
+    void preservesLargeTxidDespiteJavaScriptRounding() {
         long txid = (1L << 53) + 1;
         String json = write(0, 7, LogRecord.of("x").withTxid(txid));
 
@@ -100,7 +100,7 @@ class RecordJsonTest {
     }
 
     @Test
-    void messagesDoNotQuoteTheRecord() {
+    void omitsRecordContentFromErrorMessages() {
         assertThatThrownBy(() -> parse("{\"text\":secret}")).message().doesNotContain("secret");
     }
 

@@ -147,7 +147,7 @@ class RequestBodyTest {
     }
 
     @Test
-    void aBodyOfEmptyLinesDoesNotBecomeMillionsOfRecords() {
+    void limitsRecordCountForBodyOfEmptyLines() {
         byte[] lines = new byte[8 << 20];
         Arrays.fill(lines, (byte) '\n');
 

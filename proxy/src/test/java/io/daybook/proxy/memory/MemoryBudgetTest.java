@@ -24,7 +24,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void waitersAreServedInArrivalOrder() {
+    void servesWaitersInArrivalOrder() {
         Reservation first = holding(50);
         holding(40);
         CompletableFuture<Boolean> large = budget.newReservation().reserve(45, LONG, loop);
@@ -40,7 +40,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void aWaiterThatTimesOutOrIsClosedLeavesTheQueue() {
+    void removesWaiterOnTimeoutOrClose() {
         holding(90);
         Reservation closed = budget.newReservation();
         CompletableFuture<Boolean> abandoned = closed.reserve(40, LONG, loop);
@@ -58,7 +58,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void onlyOneReservationAboveTheCapacityIsGranted() {
+    void grantsOnlyOneOversizedReservation() {
         holding(30);
         holding(500);
 
@@ -66,7 +66,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void optionalWorkLeavesHalfOfTheBudget() {
+    void limitsOptionalWorkToHalfOfTheBudget() {
         Reservation page = holding(10);
 
         assertThat(page.tryResizeIfPlentiful(50)).isTrue();
@@ -75,7 +75,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void aStalledClientIsEvictedOnlyWhenMemoryIsScarce() {
+    void evictsStalledClientOnlyWhenMemoryIsScarce() {
         Reservation stalled = holding(30);
         stalled.awaitClient(stalled::close);
         world.runFor(LONG);
@@ -93,7 +93,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void aWaiterEvictsAClientThatStallsLater() {
+    void evictsClientThatStallsWhileAnotherIsWaiting() {
         Reservation stalled = holding(100);
         stalled.awaitClient(stalled::close);
 
@@ -101,7 +101,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void theBudgetsNeverExceedWhatTheJvmCanAfford() {
+    void capsBudgetsAtJvmLimits() {
         ProxyMemory memory = ProxyMemory.of(DataSize.gibibytes(1024), loop.clock());
 
         assertThat(memory.responses().capacity()

@@ -21,7 +21,7 @@ class BalancerTest {
     }
 
     @Test
-    void theBusiestStreamThatFitsMovesToTheLeastLoadedProxy() {
+    void movesBusiestFittingStreamToLeastLoadedProxy() {
         List<Load> loads = List.of(load("huge", 60, 60), load("large", 30, 60), load("small", 10, 60));
 
         assertThat(Balancer.choose(
@@ -30,7 +30,7 @@ class BalancerTest {
     }
 
     @Test
-    void noStreamMovesUnlessThatImprovesTheBalance() {
+    void movesNoStreamUnlessBalanceImproves() {
         List<Load> loads = List.of(load("a", 30, 60), load("b", 30, 60));
         ProxyState self = proxy("self", 60, false);
 

@@ -20,7 +20,7 @@ class QuotasTest {
     private final Loop loop = world.node("proxy").loop("proxy");
 
     @Test
-    void onlyTheCallerAboveItsLimitIsThrottled() {
+    void throttlesOnlyTheCallerAboveItsLimit() {
         Quotas quotas =
                 new Quotas(new Limits(Duration.ofMinutes(1), 0, 0, 10_000), loop, new OwnedMetrics(new Metrics()));
         List<String> passed = new ArrayList<>();
@@ -53,7 +53,7 @@ class QuotasTest {
     }
 
     @Test
-    void aRejectedRequestIsChargedToNeitherItsStreamNorItsCaller() {
+    void doesNotChargeRejectedRequestToStreamOrCaller() {
         Quotas quotas = new Quotas(
                 new Limits(Duration.ofMinutes(1), 20_000, 0, 100_000), loop, new OwnedMetrics(new Metrics()));
         Quotas narrow = new Quotas(

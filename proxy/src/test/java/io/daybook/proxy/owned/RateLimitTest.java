@@ -28,7 +28,7 @@ class RateLimitTest {
     }
 
     @Test
-    void aBurstIsAdmittedAndLaterRequestsAreDelayedInOrderOrRejected() {
+    void admitsBurstThenDelaysInOrderThenRejects() {
         // This rate allows ten requests per second.
         RateLimit limit = new RateLimit(10_000, loop);
         int[] refused = new int[1];
@@ -48,7 +48,7 @@ class RateLimitTest {
     }
 
     @Test
-    void withoutARateEverythingIsAdmitted() {
+    void admitsEverythingWithoutLimit() {
         RateLimit limit = new RateLimit(0, loop);
         assertThat(offer(limit, 0, 1_000)).isZero();
         assertThat(passed).hasSize(1_000);

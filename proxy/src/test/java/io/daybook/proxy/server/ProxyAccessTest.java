@@ -105,7 +105,7 @@ class ProxyAccessTest {
     }
 
     @Test
-    void largeTokensPassOverEveryProtocol(@TempDir Path directory) throws Exception {
+    void acceptsLargeTokensOverEveryProtocol(@TempDir Path directory) throws Exception {
         String token = token(KEY, "k1", 900);
         assertThat(token.length()).isGreaterThan(45_000);
 
@@ -129,7 +129,7 @@ class ProxyAccessTest {
     }
 
     @Test
-    void theFirstCallWithANewKeyWaitsForItsDownload(@TempDir Path directory) throws Exception {
+    void delaysFirstCallWithNewKeyUntilKeyIsDownloaded(@TempDir Path directory) throws Exception {
         TestSigner next = TestSigner.generate("secp256r1");
         issuer.publish(KEY.jwk(",'kid':'k1'"), next.jwk(",'kid':'k2'"));
 
@@ -138,7 +138,7 @@ class ProxyAccessTest {
     }
 
     @Test
-    void aPreflightNeedsNoToken() {
+    void acceptsPreflightWithoutToken() {
         AggregatedHttpResponse response = send(RequestHeaders.builder(HttpMethod.OPTIONS, RECORDS)
                 .add("origin", APP)
                 .add("access-control-request-method", "POST")
@@ -152,7 +152,7 @@ class ProxyAccessTest {
     }
 
     @Test
-    void anAllowedOriginCanReadResponsesAndErrors() {
+    void addsCorsHeadersToResponsesAndErrorsForAllowedOrigin() {
         AggregatedHttpResponse page = send(authorized(HttpMethod.GET, RECORDS).add("origin", APP));
         AggregatedHttpResponse anonymous =
                 send(RequestHeaders.builder(HttpMethod.GET, RECORDS).add("origin", APP));
@@ -176,7 +176,7 @@ class ProxyAccessTest {
     }
 
     @Test
-    void responsesVaryByOriginEvenIfTheRequestHasNone() {
+    void setsVaryOriginEvenWithoutOriginHeader() {
         AggregatedHttpResponse response = send(authorized(HttpMethod.GET, RECORDS));
 
         assertThat(response.headers().get("vary")).contains("Origin");
@@ -184,7 +184,7 @@ class ProxyAccessTest {
     }
 
     @Test
-    void aTicketInTheUrlReadsItsStreamAndNothingElse() {
+    void limitsTicketInUrlToReadingItsStream() {
         String stream = "/v1/streams/eu%3Aorders%2Fnew";
         send(authorized(HttpMethod.PUT, stream));
         send(authorized(HttpMethod.POST, stream + ":seal"));
@@ -210,7 +210,7 @@ class ProxyAccessTest {
     }
 
     @Test
-    void aRequestHasOnlyOneCredential() {
+    void rejectsRequestWithSeveralCredentials() {
         assertThat(status(send(authorized(HttpMethod.GET, RECORDS + "?ticket=x"))))
                 .isEqualTo(400);
         assertThat(status(send(authorized(HttpMethod.GET, RECORDS).add("authorization", "Bearer x"))))
@@ -218,7 +218,7 @@ class ProxyAccessTest {
     }
 
     @Test
-    void aBearerTokenIsNotAcceptedInTheUrl() {
+    void rejectsBearerTokenInUrl() {
         for (String query : new String[] {"?ticket=", "?access_token=", "?ticket=%0A"}) {
             AggregatedHttpResponse response =
                     send(RequestHeaders.builder(HttpMethod.GET, RECORDS + query + token(KEY, "k1", 0)));

@@ -36,7 +36,7 @@ class ProxyAdminTest {
     }
 
     @Test
-    void operatorsSeeTheProxyAndItsStreamsAndChangeThemWithTheToken(@TempDir Path directory) throws Exception {
+    void servesStatusAndStreamsAndRequiresTokenForChanges(@TempDir Path directory) throws Exception {
         try (RunningProxies proxies = new RunningProxies()) {
             String url = proxies.start(ProxyConfig.DEFAULT.withAdmin(AdminSettings.DEFAULT.in(directory)));
             String admin = proxies.admin(url);

@@ -31,7 +31,7 @@ class ProxyConfigTest {
     }
 
     @Test
-    void otherAddressesNeedTlsOrUnsafePlaintext() {
+    void requiresTlsOrUnsafePlaintextForNonLoopbackAddress() {
         Map<String, String> settings = new HashMap<>(Map.of("proxy.bind", "10.0.0.7"));
         assertThatThrownBy(() -> read(settings))
                 .hasMessageContaining("is 10.0.0.7, which would expose plaintext traffic to the network");
@@ -43,7 +43,7 @@ class ProxyConfigTest {
     }
 
     @Test
-    void aWildcardBindAdvertisesTheHostName() {
+    void advertisesHostNameForWildcardBind() {
         Map<String, String> settings = new HashMap<>(Map.of("proxy.bind", "0.0.0.0", "proxy.unsafe-plaintext", "true"));
         assertThat(read(settings).advertised()).isNotEqualTo("0.0.0.0").isNotEmpty();
 
@@ -70,14 +70,14 @@ class ProxyConfigTest {
     }
 
     @Test
-    void aMalformedAdvertisedAddressOnlyFailsCallsToIt() {
+    void acceptsMalformedAdvertisedAddressButFailsCallsToIt() {
         assertThatThrownBy(() ->
                         new ProxyCalls().state("http://[10.0.0.7:3180]:3180").join())
                 .hasMessageContaining("no proxy responds at http://[10.0.0.7:3180]:3180");
     }
 
     @Test
-    void theDeprecatedConstructorSetsTheIdleRelease() {
+    void setsIdleReleaseInDeprecatedConstructor() {
         ProxyConfig config = new ProxyConfig(new HostPort("127.0.0.1", 0), "127.0.0.1", Duration.ofSeconds(3));
 
         assertThat(config.idleRelease()).hasSeconds(3);

@@ -42,7 +42,7 @@ class ProxyProcessTest {
     }
 
     @Test
-    void aFailedStartLeavesNoThreadsBehind() throws Exception {
+    void stopsAllThreadsAfterFailedStart() throws Exception {
         SharedCluster.uri();
         List<Thread> before = ownThreads();
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

@@ -59,7 +59,7 @@ class IssuerClientTest {
     }
 
     @Test
-    void theTimeoutCoversTheResponseBody() throws Exception {
+    void timesOutOnStalledResponseBody() throws Exception {
         try (TestIssuer issuer = new TestIssuer()) {
             issuer.stall();
             IssuerClient client =

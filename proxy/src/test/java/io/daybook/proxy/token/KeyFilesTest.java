@@ -47,7 +47,7 @@ class KeyFilesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"Ed25519", "secp256r1", "secp384r1", "RSA"})
-    void thePublicKeyVerifiesWhatThePrivateKeySigns(String kind) throws Exception {
+    void verifiesPrivateKeySignatureWithPublicKey(String kind) throws Exception {
         TestSigner signer = kind.equals("RSA") ? RSA : TestSigner.generate(kind);
         Path privateKey = file(pem("PRIVATE KEY", signer.pair().getPrivate().getEncoded()));
         Path publicKey = file(pem("PUBLIC KEY", signer.der()));
@@ -59,7 +59,7 @@ class KeyFilesTest {
     }
 
     @Test
-    void everySupportedFormOfAPublicKeyVerifiesAndNeverSigns() throws Exception {
+    void loadsEverySupportedPublicKeyFormatAsVerifyOnly() throws Exception {
         TestAuthority authority = new TestAuthority(directory, "authority");
         String issued = Files.readString(authority.issue("client/provider", RSA.pair()));
         String certificate = issued.substring(issued.indexOf("-----BEGIN CERTIFICATE"));
@@ -96,7 +96,7 @@ class KeyFilesTest {
     }
 
     @Test
-    void otherFormsOfAPublicKeyAreRejectedInsteadOfBecomingSecrets() throws Exception {
+    void rejectsUnsupportedPublicKeyFormatsInsteadOfUsingThemAsSecrets() throws Exception {
         KeyPairGenerator weak = KeyPairGenerator.getInstance("RSA");
         weak.initialize(512);
         byte[] point = Arrays.copyOfRange(TestSigner.generate("secp256r1").der(), 26, 91);
@@ -126,7 +126,7 @@ class KeyFilesTest {
     }
 
     @Test
-    void randomSecretsAreNotMistakenForPublicKeys() {
+    void doesNotMistakeRandomSecretsForPublicKeys() {
         Random random = new Random(1);
         for (int i = 0; i < 2_000; i++) {
             byte[] secret = new byte[32 + random.nextInt(100)];
@@ -139,7 +139,7 @@ class KeyFilesTest {
     }
 
     @Test
-    void membersOfASetThatCannotVerifySignaturesAreSkipped() throws Exception {
+    void skipsJwkSetMembersThatCannotVerifySignatures() throws Exception {
         TestSigner other = TestSigner.generate("secp256r1");
         String unusable = String.join(
                 ",",
@@ -159,7 +159,7 @@ class KeyFilesTest {
     }
 
     @Test
-    void aPrivateJwkSignsWithItsKeyId() throws Exception {
+    void signsWithKeyIdOfPrivateJwk() throws Exception {
         Path file = file(new RSAKey.Builder((RSAPublicKey) RSA.pair().getPublic())
                 .privateKey(RSA.pair().getPrivate())
                 .keyID("k1")
@@ -174,7 +174,7 @@ class KeyFilesTest {
     }
 
     @Test
-    void secretsMustBePrivateAndAreNeverShown() throws IOException {
+    void requiresPrivateSecretFilesAndNeverShowsSecrets() throws IOException {
         byte[] secret = TokenKey.newSecret();
         String jwk = TestSigner.json("{'kty':'oct','k':'%s'}".formatted(TestSigner.base64Url(secret)));
         for (String content : List.of(base64(secret), jwk)) {

@@ -89,7 +89,7 @@ class TokenVerifierTest {
     }
 
     @Test
-    void theKeyDeterminesTheAlgorithm() {
+    void acceptsOnlyAlgorithmsThatSuitTheKey() {
         TestSigner rsa = TestSigner.RSA;
         List<TokenKey> keys = keys(rsa.jwk(",'alg':'RS256'"));
 
@@ -103,7 +103,7 @@ class TokenVerifierTest {
     }
 
     @Test
-    void theKeyIdSelectsAmongKeysThatHaveOne() {
+    void selectsKeyByKeyId() {
         TestSigner other = TestSigner.generate("secp256r1");
         List<TokenKey> keys = keys(other.jwk(",'kid':'a'"), TestSigner.RSA.jwk(",'kid':'b'"));
 
@@ -117,7 +117,7 @@ class TokenVerifierTest {
     }
 
     @Test
-    void keysThatATokenBringsAreNotUsed() throws Exception {
+    void ignoresKeysEmbeddedInToken() throws Exception {
         TestSigner stranger = TestSigner.generate("secp256r1");
         List<TokenKey> keys = keys(TestSigner.generate("secp256r1").jwk(""));
         try (TestIssuer site = new TestIssuer()) {
@@ -187,7 +187,7 @@ class TokenVerifierTest {
     }
 
     @Test
-    void theIssuerMustMatchExactlyIfOneIsConfigured() {
+    void requiresExactMatchOfConfiguredIssuer() {
         String issuer = "https://id.example";
         String issued = ALICE.signed(SECRET.get(0), Map.of("iss", issuer)).reveal();
 
@@ -199,7 +199,7 @@ class TokenVerifierTest {
     }
 
     @Test
-    void rejectsWhatIsNotACompactToken() {
+    void rejectsMalformedCompactTokens() {
         String valid = hmac(BYTES, HS256, CLAIMS);
         String nested = hmac(BYTES, "{'alg':'HS256','x':" + "[".repeat(7_000) + "]".repeat(7_000) + "}", CLAIMS);
         for (String text : List.of(

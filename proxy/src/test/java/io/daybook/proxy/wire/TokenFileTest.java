@@ -42,7 +42,7 @@ class TokenFileTest {
     }
 
     @Test
-    void rejectsWhatCannotBeAHeaderWithoutQuotingIt(@TempDir Path directory) throws IOException {
+    void rejectsInvalidTokenWithoutRevealingIt(@TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("token"), "canary\nsecond line");
 
         assertThatThrownBy(new TokenFile(file, clock)::get)

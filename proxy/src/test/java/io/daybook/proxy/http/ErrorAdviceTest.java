@@ -10,9 +10,9 @@ import org.junit.jupiter.api.Test;
  * Tests the one message that is slow to provoke over HTTP, because a real commit waits for the cursor's holder before
  * it fails. {@link HttpStandardTest} covers the other messages.
  */
-class RemediesTest {
+class ErrorAdviceTest {
     @Test
-    void aCommitOfAHeldCursorNamesTakeOver() {
+    void suggestsTakeOverWhenCursorIsHeld() {
         CompletableFuture<Void> commit = CompletableFuture.failedFuture(
                 new StreamException.CursorFenced("cursor 'c' is held by a consumer; take the cursor over"));
 

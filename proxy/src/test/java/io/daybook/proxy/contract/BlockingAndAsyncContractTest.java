@@ -32,12 +32,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** {@code Daybook.connect} and {@code Daybook.connectAsync} accept the same settings and give the same results. */
-class BothFormsContractTest extends ClientContract {
+/**
+ * Tests that the blocking API ({@code Daybook.connect}) and the asynchronous API ({@code Daybook.connectAsync}) accept
+ * the same settings and give the same results.
+ */
+class BlockingAndAsyncContractTest extends ClientContract {
     private final Namespace async = daybook.namespace();
 
     @Test
-    void bothFormsConnectToTheSameStreams() {
+    void connectsBothApisToTheSameStreams() {
         try (Daybook blocking = Daybook.connect(kind.uri());
                 Namespace futures = await(Daybook.connectAsync(kind.uri()))) {
             assertThat(await(futures.createIfMissing(name))).isTrue();
@@ -51,7 +54,7 @@ class BothFormsContractTest extends ClientContract {
     }
 
     @Test
-    void bothFormsApplyOrRejectTheNamespaceSetting() {
+    void appliesOrRejectsNamespaceSettingInBothApis() {
         Map<String, String> staging = Map.of("client.namespace", "staging", "client.stream-root", "/elsewhere");
         if (kind == ClientKind.PROXY) {
             assertThatThrownBy(() -> kind.connect(staging)).hasMessageContaining("a proxy serves the cluster");
@@ -75,7 +78,7 @@ class BothFormsContractTest extends ClientContract {
     }
 
     @Test
-    void theAsynchronousFormWaitsForAnotherOwnerAndTheDeprecatedOneDoesNot() {
+    void waitsForAnotherOwnerInAsyncApiButNotInDeprecatedApi() {
         createWith();
         try (Daybook other = kind.connect()) {
             LogWriter owner = other.openWriter(name);
@@ -92,7 +95,7 @@ class BothFormsContractTest extends ClientContract {
     }
 
     @Test
-    void theBlockingFormManagesStreams() throws Exception {
+    void managesStreamsThroughBlockingApi() throws Exception {
         AtomicBoolean notified = new AtomicBoolean();
         try (AutoCloseable watch = daybook.watch(() -> notified.set(true))) {
             Awaiting.until("the listener is called", () -> {
@@ -124,7 +127,7 @@ class BothFormsContractTest extends ClientContract {
     }
 
     @Test
-    void theBlockingWriterHasTheControlCalls() {
+    void supportsControlCallsOnBlockingWriter() {
         createWith();
         try (LogWriter writer = daybook.openWriter(name, WriterOptions.ORDERED)) {
             writer.appendAsync(records("a"), AppendOptions.DEFAULT.withProducer(new ProducerSequence(7, 0, 0)));
@@ -148,7 +151,7 @@ class BothFormsContractTest extends ClientContract {
     }
 
     @Test
-    void anAbortedWriterIsNotReopened() {
+    void doesNotReopenAbortedWriter() {
         createWith();
         try (LogWriter writer = daybook.openWriter(name)) {
             writer.abort();
@@ -159,7 +162,7 @@ class BothFormsContractTest extends ClientContract {
     }
 
     @Test
-    void tryWithResourcesReportsTheFailureOfAWriterWhoseStreamWasDeleted() {
+    void reportsStreamDeletionWhenWriterIsAutoClosed() {
         createWith();
         assertThatThrownBy(() -> {
                     try (LogWriter writer = daybook.openWriter(name)) {
@@ -172,7 +175,7 @@ class BothFormsContractTest extends ClientContract {
     }
 
     @Test
-    void eachFormResumesAtTheCommitOfTheOther() {
+    void sharesCursorCommitsBetweenBothApis() {
         createWith("a", "b", "c");
         CursorReader first = await(async.openReader(name, "c"));
         assertThat(texts(await(first.next(1, 1 << 20, Duration.ofMinutes(1))))).containsExactly("a");
@@ -194,7 +197,7 @@ class BothFormsContractTest extends ClientContract {
     }
 
     @Test
-    void closingTheAsynchronousFormCompletesAutoCommit() {
+    void completesAutoCommitWhenAsyncApiIsClosed() {
         createWith("a", "b");
         try (Daybook other = kind.connect()) {
             ConsumerOptions hourly = ConsumerOptions.DEFAULT.withAutoCommit(Duration.ofHours(1));
@@ -208,7 +211,7 @@ class BothFormsContractTest extends ClientContract {
     }
 
     @Test
-    void aCancelledReadConsumesNothingAndATakeoverFailsAPendingRead() {
+    void keepsRecordsOnCancelAndFailsPendingReadOnTakeover() {
         createWith();
         try (CursorReader reader = await(async.openReader(name, "c", ConsumerOptions.DEFAULT));
                 LogWriter writer = daybook.openWriter(name)) {

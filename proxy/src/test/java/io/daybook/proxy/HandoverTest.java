@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Tests the handover of streams between proxies while writers keep appending. */
-class HandingOverTest {
+class HandoverTest {
     private static final int STREAMS = 30;
     private static final ProxyCalls CALLS = new ProxyCalls();
     private static RunningProxies proxies;
@@ -57,7 +57,7 @@ class HandingOverTest {
     }
 
     @Test
-    void aDrainedProxyHasNoStreamsAndItsWritersContinue() throws Exception {
+    void drainsProxyWithoutInterruptingWriters() throws Exception {
         // The test counts streams, so it needs proxies that no other test uses.
         try (RunningProxies own = new RunningProxies()) {
             drainAndResume(own.start(ProxyConfig.DEFAULT), own.start(ProxyConfig.DEFAULT));
@@ -109,7 +109,7 @@ class HandingOverTest {
     }
 
     @Test
-    void aStreamIsHandedOnlyToProxiesOfTheCluster() {
+    void rejectsHandoverToProxyOutsideTheCluster() {
         assertThatThrownBy(() -> CALLS.give(first, "s", "http://127.0.0.1:1").join())
                 .extracting(Futures::cause)
                 .isInstanceOf(StreamException.Unavailable.class)
@@ -118,7 +118,7 @@ class HandingOverTest {
     }
 
     @Test
-    void aUnaryAppendReachesTheOwnerThroughAnyProxy() {
+    void forwardsUnaryAppendToTheOwner() {
         CALLS.states(first).join();
         CALLS.states(second).join();
         try (Daybook daybook = Daybook.connect(first.replace("http:", "daybook:"))) {
@@ -141,7 +141,7 @@ class HandingOverTest {
     }
 
     @Test
-    void appendsStayInOrderUnderARateLimit() throws Exception {
+    void keepsAppendOrderUnderRateLimit() throws Exception {
         ProxyConfig slow = new ProxyConfig(
                 new HostPort("127.0.0.1", 0), "127.0.0.1", new Limits(Duration.ofMinutes(1), 20_000, 0));
         try (RunningProxies alone = new RunningProxies();
@@ -164,7 +164,7 @@ class HandingOverTest {
     }
 
     @Test
-    void aWatchKeepsReportingAfterAProxyStops() throws Exception {
+    void continuesWatchAfterProxyStops() throws Exception {
         String ending = proxies.start(ProxyConfig.DEFAULT);
         try (Daybook daybook =
                 Daybook.connect((ending + "," + first).replace("http://", "").replaceFirst("^", "daybook://"))) {
