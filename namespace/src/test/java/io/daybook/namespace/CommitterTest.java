@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** How failures of background commits reach the application. A real cursor fails only after a 30 s outage. */
+/** Tests how failed background commits are reported. Uses a fake cursor, because a real one needs 30 s to fail. */
 class CommitterTest {
     private static final StreamException OUTAGE =
             new StreamException.Unavailable(StreamException.Outcome.UNKNOWN, "outage", null);
@@ -18,7 +18,7 @@ class CommitterTest {
     private final Committer committer = new Committer(cursor, ConsumerOptions.DEFAULT);
 
     @Test
-    void aFailureIsThrownOnceByTheNextCall() {
+    void throwsCommitFailureOnceAtNextCall() {
         cursor.failure = OUTAGE;
         committer.commitInBackground(1).cancel(false);
 
@@ -27,7 +27,7 @@ class CommitterTest {
     }
 
     @Test
-    void aLaterCommitSupersedesAFailure() {
+    void clearsFailureAfterLaterSuccessfulCommit() {
         cursor.failure = OUTAGE;
         committer.commitInBackground(1);
         cursor.failure = null;
@@ -37,7 +37,7 @@ class CommitterTest {
     }
 
     @Test
-    void closeDoesNotThrowWhatACommitHasJustThrown() {
+    void doesNotRethrowCommitFailureOnClose() {
         cursor.failure = OUTAGE;
         committer.commitInBackground(1);
 

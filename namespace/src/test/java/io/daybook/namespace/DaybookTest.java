@@ -44,7 +44,7 @@ class DaybookTest {
     }
 
     @Test
-    void appendedRecordsAreReadBack() {
+    void readsBackAppendedRecords() {
         assertThat(daybook.createIfMissing("greetings")).isTrue();
         assertThat(daybook.createIfMissing("greetings")).isFalse();
         try (LogWriter writer = daybook.openWriter("greetings")) {
@@ -83,7 +83,7 @@ class DaybookTest {
     }
 
     @Test
-    void aLoopOverAReaderEndsAtTheEndOfASealedStream() {
+    void endsIterationAtEndOfSealedStream() {
         daybook.createIfMissing("sealed");
         try (LogReader reader = daybook.openReader("sealed");
                 LogWriter writer = daybook.openWriter("sealed")) {
@@ -101,7 +101,7 @@ class DaybookTest {
     }
 
     @Test
-    void aConsumerResumesAfterItsLastCommit() {
+    void resumesAfterLastCommit() {
         daybook.createIfMissing("orders");
         try (LogWriter writer = daybook.openWriter("orders")) {
             for (int i = 0; i < 5; i++) {
@@ -122,7 +122,7 @@ class DaybookTest {
     }
 
     @Test
-    void failuresAreThrownWithoutAWrapper() {
+    void throwsFailuresUnwrapped() {
         assertThatThrownBy(() -> daybook.openReader("nothing")).isInstanceOf(StreamException.NotFound.class);
         assertThatThrownBy(() -> daybook.describe("/")).isInstanceOf(StreamException.Invalid.class);
         assertThatThrownBy(() -> Daybook.connect("kafka://somewhere"))
@@ -131,7 +131,7 @@ class DaybookTest {
     }
 
     @Test
-    void aBlockedReadCanBeInterrupted() {
+    void interruptsBlockedRead() {
         daybook.createIfMissing("quiet");
         try (LogReader reader = daybook.openReader("quiet")) {
             Thread.currentThread().interrupt();
@@ -141,7 +141,7 @@ class DaybookTest {
     }
 
     @Test
-    void aSubscriberGetsWhatItRequests() {
+    void deliversAsManyElementsAsSubscriberRequests() {
         daybook.createIfMissing("flow");
         try (LogWriter writer = daybook.openWriter("flow")) {
             writer.append("one");
@@ -184,7 +184,7 @@ class DaybookTest {
     }
 
     @Test
-    void anInterruptedReadLosesNoRecords() throws Exception {
+    void losesNoRecordsWhenReadIsInterrupted() throws Exception {
         daybook.createIfMissing("interrupted");
         try (LogReader reader = daybook.openReader("interrupted")) {
             Thread waiting =
@@ -200,7 +200,7 @@ class DaybookTest {
     }
 
     @Test
-    void appendsWaitWhileTheWindowOfALedgerIsFull() {
+    void delaysAppendsWhileLedgerWindowIsFull() {
         try (Daybook narrow = Daybook.connect(cluster.uri().toString(), Map.of("client.window-size", "1MiB"))) {
             narrow.create("narrow", StreamConfig.DEFAULT.withCodec(Codec.NONE));
             try (LogWriter writer = narrow.openWriter("narrow")) {
@@ -218,7 +218,7 @@ class DaybookTest {
     }
 
     @Test
-    void anAppendFailsIfTheClusterHasTooFewBookies() {
+    void failsAppendWithTooFewBookies() {
         try (Daybook shortTimeout =
                 Daybook.connect(cluster.uri().toString(), Map.of("client.stream.repair-give-up", "100ms"))) {
             shortTimeout
@@ -232,7 +232,7 @@ class DaybookTest {
     }
 
     @Test
-    void openWritersAndReadersFollowARenamedStream() {
+    void keepsWritersAndReadersWorkingAfterRename() {
         try (Daybook shortTimeout =
                 Daybook.connect(cluster.uri().toString(), Map.of("client.stream.repair-give-up", "100ms"))) {
             shortTimeout.create("draft", StreamConfig.DEFAULT.withReplication(new Replication(5, 5, 3)));
@@ -251,7 +251,7 @@ class DaybookTest {
     }
 
     @Test
-    void readingToTheTailEndsIfAllRecordsWereSkipped() {
+    void endsReadToTailIfAllRecordsWereSkipped() {
         daybook.createIfMissing("emptied");
         try (LogWriter writer = daybook.openWriter("emptied")) {
             writer.append("one");

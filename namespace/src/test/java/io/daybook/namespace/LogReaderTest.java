@@ -57,7 +57,7 @@ class LogReaderTest {
     }
 
     @Test
-    void nothingIsCommittedByDefault() {
+    void commitsNothingByDefault() {
         try (LogReader reader = daybook.openReader("s", "manual")) {
             assertThat(reader.toTail()).hasSize(5);
         }
@@ -66,7 +66,7 @@ class LogReaderTest {
     }
 
     @Test
-    void autoCommitCoversAllRecordsOfALoopThatEnds() {
+    void autoCommitsAllRecordsWhenIterationEnds() {
         try (LogReader reader = daybook.openReader("s", "all", COMMIT_ON_CLOSE)) {
             reader.toTail().forEach(record -> {});
         }
@@ -75,7 +75,7 @@ class LogReaderTest {
     }
 
     @Test
-    void autoCommitLeavesOutTheRecordWhoseProcessingFailed() {
+    void doesNotAutoCommitRecordWhoseProcessingFailed() {
         assertThatThrownBy(() -> {
                     try (LogReader reader = daybook.openReader("s", "failing", COMMIT_ON_CLOSE)) {
                         for (ReadRecord record : reader) {
@@ -91,7 +91,7 @@ class LogReaderTest {
     }
 
     @Test
-    void autoCommitRunsWhileTheApplicationMakesNoCalls() {
+    void autoCommitsWhileApplicationIsIdle() {
         ConsumerOptions options = ConsumerOptions.DEFAULT.withAutoCommit(Duration.ofMillis(10));
         try (LogReader reader = daybook.openReader("s", "idle", options)) {
             reader.next();
@@ -104,7 +104,7 @@ class LogReaderTest {
     }
 
     @Test
-    void aNewCursorStartsWhereTheOptionsSay() {
+    void startsNewCursorAtConfiguredPosition() {
         try (LogReader reader =
                 daybook.openReader("s", "recent", ConsumerOptions.DEFAULT.withStart(StartPosition.last(1)))) {
             assertThat(reader.toTail()).extracting(ReadRecord::text).containsExactly("r4");
@@ -112,7 +112,7 @@ class LogReaderTest {
     }
 
     @Test
-    void closingTheConnectionCommitsAndReleasesCursors() {
+    void commitsAndReleasesCursorsWhenConnectionCloses() {
         Daybook closing = connect();
         LogReader reader = closing.openReader("s", "hook", COMMIT_ON_CLOSE);
         closing.async().openCursor("s", "bare", CursorOptions.DEFAULT).join().commit(4);
@@ -129,7 +129,7 @@ class LogReaderTest {
     }
 
     @Test
-    void aWaitingReadFailsWhenTheCursorIsTakenOver() {
+    void failsWaitingReadWhenCursorIsTakenOver() {
         try (LogReader reader = daybook.openReader("s", "taken", COMMIT_ON_CLOSE.withStart(StartPosition.tail()))) {
             daybook.async().openCursor("s", "taken", CursorOptions.DEFAULT.withTakeOver(true));
 
@@ -140,7 +140,7 @@ class LogReaderTest {
     }
 
     @Test
-    void bufferedRecordsAreNotReturnedAfterTheCursorWasDeleted() {
+    void withholdsBufferedRecordsAfterCursorIsDeleted() {
         try (LogReader reader = daybook.openReader("s", "deleted")) {
             reader.next();
             daybook.async().deleteCursor("s", "deleted").join();
@@ -151,7 +151,7 @@ class LogReaderTest {
     }
 
     @Test
-    void closeReportsABackgroundCommitThatFailed() {
+    void reportsFailedBackgroundCommitOnClose() {
         LogReader reader = daybook.openReader("s", "lost", COMMIT_ON_CLOSE);
         reader.next();
         reader.next();
@@ -163,7 +163,7 @@ class LogReaderTest {
     }
 
     @Test
-    void aSubscriberMayBlock() throws Exception {
+    void allowsSubscriberToBlock() throws Exception {
         daybook.createIfMissing("copy");
         CompletableFuture<Boolean> onIoThread = new CompletableFuture<>();
         try (LogWriter copy = daybook.openWriter("copy");

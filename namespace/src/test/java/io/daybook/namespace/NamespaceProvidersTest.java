@@ -8,14 +8,14 @@ import org.junit.jupiter.api.Test;
 class NamespaceProvidersTest {
 
     @Test
-    void aProxyUriWithoutTheProxyClientNamesItsArtifact() {
+    void namesMissingArtifactForProxyUri() {
         assertThatThrownBy(() -> Daybook.connect("daybook://127.0.0.1:3180"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("daybook-proxy-client");
     }
 
     @Test
-    void aZooKeeperUriWithoutTheDirectClientNamesItsArtifacts() {
+    void namesMissingArtifactsForZooKeeperUri() {
         for (String uri : List.of("zk://127.0.0.1:2181/ledgers", "zk+hierarchical://127.0.0.1:2181/ledgers")) {
             assertThatThrownBy(() -> NamespaceProviders.find(uri, List.of()))
                     .isInstanceOf(IllegalArgumentException.class)

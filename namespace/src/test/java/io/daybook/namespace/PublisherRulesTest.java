@@ -33,7 +33,7 @@ import org.testng.SkipException;
  */
 class PublisherRulesTest {
     // The number of records for tests that ask for an endless stream. None of them reads this far.
-    private static final int ENDLESS = 1_000;
+    private static final int ENDLESS_STREAM_RECORDS = 1_000;
 
     private static Daybook daybook;
 
@@ -84,7 +84,7 @@ class PublisherRulesTest {
         @Override
         public Flow.Publisher<Records> createFailedFlowPublisher() {
             Flow.Publisher<Records> taken = open(1).publisher();
-            taken.subscribe(new Idle());
+            taken.subscribe(new IdleSubscriber());
             return taken;
         }
 
@@ -92,21 +92,21 @@ class PublisherRulesTest {
             String name = "of-" + elements;
             if (daybook.createIfMissing(name)) {
                 try (LogWriter writer = daybook.openWriter(name)) {
-                    for (long i = 0; i < Math.min(elements, ENDLESS); i++) {
+                    for (long i = 0; i < Math.min(elements, ENDLESS_STREAM_RECORDS); i++) {
                         writer.append("record " + i);
                     }
-                    if (elements < ENDLESS) {
+                    if (elements < ENDLESS_STREAM_RECORDS) {
                         writer.async().seal().join();
                     }
                 }
             }
-            return new OneByOne(
+            return new SingleRecordReader(
                     daybook.async().openReader(name, StartPosition.head()).join());
         }
     }
 
     /** Reads one record at a time, so that each record is one element of the publisher. */
-    private record OneByOne(StreamReader reader) implements StreamReader {
+    private record SingleRecordReader(StreamReader reader) implements StreamReader {
         @Override
         public CompletableFuture<Records> next() {
             return reader.next(1, 1 << 20, Duration.ofDays(1));
@@ -138,7 +138,7 @@ class PublisherRulesTest {
         }
     }
 
-    private static final class Idle implements Flow.Subscriber<Records> {
+    private static final class IdleSubscriber implements Flow.Subscriber<Records> {
         @Override
         public void onSubscribe(Flow.Subscription subscription) {}
 

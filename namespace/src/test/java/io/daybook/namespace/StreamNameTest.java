@@ -21,7 +21,7 @@ class StreamNameTest {
     }
 
     @Property(tries = 500)
-    void everyNameIsEscapedToOneNodeNameAndRestored(@ForAll String text) {
+    void escapesEveryNameToOneNodeNameAndBack(@ForAll String text) {
         StreamName name;
         try {
             name = new StreamName(text);

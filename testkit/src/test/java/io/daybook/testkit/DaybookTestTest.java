@@ -21,7 +21,7 @@ import org.junit.platform.testkit.engine.EngineTestKit;
 class DaybookTestTest {
 
     @Test
-    void eachTestHasANamespaceOfItsOwn(Daybook daybook, TestCluster cluster) {
+    void givesEachTestItsOwnNamespace(Daybook daybook, TestCluster cluster) {
         daybook.createIfMissing("orders");
 
         assertThat(daybook.list("")).containsExactly("orders");
@@ -43,14 +43,14 @@ class DaybookTestTest {
     class NestedTests {
 
         @Test
-        void aNestedTestUsesTheClusterOfItsEnclosingClass(Daybook daybook, TestCluster cluster) {
+        void sharesClusterWithNestedTests(Daybook daybook, TestCluster cluster) {
             assertThat(cluster.size()).isEqualTo(4);
             assertThat(daybook.list("")).isEmpty();
         }
     }
 
     @Test
-    void aSlowDiskDelaysAppends(Daybook daybook, TestCluster cluster) {
+    void delaysAppendsOnSlowDisk(Daybook daybook, TestCluster cluster) {
         daybook.createIfMissing("orders");
         try (LogWriter writer = daybook.openWriter("orders")) {
             writer.append("one");
@@ -64,7 +64,7 @@ class DaybookTestTest {
     }
 
     @Test
-    void aFullDiskRejectsEntriesUntilItIsHealed(TestCluster cluster) {
+    void rejectsEntriesOnFullDiskUntilHealed(TestCluster cluster) {
         TestBookie bookie = cluster.bookie(2).fullDisk();
         assertThat(cluster)
                 .hasToString(cluster.toString())
@@ -81,7 +81,7 @@ class DaybookTestTest {
     }
 
     @Test
-    void appendsWaitWhileConnectionsAreCut(Daybook daybook, TestCluster cluster) {
+    void delaysAppendsWhileConnectionsAreCut(Daybook daybook, TestCluster cluster) {
         daybook.createIfMissing("orders");
         StreamWriter writer = daybook.async().openWriter("orders").join();
         writer.append(LogRecord.of("one")).join();
@@ -98,7 +98,7 @@ class DaybookTestTest {
     }
 
     @Test
-    void aClientContinuesAfterItsSessionExpires(Daybook daybook, TestCluster cluster) {
+    void keepsClientWorkingAfterSessionExpiry(Daybook daybook, TestCluster cluster) {
         daybook.createIfMissing("orders");
         try (LogWriter writer = daybook.openWriter("orders")) {
             writer.append("one");
@@ -111,13 +111,13 @@ class DaybookTestTest {
     }
 
     @Test
-    void anUnknownBookieNumberIsReported(TestCluster cluster) {
+    void rejectsUnknownBookieNumber(TestCluster cluster) {
         assertThatThrownBy(() -> cluster.bookie(4))
                 .hasMessageContaining("there is no bookie 4: this cluster has 0 to 3");
     }
 
     @Test
-    void aFailureDescribesTheStateOfTheCluster() {
+    void addsClusterStateToTestFailure() {
         Throwable[] failure = new Throwable[1];
         System.setProperty("daybook.testkit.failing", "true");
         try {
@@ -140,7 +140,7 @@ class DaybookTestTest {
         assertThat(failure[0].getSuppressed()[0]).hasMessageContaining("bookie 0 (b1) stopped by the test");
     }
 
-    /** Run only by the test above. */
+    /** A test that fails on purpose. Only {@link #addsClusterStateToTestFailure} runs it. */
     @DaybookTest(bookies = 1)
     @EnabledIfSystemProperty(named = "daybook.testkit.failing", matches = "true")
     static class Failing {

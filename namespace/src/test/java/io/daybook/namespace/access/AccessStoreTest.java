@@ -64,7 +64,7 @@ class AccessStoreTest {
     }
 
     @Test
-    void allProxiesGetTheSameKey() {
+    void givesAllProxiesTheSameKey() {
         byte[] first = world.await(store.proxyKey(new byte[] {1}));
         byte[] second = world.await(store("b").proxyKey(new byte[] {2}));
 

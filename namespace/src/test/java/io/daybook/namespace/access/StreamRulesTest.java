@@ -21,7 +21,7 @@ class StreamRulesTest {
     }
 
     @Test
-    void aRuleCoversAStreamAndThoseBelowIt() {
+    void appliesRuleToStreamAndStreamsBelowIt() {
         StreamRules rules = rules(new Rule("alice", "orders", Set.of(APPEND)));
 
         assertThat(rules.permit(ALICE, APPEND, "orders")).isTrue();
@@ -35,7 +35,7 @@ class StreamRulesTest {
     }
 
     @Test
-    void listingAPrefixIsPermittedOnlyIfAllItsStreamsAre() {
+    void permitsListingPrefixOnlyIfAllItsStreamsArePermitted() {
         StreamRules rules = rules(new Rule("*", "orders", Set.of(READ)), new Rule("bob", "", Set.of(READ)));
 
         assertThat(rules.permitAll(ALICE, DESCRIBE, "orders/")).isTrue();
@@ -48,7 +48,7 @@ class StreamRulesTest {
     }
 
     @Test
-    void revokedTokensAreRejected() {
+    void rejectsRevokedTokens() {
         StreamRules rules = new StreamRules(List.of(), List.of(new Revoked("t1", "", 5), new Revoked("", "bob", 999)));
 
         assertThat(rules.knows(ALICE)).isFalse();
@@ -58,7 +58,7 @@ class StreamRulesTest {
     }
 
     @Test
-    void aRuleNeedsAPrincipalAndAPermission() {
+    void rejectsRuleWithoutPrincipalOrPermission() {
         assertThatThrownBy(() -> new Rule("", "x", Set.of(READ))).hasMessageContaining("principal");
         assertThatThrownBy(() -> new Rule("alice", "x", Set.of())).hasMessageContaining("permits nothing");
     }

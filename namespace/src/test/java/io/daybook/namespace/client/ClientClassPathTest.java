@@ -17,7 +17,7 @@ class ClientClassPathTest {
     private static final int JARS_MAX = 30;
 
     @Test
-    void isShort() throws IOException {
+    void hasFewDependencies() throws IOException {
         String path;
         try (InputStream file = getClass().getResourceAsStream("/client-class-path.txt")) {
             // The Maven build writes this resource.

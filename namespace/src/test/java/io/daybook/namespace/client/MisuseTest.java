@@ -96,7 +96,7 @@ class MisuseTest {
     private static EmbeddedBookies cluster;
     private static NettyLoops threads;
     private static Loop loop;
-    private static ThreadLoop foreign;
+    private static ThreadLoop foreignLoop;
     private static NettyTransport transport;
     private static MetaStore store;
     private static Cluster connection;
@@ -104,15 +104,15 @@ class MisuseTest {
     private static Namespace namespace;
     private static StreamWriter bystanderWriter;
     private static StreamReader bystanderReader;
-    private static LedgerWriter innocentLedger;
-    private static int made;
+    private static LedgerWriter bystanderLedger;
+    private static int streamCount;
 
     @BeforeAll
     static void start() {
         cluster = EmbeddedBookies.start(3);
         threads = NettyLoops.start("misused", 1, SystemClock.INSTANCE);
         loop = threads.loops().all().get(0);
-        foreign = ThreadLoop.start("foreign", SystemClock.INSTANCE);
+        foreignLoop = ThreadLoop.start("foreign", SystemClock.INSTANCE);
         transport = NettyTransport.open(threads, DataSize.mebibytes(5));
         store = await(ZooKeeperMetaStore.open(cluster.uri(), Duration.ofSeconds(10), loop));
         connection = await(Cluster.open(cluster.uri(), ClientConfig.DEFAULT));
@@ -121,7 +121,7 @@ class MisuseTest {
         await(namespace.create("innocent", StreamConfig.DEFAULT));
         bystanderWriter = await(namespace.openWriter("innocent"));
         bystanderReader = await(namespace.openReader("innocent", StartPosition.head()));
-        innocentLedger = await(ledgers.create(LedgerOptions.DEFAULT));
+        bystanderLedger = await(ledgers.create(LedgerOptions.DEFAULT));
     }
 
     @AfterAll
@@ -132,7 +132,7 @@ class MisuseTest {
         store.close();
         connection.close();
         threads.close();
-        foreign.close();
+        foreignLoop.close();
         cluster.close();
     }
 
@@ -168,7 +168,7 @@ class MisuseTest {
             return new Subject(writer, List.of(writer::abandon));
         });
         HANDLES.put(LedgerReader.class, () -> {
-            LedgerReader reader = await(ledgers.open(aLedger(), OpenOptions.DEFAULT));
+            LedgerReader reader = await(ledgers.open(newLedger(), OpenOptions.DEFAULT));
             return new Subject(reader, List.of(reader::close));
         });
         HANDLES.put(Namespace.class, () -> {
@@ -177,27 +177,27 @@ class MisuseTest {
         });
         HANDLES.put(LogStream.class, () -> {
             Namespace other = openNamespace(NamespaceConfig.DEFAULT);
-            return new Subject(await(other.open(aStream())), List.of(other::close));
+            return new Subject(await(other.open(newStream())), List.of(other::close));
         });
         HANDLES.put(StreamWriter.class, () -> {
-            StreamWriter writer = await(namespace.openWriter(aStream()));
+            StreamWriter writer = await(namespace.openWriter(newStream()));
             return new Subject(writer, List.of(writer::abort));
         });
         HANDLES.put(StreamReader.class, () -> {
-            StreamReader reader = await(namespace.openReader(aStream(), StartPosition.head()));
+            StreamReader reader = await(namespace.openReader(newStream(), StartPosition.head()));
             return new Subject(reader, List.of(reader::close));
         });
         HANDLES.put(Namespaces.class, () -> new Subject(Namespaces.class, List.of()));
         HANDLES.put(LedgerClients.class, () -> new Subject(LedgerClients.class, List.of()));
     }
 
-    private static String aStream() {
-        String name = "stream-" + made++;
+    private static String newStream() {
+        String name = "stream-" + streamCount++;
         await(namespace.create(name, StreamConfig.DEFAULT));
         return name;
     }
 
-    private static LedgerId aLedger() {
+    private static LedgerId newLedger() {
         LedgerWriter writer = await(ledgers.create(LedgerOptions.DEFAULT));
         await(writer.append(payload()));
         await(writer.close());
@@ -214,7 +214,7 @@ class MisuseTest {
     private static Object validValue(Type type, Method method) {
         if (type == String.class) {
             return method.getDeclaringClass() == Namespace.class
-                    ? aStream()
+                    ? newStream()
                     : cluster.uri().toString();
         }
         Map<Type, Supplier<Object>> values = Map.ofEntries(
@@ -226,7 +226,7 @@ class MisuseTest {
                 Map.entry(byte[].class, () -> new byte[10]),
                 Map.entry(ByteBuffer.class, () -> ByteBuffer.allocate(10)),
                 Map.entry(Runnable.class, () -> (Runnable) () -> {}),
-                Map.entry(LedgerId.class, MisuseTest::aLedger),
+                Map.entry(LedgerId.class, MisuseTest::newLedger),
                 Map.entry(StreamId.class, () -> bystanderReader.stream()),
                 Map.entry(LedgerOptions.class, () -> LedgerOptions.DEFAULT),
                 Map.entry(OpenOptions.class, () -> OpenOptions.DEFAULT),
@@ -267,8 +267,8 @@ class MisuseTest {
         return value.get();
     }
 
-    /** Returns invalid values that a caller might pass instead of the valid value {@code like}. */
-    private static List<Object> invalidValues(Type type, Object like, int depth) {
+    /** Returns invalid values that a caller might pass instead of the valid value {@code valid}. */
+    private static List<Object> invalidValues(Type type, Object valid, int depth) {
         if (type == long.class) {
             return List.of(Long.MIN_VALUE, -1L, Long.MAX_VALUE);
         }
@@ -294,21 +294,21 @@ class MisuseTest {
                 throw new StackOverflowError("of a listener");
             });
         } else if (type == Loop.class) {
-            all.add(foreign);
+            all.add(foreignLoop);
         } else if (type instanceof ParameterizedType generic && generic.getRawType() == List.class) {
             all.addAll(
-                    List.of(List.of(), Collections.singletonList(null), Arrays.asList(((List<?>) like).get(0), null)));
+                    List.of(List.of(), Collections.singletonList(null), Arrays.asList(((List<?>) valid).get(0), null)));
         } else if (type instanceof ParameterizedType generic && generic.getRawType() == Map.class) {
             all.add(Collections.singletonMap("key", null));
             all.add(Collections.singletonMap(null, new byte[1]));
-        } else if (type instanceof Class<?> record && record.isRecord() && like != null && depth < 3) {
-            all.addAll(withInvalidComponent(record, like, depth));
+        } else if (type instanceof Class<?> record && record.isRecord() && valid != null && depth < 3) {
+            all.addAll(withInvalidComponent(record, valid, depth));
         }
         return all;
     }
 
-    /** Returns copies of the record {@code like} with one invalid component, as far as the constructor accepts them. */
-    private static List<Object> withInvalidComponent(Class<?> record, Object like, int depth) {
+    /** Returns copies of the record {@code valid} with one invalid component, as far as the constructor accepts them. */
+    private static List<Object> withInvalidComponent(Class<?> record, Object valid, int depth) {
         RecordComponent[] parts = record.getRecordComponents();
         List<Object> all = new ArrayList<>();
         try {
@@ -316,7 +316,7 @@ class MisuseTest {
             Constructor<?> constructor = record.getDeclaredConstructor(types);
             Object[] values = new Object[parts.length];
             for (int i = 0; i < parts.length; i++) {
-                values[i] = parts[i].getAccessor().invoke(like);
+                values[i] = parts[i].getAccessor().invoke(valid);
             }
             for (int i = 0; i < parts.length; i++) {
                 for (Object mistake : invalidValues(parts[i].getGenericType(), values[i], depth + 1)) {
@@ -392,7 +392,8 @@ class MisuseTest {
             assertBystandersWork(calls);
 
             Object[] onTheLoop = validValue(method);
-            calls.add(await(CompletableFuture.supplyAsync(() -> waitedFor(call(subject, method, onTheLoop)), loop)));
+            calls.add(
+                    await(CompletableFuture.supplyAsync(() -> blockOnResult(call(subject, method, onTheLoop)), loop)));
             assertBystandersWork(calls);
         } finally {
             subject.close();
@@ -404,7 +405,7 @@ class MisuseTest {
     }
 
     /** Blocks on the result of the call, as a carelessly written callback would. */
-    private static Call waitedFor(Call call) {
+    private static Call blockOnResult(Call call) {
         if (call.result instanceof CompletableFuture<?> future) {
             try {
                 future.join();
@@ -471,13 +472,13 @@ class MisuseTest {
     /** Uses the result of a call, however odd its arguments were, and closes it. */
     private static void useAndClose(Object result) {
         if (result instanceof Namespace odd) {
-            outcome(odd.openWriter(aStream(), WriterOptions.takingOver())
+            awaitCompletion(odd.openWriter(newStream(), WriterOptions.takingOver())
                     .thenCompose(writer -> writer.append(LogRecord.of("odd"))));
-            outcome(odd.openReader(aStream(), StartPosition.head())
+            awaitCompletion(odd.openReader(newStream(), StartPosition.head())
                     .thenCompose(reader -> reader.next(1, 1, Duration.ofMillis(1))));
         } else if (result instanceof LedgerClient odd) {
-            outcome(odd.create(LedgerOptions.DEFAULT).thenCompose(writer -> writer.append(payload())));
-            outcome(odd.open(aLedger(), OpenOptions.DEFAULT).thenCompose(LedgerReader::readLastAddConfirmed));
+            awaitCompletion(odd.create(LedgerOptions.DEFAULT).thenCompose(writer -> writer.append(payload())));
+            awaitCompletion(odd.open(newLedger(), OpenOptions.DEFAULT).thenCompose(LedgerReader::readLastAddConfirmed));
         }
         if (result instanceof StreamWriter writer) {
             writer.abort();
@@ -492,13 +493,13 @@ class MisuseTest {
         }
     }
 
-    private static void outcome(CompletableFuture<?> future) {
+    private static void awaitCompletion(CompletableFuture<?> future) {
         await(future.handle((value, failure) -> true));
     }
 
     private static void assertBystandersWork(List<Call> after) {
         try {
-            CompletableFuture<Long> entry = innocentLedger.append(payload());
+            CompletableFuture<Long> entry = bystanderLedger.append(payload());
             long offset =
                     await(bystanderWriter.append(LogRecord.of("still here"))).lastOffset();
             while (bystanderReader.offset() <= offset) {

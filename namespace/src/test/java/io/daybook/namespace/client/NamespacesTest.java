@@ -64,7 +64,7 @@ class NamespacesTest {
     }
 
     @Test
-    void theExampleOfTheReadmeWorks() {
+    void runsReadmeExample() {
         try (Namespace namespace = Namespaces.connect(uri).join()) {
             namespace.create("numbers", StreamConfig.DEFAULT).join();
             StreamWriter writer = namespace.openWriter("numbers").join();
@@ -80,12 +80,12 @@ class NamespacesTest {
     }
 
     @Test
-    void aMalformedUriIsRejectedImmediately() {
+    void rejectsMalformedUriImmediately() {
         assertThatThrownBy(() -> Namespaces.connect("here")).isInstanceOf(IllegalArgumentException.class);
     }
 
     @Test
-    void aClusterThatDoesNotRespondIsUnavailable() throws IOException {
+    void reportsUnresponsiveClusterAsUnavailable() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
             String unresponsiveAddress = "127.0.0.1:" + silent.getLocalPort();
 
@@ -98,31 +98,31 @@ class NamespacesTest {
     }
 
     @Test
-    void closeIsSafeTwiceConcurrentlyAndInACallback() {
+    void allowsRepeatedAndConcurrentCloseAndCloseInCallback() {
         try (Namespace twice = Namespaces.connect(uri).join()) {
             twice.close();
         }
         Namespace atOnce = Namespaces.connect(uri).join();
-        soon(CompletableFuture.allOf(
+        awaitWithTimeout(CompletableFuture.allOf(
                 CompletableFuture.runAsync(atOnce::close), CompletableFuture.runAsync(atOnce::close)));
         Namespace inAStage = Namespaces.connect(uri).join();
-        soon(inAStage.list("").thenAccept(names -> inAStage.close()));
+        awaitWithTimeout(inAStage.list("").thenAccept(names -> inAStage.close()));
         inAStage.close();
 
-        assertThatThrownBy(() -> soon(inAStage.list(""))).hasCauseInstanceOf(StreamException.Closed.class);
+        assertThatThrownBy(() -> awaitWithTimeout(inAStage.list(""))).hasCauseInstanceOf(StreamException.Closed.class);
     }
 
     @Test
-    void aLedgerClientAndItsResultsCanBeClosedTwiceAndInACallback() {
+    void allowsClosingLedgerClientAndResultsTwiceOrInCallback() {
         LedgerClient client = LedgerClients.connect(uri).join();
-        LedgerWriter writer = soon(client.create(LedgerOptions.DEFAULT));
-        soon(writer.append(Unpooled.copiedBuffer(new byte[] {1})));
-        soon(writer.append(Unpooled.copiedBuffer(new byte[] {2})));
-        soon(writer.close());
-        LedgerReader reader = soon(client.open(writer.ledger(), OpenOptions.DEFAULT));
-        LedgerEntries first = soon(reader.read(0, 0));
+        LedgerWriter writer = awaitWithTimeout(client.create(LedgerOptions.DEFAULT));
+        awaitWithTimeout(writer.append(Unpooled.copiedBuffer(new byte[] {1})));
+        awaitWithTimeout(writer.append(Unpooled.copiedBuffer(new byte[] {2})));
+        awaitWithTimeout(writer.close());
+        LedgerReader reader = awaitWithTimeout(client.open(writer.ledger(), OpenOptions.DEFAULT));
+        LedgerEntries first = awaitWithTimeout(reader.read(0, 0));
         first.close();
-        LedgerEntries second = soon(reader.read(1, 1));
+        LedgerEntries second = awaitWithTimeout(reader.read(1, 1));
         // A second close must not release the memory that the second result now uses.
         first.close();
 
@@ -131,63 +131,65 @@ class NamespacesTest {
         second.close();
         reader.close();
         reader.close();
-        soon(client.list().thenAccept(all -> client.close()));
+        awaitWithTimeout(client.list().thenAccept(all -> client.close()));
         client.close();
-        assertThatThrownBy(() -> soon(client.list())).hasCauseInstanceOf(LedgerException.HandleClosed.class);
+        assertThatThrownBy(() -> awaitWithTimeout(client.list()))
+                .hasCauseInstanceOf(LedgerException.HandleClosed.class);
     }
 
     @Test
     void closeFailsPendingCalls() {
         Namespace namespace = Namespaces.connect(uri).join();
         Namespace owner = Namespaces.connect(uri).join();
-        soon(owner.create("awaited", StreamConfig.DEFAULT));
-        soon(owner.openWriter("awaited"));
-        StreamReader reader = soon(namespace.openReader("awaited", StartPosition.head()));
+        awaitWithTimeout(owner.create("awaited", StreamConfig.DEFAULT));
+        awaitWithTimeout(owner.openWriter("awaited"));
+        StreamReader reader = awaitWithTimeout(namespace.openReader("awaited", StartPosition.head()));
         CompletableFuture<Records> next = reader.next();
         CompletableFuture<StreamWriter> writer =
                 namespace.openWriter("awaited", WriterOptions.waiting(Duration.ofSeconds(Long.MAX_VALUE)));
 
         namespace.close();
 
-        assertThatThrownBy(() -> soon(next)).hasCauseInstanceOf(StreamException.Closed.class);
-        assertThatThrownBy(() -> soon(writer)).hasCauseInstanceOf(StreamException.Closed.class);
+        assertThatThrownBy(() -> awaitWithTimeout(next)).hasCauseInstanceOf(StreamException.Closed.class);
+        assertThatThrownBy(() -> awaitWithTimeout(writer)).hasCauseInstanceOf(StreamException.Closed.class);
         owner.close();
     }
 
     @Test
-    void blockingInACallbackFailsWithAnExplanation() {
+    void rejectsBlockingCallInCallback() {
         try (Namespace namespace = Namespaces.connect(uri).join()) {
-            soon(namespace.create("impatient", StreamConfig.DEFAULT));
-            StreamWriter writer = soon(namespace.openWriter("impatient"));
+            awaitWithTimeout(namespace.create("impatient", StreamConfig.DEFAULT));
+            StreamWriter writer = awaitWithTimeout(namespace.openWriter("impatient"));
 
             CompletableFuture<AppendResult> second = writer.append(LogRecord.of("first"))
                     .thenApply(done -> writer.append(LogRecord.of("second")).join());
 
-            assertThatThrownBy(() -> soon(second))
+            assertThatThrownBy(() -> awaitWithTimeout(second))
                     .hasCauseInstanceOf(IllegalStateException.class)
                     .hasMessageContaining("db-client-0")
                     .hasMessageContaining("thenCompose");
-            assertThat(soon(writer.append(LogRecord.of("third"))).firstOffset()).isEqualTo(2);
+            assertThat(awaitWithTimeout(writer.append(LogRecord.of("third"))).firstOffset())
+                    .isEqualTo(2);
         }
     }
 
     @Test
-    void aBugOnTheLoopFailsPendingCallsAndCloseStillWorks() {
+    void failsPendingCallsAndStillClosesAfterBugOnLoop() {
         CompletableFuture<String> reported = new CompletableFuture<>();
         NettyLoops threads =
                 NettyLoops.start("broken", 1, SystemClock.INSTANCE, (name, failure) -> reported.complete(name));
         Loop loop = threads.loops().all().get(0);
         NettyTransport transport = NettyTransport.open(threads, DataSize.mebibytes(5));
-        MetaStore store = soon(ZooKeeperMetaStore.open(cluster.uri(), Duration.ofSeconds(10), loop));
+        MetaStore store = awaitWithTimeout(ZooKeeperMetaStore.open(cluster.uri(), Duration.ofSeconds(10), loop));
         Entropy entropy = new SecureEntropy();
-        LedgerClient ledgers = soon(
+        LedgerClient ledgers = awaitWithTimeout(
                 LedgerClients.open(ClientConfig.DEFAULT, cluster.uri(), store, transport, threads.loops(), entropy));
-        Namespace namespace = soon(Namespaces.open(
+        Namespace namespace = awaitWithTimeout(Namespaces.open(
                 NamespaceConfig.DEFAULT, store, ledgers, threads.loops(), entropy, SystemClock.INSTANCE));
-        soon(namespace.create("broken", StreamConfig.DEFAULT));
-        StreamWriter writer = soon(namespace.openWriter("broken"));
-        StreamReader reader = soon(namespace.openReader("broken", StartPosition.head()));
-        LedgerWriter ledger = soon(ledgers.create(LedgerOptions.DEFAULT));
+        awaitWithTimeout(namespace.create("broken", StreamConfig.DEFAULT));
+        StreamWriter writer = awaitWithTimeout(namespace.openWriter("broken"));
+        StreamReader reader = awaitWithTimeout(namespace.openReader("broken", StartPosition.head()));
+        LedgerWriter ledger = awaitWithTimeout(ledgers.create(LedgerOptions.DEFAULT));
         List<CompletableFuture<?>> waiting = new ArrayList<>();
 
         loop.execute(() -> {
@@ -201,11 +203,11 @@ class NamespacesTest {
             throw new IllegalStateException("a bug");
         });
 
-        assertThat(soon(reported)).isEqualTo("broken-0");
+        assertThat(awaitWithTimeout(reported)).isEqualTo("broken-0");
         for (CompletableFuture<?> each : waiting) {
-            assertThatThrownBy(() -> soon(each)).isInstanceOf(IllegalArgumentException.class);
+            assertThatThrownBy(() -> awaitWithTimeout(each)).isInstanceOf(IllegalArgumentException.class);
         }
-        assertThatThrownBy(() -> soon(writer.append(LogRecord.of("late"))))
+        assertThatThrownBy(() -> awaitWithTimeout(writer.append(LogRecord.of("late"))))
                 .hasCauseInstanceOf(StreamException.Closed.class);
         namespace.close();
         ledgers.close();
@@ -214,7 +216,7 @@ class NamespacesTest {
         threads.close();
     }
 
-    private static <T> T soon(CompletableFuture<T> future) {
+    private static <T> T awaitWithTimeout(CompletableFuture<T> future) {
         try {
             return future.get(20, TimeUnit.SECONDS);
         } catch (ExecutionException failed) {

@@ -47,7 +47,7 @@ final class OldDataTest {
     Path directory;
 
     @Test
-    void dataOf49a57d6IsCompleteAndAcceptsAppends() throws Exception {
+    void readsAndAppendsToDataOfCommit49a57d6() throws Exception {
         unpack("data-of-49a57d6.zip");
         EmbeddedBookies.Options options =
                 EmbeddedBookies.Options.of(1).in(directory).tuned(config -> config.withId(new BookieId("first")));

@@ -15,7 +15,7 @@ final class OldProgramTest {
 
     @Test
     @Timeout(60)
-    void aProgramCompiledAgainst49a57d6Runs() throws Exception {
+    void runsProgramCompiledAgainstCommit49a57d6() throws Exception {
         URL classes = OldProgramTest.class.getResource("program-of-49a57d6.jar");
 
         try (EmbeddedBookies cluster = EmbeddedBookies.start(EmbeddedBookies.Options.of(3));

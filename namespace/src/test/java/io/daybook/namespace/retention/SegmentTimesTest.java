@@ -23,7 +23,7 @@ final class SegmentTimesTest {
         "recovered writer behind, 500, 100, 150, 560, true, 560",
         "recovering clock behind, 500, 500, 550, 160, true, 550"
     })
-    void aSegmentOfAnEarlierVersionIsNeverDatedBeforeItsLastAppend(
+    void neverEstimatesAppendTimeOfLegacySegmentTooEarly(
             String name,
             long ledgerCreated,
             long created,

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A simulated world with an in-memory ledger service, in which processes can open a namespace. */
 final class StreamWorld {
-    final SimWorld world;
+    final SimWorld sim;
     final SimLedgers ledgers;
     NamespaceConfig config = NamespaceConfig.DEFAULT;
     // The number of linearizable metadata reads by all processes.
@@ -41,9 +41,9 @@ final class StreamWorld {
     // Linearizable reads fail for the paths that end with this suffix.
     String unreadable = "nothing";
 
-    StreamWorld(SimWorld world) {
-        this.world = world;
-        this.ledgers = new SimLedgers(world);
+    StreamWorld(SimWorld sim) {
+        this.sim = sim;
+        this.ledgers = new SimLedgers(sim);
     }
 
     StreamWorld(long seed) {
@@ -60,10 +60,10 @@ final class StreamWorld {
      * runs each time the process has sent a metadata write or a ledger write.
      */
     Namespace process(String name, Runnable afterWrite) {
-        if (!world.node(name).alive()) {
-            world.node(name).restart();
+        if (!sim.node(name).alive()) {
+            sim.node(name).restart();
         }
-        return world.await(open(name, afterWrite));
+        return sim.await(open(name, afterWrite));
     }
 
     /** Opens the namespace asynchronously on a node that is running. */
@@ -72,7 +72,7 @@ final class StreamWorld {
     }
 
     private CompletableFuture<Namespace> open(String name, Runnable afterWrite) {
-        SimNode node = world.node(name);
+        SimNode node = sim.node(name);
         Loops loops = node.loops("stream", 2);
         return Namespaces.open(
                 config.withAddress(name),
@@ -98,7 +98,7 @@ final class StreamWorld {
                 node.entropy(),
                 node.clock(),
                 Probe.NONE,
-                world.allocator());
+                sim.allocator());
     }
 
     /** Starts a janitor in its own process. */
@@ -113,7 +113,7 @@ final class StreamWorld {
 
     /** Starts a janitor with the given timing, whose metadata operations go through {@code intercept}. */
     Janitor janitor(JanitorConfig timing, UnaryOperator<MetaStore> intercept) {
-        SimNode node = world.node("janitor");
+        SimNode node = sim.node("janitor");
         Loops loops = node.loops("janitor", 1);
         MetaStore store = intercept.apply(node.metaStore());
         StreamNodes streams = new StreamNodes(store, layout(), config.recordSegmentsMax());
@@ -123,7 +123,7 @@ final class StreamWorld {
     }
 
     <T> T await(CompletionStage<T> stage) {
-        return world.await(stage);
+        return sim.await(stage);
     }
 
     /** Reads all records from the head to the tail. */
@@ -144,7 +144,7 @@ final class StreamWorld {
 
     /** Changes the metadata of {@code stream} directly, as an operator's tool would. */
     void rewrite(StreamId stream, UnaryOperator<StreamMetadata> change) {
-        SimNode node = world.node("operator");
+        SimNode node = sim.node("operator");
         Loop loop = node.loop("tool");
         StreamNodes nodes = new StreamNodes(node.metaStore(), layout(), config.recordSegmentsMax());
         Versioned<StreamMetadata> current = await(nodes.readLinearizable(stream, loop));

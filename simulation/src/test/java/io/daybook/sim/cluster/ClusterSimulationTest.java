@@ -29,17 +29,17 @@ class ClusterSimulationTest {
 
     @Test
     @Tag("long")
-    void thePatrolChecksALedgerAgainAfterABookieDidNotRespond() {
+    void rechecksLedgerAfterBookieDidNotRespond() {
         assertPasses(9_000_156, 1);
     }
 
     @Test
-    void aProxyReleasesAWriterThatItHasCachedUnderAnEarlierName() {
+    void releasesWriterCachedUnderFormerStreamName() {
         assertPasses(11_000_389, 1);
     }
 
     @Test
-    void aRunIsDeterministic() {
+    void runsDeterministically() {
         ClusterScenario scenario = new ClusterScenario();
         Options options = new Options(0, false);
 

@@ -67,8 +67,10 @@ final class CorpusTest {
 
     @ParameterizedTest
     @MethodSource("entries")
-    void theProductPassesAndThePlantedBugFails(Entry entry) {
-        assertThat(product(entry).failure()).as(entry.description()).isNull();
+    void passesWithoutPlantedBugAndFailsWithIt(Entry entry) {
+        assertThat(runWithoutPlantedBug(entry).failure())
+                .as(entry.description())
+                .isNull();
         if (entry.planted()) {
             ScenarioResult planted = run(entry.replay(), entry.replay().scenario());
             assertThat(planted.invariant())
@@ -81,7 +83,7 @@ final class CorpusTest {
 
     /** The shrunk run must keep at most a fifth of the decisions, and still fail. */
     @Test
-    void aPlantedBugIsShrunkToTheDecisionsThatMatter() {
+    void shrinksFailingRunToRelevantDecisions() {
         Scenario planted = SimRunner.scenario("takeover!FENCE_IN_MEMORY");
         long seed = 1;
         while (planted.run(seed, WITHOUT_TRACE).passed()) {
@@ -98,7 +100,7 @@ final class CorpusTest {
         assertThat(SimReplay.replay(report.group(3)).failure()).isNotNull();
     }
 
-    private static ScenarioResult product(Entry entry) {
+    private static ScenarioResult runWithoutPlantedBug(Entry entry) {
         return run(entry.replay(), entry.replay().scenario().replaceFirst("!.*", ""));
     }
 

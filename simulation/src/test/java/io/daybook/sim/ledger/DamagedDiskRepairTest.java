@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests repair with two complete bookies whose simulated disks are wiped or damaged. */
 final class DamagedDiskRepairTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    private static final Duration SHORT_WAIT = Duration.ofSeconds(30);
     private static final Duration LOST_AFTER = Duration.ofDays(1);
     private static final Replication TWO_COPIES = new Replication(2, 2, 2);
     private static final Path DIRECTORY = Path.of("/bookie");
@@ -71,11 +71,11 @@ final class DamagedDiskRepairTest {
     }
 
     private void start(BookieId bookie) {
-        launch(bookie);
+        startWithoutWaiting(bookie);
         world.runFor(Duration.ofSeconds(1));
     }
 
-    private void launch(BookieId bookie) {
+    private void startWithoutWaiting(BookieId bookie) {
         SimNode node = world.node(bookie.value());
         Map<String, Object> settings = Map.of(
                 "bookie.folder",
@@ -153,7 +153,7 @@ final class DamagedDiskRepairTest {
     }
 
     @Test
-    void aDamagedCopyDoesNotCountAsAReplica() {
+    void doesNotCountDamagedCopyAsReplica() {
         LedgerId ledger = cluster.closedLedger(TWO_COPIES, 5);
         corruptFirstBlock(D1);
 
@@ -167,7 +167,7 @@ final class DamagedDiskRepairTest {
     }
 
     @Test
-    void aDamagedCopyOfAnOpenLedgerDoesNotCountAsAReplica() {
+    void doesNotCountDamagedCopyOfOpenLedgerAsReplica() {
         LedgerWriter writer = cluster.writer(TWO_COPIES, 5);
         corruptFirstBlock(D1);
         cluster.append(writer, 1);
@@ -178,7 +178,7 @@ final class DamagedDiskRepairTest {
     }
 
     @Test
-    void theAuditFindsDamageAndHasItRepaired() {
+    void repairsDamageFoundByAudit() {
         LedgerId ledger = cluster.closedLedger(TWO_COPIES, 5);
         cluster.repair(LOST_AFTER);
         corruptFirstBlock(D1);
@@ -195,20 +195,20 @@ final class DamagedDiskRepairTest {
     }
 
     @Test
-    void damageThatAReadFindsIsRepaired() {
+    void repairsDamageFoundByRead() {
         LedgerId ledger = cluster.closedLedger(TWO_COPIES, 5);
         cluster.repair(LOST_AFTER);
         corruptFirstBlock(D1);
 
         assertThat(verify(ledger).isComplete()).isFalse();
-        world.runFor(SOON);
+        world.runFor(SHORT_WAIT);
 
         assertThat(verify(ledger).isComplete()).isTrue();
         assertThat(risks().isEmpty()).isTrue();
     }
 
     @Test
-    void aScrubFindsDamageBehindTheReadCacheAndHasItRepaired() {
+    void repairsDamageFoundByScrubDespiteReadCache() {
         LedgerId ledger = cluster.closedLedger(TWO_COPIES, 5);
         assertThat(scrub(D1))
                 .extracting(ScrubState::phase, ScrubState::entries, ScrubState::damaged)
@@ -217,7 +217,7 @@ final class DamagedDiskRepairTest {
         corruptFirstBlock(D1);
 
         assertThat(scrub(D1).damaged()).containsExactly(ledger);
-        world.runFor(SOON);
+        world.runFor(SHORT_WAIT);
         assertThat(risks().of(CopyRisks.Kind.SUSPECT)).containsExactly(D1);
 
         cluster.repair(LOST_AFTER);
@@ -227,14 +227,14 @@ final class DamagedDiskRepairTest {
     }
 
     @Test
-    void aCopyReportedAsDamagedWhileTheBookieWasStoppedIsSuspectAfterItsStart() {
+    void marksCopySuspectAtStartupIfDamageWasReportedDuringDowntime() {
         LedgerId ledger = cluster.closedLedger(TWO_COPIES, 5);
         corruptFirstBlock(D1);
         stop(D1);
         world.await(scrubs.update(D1, state -> state.requested(List.of(ledger)), operator.loop("main")));
 
         // The scrub needs 100 ms to confirm the damage.
-        launch(D1);
+        startWithoutWaiting(D1);
         world.runFor(Duration.ofMillis(20));
 
         assertThat(Objects.requireNonNull(world.await(audit.of(ledger))).suspect())
@@ -242,10 +242,10 @@ final class DamagedDiskRepairTest {
     }
 
     @Test
-    void aBookieRequestsRepairAgainIfTheMarkWasLost() {
+    void requestsRepairAgainIfMarkWasLost() {
         LedgerId ledger = cluster.closedLedger(TWO_COPIES, 5);
         wipe(D1);
-        world.runFor(SOON);
+        world.runFor(SHORT_WAIT);
         world.await(cluster.marks.remove(cluster.mark(ledger), cluster.loop));
 
         world.runFor(Duration.ofMinutes(1));
@@ -254,7 +254,7 @@ final class DamagedDiskRepairTest {
     }
 
     @Test
-    void aBookieThatIsDownOrWipedIsARiskWithoutAnAuditor() {
+    void reportsDownOrWipedBookieAsRiskWithoutAuditor() {
         LedgerId ledger = cluster.closedLedger(TWO_COPIES, 5);
         assertThat(risks().isEmpty()).isTrue();
 
@@ -263,7 +263,7 @@ final class DamagedDiskRepairTest {
         world.node(D1.value()).disk().wipe(DIRECTORY);
         start(D1);
         assertThat(risks().of(CopyRisks.Kind.WIPED)).containsExactly(D1);
-        world.runFor(SOON);
+        world.runFor(SHORT_WAIT);
         assertThat(risks().of(CopyRisks.Kind.SUSPECT)).containsExactly(D1);
 
         cluster.repair(LOST_AFTER);
@@ -273,10 +273,10 @@ final class DamagedDiskRepairTest {
     }
 
     @Test
-    void theMetricsCountABookieThatIsDownWithinTheLostAfterDelay() {
+    void countsDownBookieInMetricsBeforeLostAfterDelayExpires() {
         cluster.closedLedger(TWO_COPIES, 5);
         cluster.repair(LOST_AFTER);
-        world.runFor(SOON);
+        world.runFor(SHORT_WAIT);
         assertThat(downBookies()).isZero();
 
         stop(D1);

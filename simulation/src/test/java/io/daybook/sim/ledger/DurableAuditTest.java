@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
  * themselves.
  */
 final class DurableAuditTest {
-    private static final Duration SOON = Duration.ofSeconds(20);
-    private static final Duration LATER = Duration.ofMinutes(2);
+    private static final Duration SHORT_WAIT = Duration.ofSeconds(20);
+    private static final Duration LONG_WAIT = Duration.ofMinutes(2);
     private static final BookieId B2 = new BookieId("b2");
 
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
@@ -50,49 +50,49 @@ final class DurableAuditTest {
      * incarnation.
      */
     @Test
-    void aBookieThatWasWipedWithoutAnAuditorIsRefilled() {
+    void refillsBookieWipedWhileNoAuditorRan() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerId closed = cluster.closedLedger(Replication.DEFAULT, 5);
         LedgerWriter open = cluster.writer(Replication.DEFAULT, 5);
         wipe(cluster, B2);
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
 
-        cluster.repair(LATER);
-        cluster.world.runFor(LATER);
+        cluster.repair(LONG_WAIT);
+        cluster.world.runFor(LONG_WAIT);
 
         assertThat(cluster.entries(B2, closed)).hasSize(5);
         assertThat(cluster.entries(B2, open.ledger())).hasSize(5);
     }
 
     @Test
-    void aBookieThatWasWipedWhileRepairWasOffIsRefilledByTheNextAuditor() {
+    void refillsBookieWipedWhileRepairWasOff() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         RepairSettings repair = new RepairSettings(cluster.world.node("admin").metaStore(), cluster.layout);
-        cluster.repair(LATER);
-        cluster.world.runFor(SOON);
+        cluster.repair(LONG_WAIT);
+        cluster.world.runFor(SHORT_WAIT);
         cluster.world.await(repair.setEnabled(false, cluster.loop));
         wipe(cluster, B2);
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
         cluster.world.node("m1").crash();
-        cluster.repair(LATER);
-        cluster.world.runFor(LATER);
+        cluster.repair(LONG_WAIT);
+        cluster.world.runFor(LONG_WAIT);
 
         cluster.world.await(repair.setEnabled(true, cluster.loop));
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
 
         assertThat(cluster.entries(B2, ledger)).hasSize(5);
     }
 
     @Test
-    void aSecondWipeDuringTheRefillRestartsIt() {
+    void restartsRefillAfterSecondWipe() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 20);
-        cluster.repair(new RepairConfig(true, LATER, DataSize.bytes(10), false));
-        cluster.world.runFor(SOON);
+        cluster.repair(new RepairConfig(true, LONG_WAIT, DataSize.bytes(10), false));
+        cluster.world.runFor(SHORT_WAIT);
         wipe(cluster, B2);
         cluster.world.runFor(Duration.ofSeconds(1));
-        assertThat(cluster.world.runUntil(() -> cluster.entries(B2, ledger).size() == 5, LATER))
+        assertThat(cluster.world.runUntil(() -> cluster.entries(B2, ledger).size() == 5, LONG_WAIT))
                 .isTrue();
 
         // Expire the old registration immediately, so that the slow copy does not notice the restart.
@@ -105,32 +105,32 @@ final class DurableAuditTest {
     }
 
     @Test
-    void aLedgerThatWasMovedToABookieIsRepairedWhenThatBookieIsLost() {
+    void repairsMovedLedgerWhenItsNewBookieIsLost() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         cluster.repair(Duration.ZERO);
         BookieId target = cluster.join("");
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
         cluster.command(B2, orders -> orders.withReadOnly(true));
         cluster.world.await(cluster.drain(B2).step(false));
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
         assertThat(cluster.metadata(ledger).lastFragment().bookies()).contains(target);
 
         cluster.bookie(target).crash();
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         assertThat(cluster.metadata(ledger).lastFragment().bookies()).doesNotContain(target);
     }
 
     @Test
-    void downtimeAddsUpAcrossAuditors() {
+    void accumulatesDowntimeAcrossAuditors() {
         RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         BookieId lost = cluster.metadata(ledger).lastFragment().bookies().get(0);
         cluster.bookie(lost).crash();
 
         for (int auditor = 1; auditor <= 6; auditor++) {
-            cluster.repair(LATER);
+            cluster.repair(LONG_WAIT);
             cluster.world.runFor(Duration.ofMinutes(1));
             cluster.world.node("m" + auditor).crash();
         }
@@ -139,11 +139,11 @@ final class DurableAuditTest {
     }
 
     @Test
-    void anOpenLedgerOfAWipedBookieStaysMarkedAndItsWriterIsNotFenced() {
+    void keepsOpenLedgerOfWipedBookieMarkedWithoutFencing() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
-        cluster.repair(LATER);
-        cluster.world.runFor(SOON);
+        cluster.repair(LONG_WAIT);
+        cluster.world.runFor(SHORT_WAIT);
         wipe(cluster, B2);
         cluster.world.runFor(Duration.ofMinutes(5));
 
@@ -151,7 +151,7 @@ final class DurableAuditTest {
         assertThat(cluster.mark(writer.ledger()).obstacle()).contains("b2 stays suspect until the ledger is closed");
         cluster.append(writer, 5);
         cluster.world.await(writer.close());
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         assertThat(cluster.entries(B2, writer.ledger())).hasSize(10);
         assertThat(cluster.marked()).isEmpty();
@@ -159,7 +159,7 @@ final class DurableAuditTest {
 
     /** The writer cannot reach the metadata store, so it cannot replace the lost bookie. */
     @Test
-    void aWriterThatAppendsIsNotFenced() {
+    void doesNotFenceActiveWriter() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
         cluster.world.network().cutBoth("writer", SimWorld.METADATA);
@@ -177,7 +177,7 @@ final class DurableAuditTest {
     }
 
     @Test
-    void aNewReasonKeepsARepairInFlightFromRemovingTheMark() {
+    void keepsMarkIfNewReasonArrivesDuringRepair() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         cluster.mark(List.of(ledger), "b2");

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that an idle ledger writer moves off a draining, lost or wiped bookie, and can still append afterwards. */
 class IdleWriterTest {
     private static final Replication ONE_COPY = new Replication(1, 1, 1);
-    private static final Duration SOON = Duration.ofSeconds(30);
-    private static final Duration LATER = Duration.ofMinutes(2);
+    private static final Duration SHORT_WAIT = Duration.ofSeconds(30);
+    private static final Duration LONG_WAIT = Duration.ofMinutes(2);
 
     private static BookieId firstBookie(RepairTestCluster cluster, LedgerWriter writer) {
         return cluster.metadata(writer.ledger()).lastFragment().bookies().get(0);
@@ -32,17 +32,17 @@ class IdleWriterTest {
     /** A stream writer creates an empty ledger in advance for its next segment, so that case is covered too. */
     @ParameterizedTest
     @ValueSource(ints = {0, 5})
-    void aDrainEndsWithoutAnAppend(int entries) {
+    void completesDrainWhileWriterIsIdle(int entries) {
         RepairTestCluster cluster = new RepairTestCluster(2);
         LedgerWriter writer = cluster.writer(ONE_COPY, entries);
         BookieId draining = firstBookie(cluster, writer);
-        cluster.repair(LATER);
+        cluster.repair(LONG_WAIT);
         retire(cluster, draining);
         Drain drain = cluster.drain(draining);
 
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
         cluster.world.await(drain.step(false));
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
 
         assertThat(cluster.world.await(drain.step(false)).ledgers()).isZero();
         LedgerReader reader = cluster.world.await(cluster.client.open(writer.ledger(), OpenOptions.DEFAULT));
@@ -51,11 +51,11 @@ class IdleWriterTest {
     }
 
     @Test
-    void aWriterStaysOnAReadOnlyBookieUntilAnotherIsAvailable() {
+    void keepsReadOnlyBookieUntilReplacementIsAvailable() {
         RepairTestCluster cluster = new RepairTestCluster(1);
         LedgerWriter writer = cluster.writer(ONE_COPY, 5);
         retire(cluster, firstBookie(cluster, writer));
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
         assertThat(writer.ended()).isNotDone();
         Drain drain = cluster.drain(firstBookie(cluster, writer));
         cluster.world.await(drain.step(false));
@@ -64,37 +64,37 @@ class IdleWriterTest {
                 .matches(pending -> pending.ledger().equals(writer.ledger()) && pending.needsWriter());
 
         BookieId joined = cluster.join("");
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
 
         assertThat(firstBookie(cluster, writer)).isEqualTo(joined);
         cluster.append(writer, 1);
     }
 
     @Test
-    void aWriterSurvivesTheAbsenceOfABookieThatItNeeds() {
+    void survivesDowntimeOfRequiredBookie() {
         RepairTestCluster cluster = new RepairTestCluster(1);
         LedgerWriter writer = cluster.writer(ONE_COPY, 5);
 
         cluster.bookies.get(0).crash();
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
         cluster.bookies.get(0).node().restart();
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
 
         cluster.append(writer, 1);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {3, 4})
-    void entriesOnAWipedBookieRegainTheirCopy(int bookies) {
+    void restoresCopiesOnWipedBookie(int bookies) {
         RepairTestCluster cluster = new RepairTestCluster(bookies);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
         BookieId wiped = firstBookie(cluster, writer);
-        cluster.repair(LATER);
-        cluster.world.runFor(SOON);
+        cluster.repair(LONG_WAIT);
+        cluster.world.runFor(SHORT_WAIT);
 
         cluster.bookie(wiped).loseData(0);
         cluster.bookie(wiped).node().restart();
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         List<BookieId> holders =
                 cluster.metadata(writer.ledger()).fragments().get(0).bookies();
@@ -106,16 +106,16 @@ class IdleWriterTest {
     }
 
     @Test
-    void entriesThatARestartingBookieMissedAreCopiedWhileTheLedgerIsOpen() {
+    void copiesEntriesMissedDuringRestartWhileLedgerIsOpen() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
         BookieId restarted = firstBookie(cluster, writer);
-        cluster.repair(LATER);
+        cluster.repair(LONG_WAIT);
 
         cluster.bookie(restarted).kill();
         cluster.append(writer, 3);
         cluster.bookie(restarted).node().restart();
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         assertThat(cluster.entries(restarted, writer.ledger())).hasSize(8);
         cluster.append(writer, 1);

@@ -24,7 +24,7 @@ final class LargeLedgersTest {
     private final SimNode admin = cluster.world.node("auditor");
 
     @Test
-    void everyPartIsCompared() {
+    void comparesAllPartsOfEntryList() {
         cluster.bookies.get(0).put(ledger, 5);
         cluster.bookies.get(0).put(ledger, ENTRIES - 1);
         CopyAudit audit = new CopyAudit(cluster.world.await(RepairAccess.open(
@@ -45,7 +45,7 @@ final class LargeLedgersTest {
     }
 
     @Test
-    void theAuditorFindsMissingCopiesThatWereNeverReported() {
+    void findsUnreportedMissingCopies() {
         RepairLocks locks = new RepairLocks(admin.metaStore(), cluster.layout, new BookieId("auditor"));
         cluster.world.await(cluster.marks.prepare(cluster.loop));
         // Hold the repair lock, so that no worker repairs the ledger.

@@ -69,7 +69,7 @@ final class LedgerSimulationTest {
     }
 
     @Test
-    void theSameSeedGivesTheSameTrace() {
+    void producesSameTraceForSameSeed() {
         assertThat(hashes(new LedgerScenario()))
                 .isEqualTo(hashes(new LedgerScenario()))
                 .doesNotHaveDuplicates();

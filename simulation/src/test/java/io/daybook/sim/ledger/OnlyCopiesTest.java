@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the check for entries that would be lost if one bookie were removed. */
 final class OnlyCopiesTest {
-    private static final BookieId LOST = new BookieId("b1");
+    private static final BookieId LOST_BOOKIE = new BookieId("b1");
 
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
     private RepairTestCluster cluster;
@@ -56,11 +56,11 @@ final class OnlyCopiesTest {
     void reportsNothingIfOtherBookiesHaveEveryEntry() {
         start(3);
         LedgerId ledger = cluster.closedLedger(new Replication(3, 2, 2), 7);
-        cluster.bookie(LOST).crash();
+        cluster.bookie(LOST_BOOKIE).crash();
         cluster.world.runFor(Duration.ofMinutes(1));
 
-        assertThat(onlyOn(LOST, ledger)).isEmpty();
-        assertThat(cluster.world.await(audit.ledgersOn(LOST)))
+        assertThat(onlyOn(LOST_BOOKIE, ledger)).isEmpty();
+        assertThat(cluster.world.await(audit.ledgersOn(LOST_BOOKIE)))
                 .isEqualTo(new CopyAudit.BookieLedgers(List.of(ledger), true));
     }
 
@@ -87,7 +87,8 @@ final class OnlyCopiesTest {
         start(1);
         LedgerId ledger = cluster.closedLedger(new Replication(1, 1, 1), 5);
 
-        assertThat(onlyOn(LOST, ledger)).containsExactly(new OnlyCopies(ledger, 0, 4, "no other bookie has them"));
+        assertThat(onlyOn(LOST_BOOKIE, ledger))
+                .containsExactly(new OnlyCopies(ledger, 0, 4, "no other bookie has them"));
     }
 
     /**
@@ -99,12 +100,12 @@ final class OnlyCopiesTest {
         LedgerId ackQuorumTwo = cluster.writer(new Replication(3, 3, 2), 5).ledger();
         LedgerId ackQuorumOne = cluster.writer(new Replication(3, 3, 1), 5).ledger();
 
-        assertThat(onlyOn(LOST, ackQuorumTwo)).isEmpty();
-        assertThat(onlyOn(LOST, ackQuorumOne)).singleElement().satisfies(only -> {
+        assertThat(onlyOn(LOST_BOOKIE, ackQuorumTwo)).isEmpty();
+        assertThat(onlyOn(LOST_BOOKIE, ackQuorumOne)).singleElement().satisfies(only -> {
             assertThat(only.last()).isEqualTo(-1);
             assertThat(only.why()).contains("ledger recover " + ackQuorumOne);
         });
         cluster.world.network().cutBoth("auditor", "b2");
-        assertThat(onlyOn(LOST, ackQuorumTwo)).hasSize(1);
+        assertThat(onlyOn(LOST_BOOKIE, ackQuorumTwo)).hasSize(1);
     }
 }

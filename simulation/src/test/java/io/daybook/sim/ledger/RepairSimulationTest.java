@@ -45,7 +45,7 @@ final class RepairSimulationTest {
     }
 
     @Test
-    void aWriterThatWritesTheSameMetadataAsAnEarlierRepairIsNotMistakenForIt() {
+    void distinguishesWriterFromEarlierRepairWithSameMetadata() {
         assertPasses(922, 1);
     }
 

@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests auto-recovery in a simulated cluster, on virtual time. */
 final class RepairTest {
-    private static final Duration SOON = Duration.ofSeconds(20);
-    private static final Duration LATER = Duration.ofMinutes(2);
+    private static final Duration SHORT_WAIT = Duration.ofSeconds(20);
+    private static final Duration LONG_WAIT = Duration.ofMinutes(2);
 
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
@@ -50,19 +50,19 @@ final class RepairTest {
     }
 
     @Test
-    void everyEntryOfALostBookieIsReReplicated() {
+    void reReplicatesEveryEntryOfLostBookie() {
         RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 50);
         LedgerId empty = cluster.closedLedger(Replication.DEFAULT, 0);
         BookieId lost = cluster.metadata(ledger).lastFragment().bookies().get(1);
-        cluster.repair(SOON);
-        cluster.repair(SOON);
+        cluster.repair(SHORT_WAIT);
+        cluster.repair(SHORT_WAIT);
         cluster.bookie(lost).crash();
 
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
         // The ledger is not marked yet, because the bookie's session must expire first.
         assertThat(cluster.marked()).isEmpty();
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         List<BookieId> now = cluster.metadata(ledger).lastFragment().bookies();
         assertThat(now).doesNotContain(lost).doesNotHaveDuplicates();
@@ -74,17 +74,17 @@ final class RepairTest {
     }
 
     @Test
-    void aBookieThatReturnsInTimeTriggersNoRepair() {
+    void skipsRepairIfBookieReturnsInTime() {
         RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         LedgerMetadata before = cluster.metadata(ledger);
         BookieId away = before.lastFragment().bookies().get(0);
-        cluster.repair(LATER);
+        cluster.repair(LONG_WAIT);
         cluster.bookie(away).crash();
-        cluster.world.runFor(LATER.minus(SOON));
+        cluster.world.runFor(LONG_WAIT.minus(SHORT_WAIT));
 
         cluster.bookie(away).node().restart();
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         assertThat(cluster.metadata(ledger).fragments()).isEqualTo(before.fragments());
         assertThat(cluster.marked()).isEmpty();
@@ -92,42 +92,42 @@ final class RepairTest {
 
     /** With only three bookies there is no replacement, so the marks remain until the bookie returns. */
     @Test
-    void theMarksOfABookieThatReturnsLateAreRemoved() {
+    void removesMarksWhenBookieReturnsLate() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         BookieId away = cluster.metadata(ledger).lastFragment().bookies().get(0);
         cluster.repair(Duration.ZERO);
         cluster.bookie(away).crash();
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
         assertThat(cluster.marked()).containsExactly(ledger);
 
         cluster.bookie(away).node().restart();
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
 
         assertThat(cluster.marked()).isEmpty();
     }
 
     @Test
-    void aRunningCopyIsCancelledWhenTheBookieReturns() {
+    void cancelsCopyWhenBookieReturns() {
         RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 100);
         LedgerMetadata before = cluster.metadata(ledger);
         BookieId away = before.lastFragment().bookies().get(0);
         AutoRecovery repair = cluster.repair(new RepairConfig(true, Duration.ZERO, DataSize.bytes(10), false));
         cluster.bookie(away).crash();
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
         // At this rate limit, copying a hundred entries takes minutes.
         assertThat(repair.progress().ledgers()).isZero();
 
         cluster.bookie(away).node().restart();
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
 
         assertThat(cluster.metadata(ledger).fragments()).isEqualTo(before.fragments());
         assertThat(cluster.marked()).isEmpty();
     }
 
     @Test
-    void ledgersWithTheFewestCopiesLeftComeFirst() {
+    void repairsLedgersWithFewestCopiesFirst() {
         RepairTestCluster cluster = new RepairTestCluster(6);
         List<LedgerId> others = new ArrayList<>();
         LedgerId urgent = null;
@@ -145,7 +145,7 @@ final class RepairTest {
         }
         cluster.bookies.get(0).crash();
         cluster.bookies.get(1).crash();
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
         cluster.mark(others, "b1", "b2");
         cluster.mark(List.of(urgent), "b1", "b2");
 
@@ -158,7 +158,7 @@ final class RepairTest {
     }
 
     @Test
-    void copiesInOneRackAreSpreadIfPlacementRepairIsEnabled() {
+    void spreadsCopiesAcrossRacksIfPlacementRepairIsEnabled() {
         RepairTestCluster cluster = new RepairTestCluster(5, number -> number < 4 ? "rack=r1" : "rack=r" + number);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         for (int i = 0; cluster.inFirstRack(ledger) < 3; i++) {
@@ -167,8 +167,8 @@ final class RepairTest {
             ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         }
 
-        cluster.repair(new RepairConfig(true, LATER, DataSize.mebibytes(1), true));
-        cluster.world.runFor(LATER);
+        cluster.repair(new RepairConfig(true, LONG_WAIT, DataSize.mebibytes(1), true));
+        cluster.world.runFor(LONG_WAIT);
 
         assertThat(cluster.inFirstRack(ledger)).isEqualTo(1);
         LedgerId moved = ledger;
@@ -178,19 +178,19 @@ final class RepairTest {
     }
 
     @Test
-    void entriesThatABookieMissedAreCopiedToIt() {
+    void copiesMissedEntriesToBookie() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 1);
         cluster.world.network().cut("writer", "b2");
         cluster.append(writer, 5);
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
         cluster.world.await(writer.close());
         cluster.world.network().healAll();
         BookieId behind = new BookieId("b2");
         assertThat(cluster.entries(behind, writer.ledger())).hasSizeLessThan(6);
 
-        cluster.repair(LATER);
-        cluster.world.runFor(LATER);
+        cluster.repair(LONG_WAIT);
+        cluster.world.runFor(LONG_WAIT);
 
         assertThat(cluster.entries(behind, writer.ledger())).hasSize(6);
         assertThat(cluster.world.heldBytes()).isZero();
@@ -200,23 +200,23 @@ final class RepairTest {
     }
 
     @Test
-    void aBookieThatLostItsDiskGetsItsCopiesBack() {
+    void refillsBookieThatLostItsDisk() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         BookieId wiped = new BookieId("b2");
-        cluster.repair(LATER);
-        cluster.world.runFor(SOON);
+        cluster.repair(LONG_WAIT);
+        cluster.world.runFor(SHORT_WAIT);
 
         cluster.bookie(wiped).loseData(0);
         cluster.bookie(wiped).node().restart();
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         assertThat(cluster.entries(wiped, ledger)).hasSize(5);
         assertThat(cluster.marked()).isEmpty();
     }
 
     @Test
-    void anIdleWriterReplacesTheLostBookieAndContinues() {
+    void replacesLostBookieOfIdleWriter() {
         RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
         BookieId lost =
@@ -224,7 +224,7 @@ final class RepairTest {
         cluster.repair(Duration.ZERO);
         cluster.bookie(lost).crash();
 
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         LedgerMetadata now = cluster.metadata(writer.ledger());
         assertThat(now.state()).isEqualTo(LedgerState.OPEN);
@@ -238,7 +238,7 @@ final class RepairTest {
     }
 
     @Test
-    void aLedgerWhoseWriterAlsoCrashedIsClosedAndRepaired() {
+    void closesAndRepairsLedgerOfCrashedWriter() {
         RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
         BookieId lost =
@@ -247,7 +247,7 @@ final class RepairTest {
         cluster.world.node("writer").crash();
         cluster.bookie(lost).crash();
 
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         LedgerMetadata now = cluster.metadata(writer.ledger());
         assertThat(now.lastEntry()).isEqualTo(4);
@@ -257,7 +257,7 @@ final class RepairTest {
 
     /** Closing the ledger would stop all writes, because a new ledger also needs three bookies. */
     @Test
-    void aWriterContinuesIfItsLostBookieHasNoReplacement() {
+    void keepsLedgerOpenIfLostBookieHasNoReplacement() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
         BookieId lost =
@@ -265,13 +265,13 @@ final class RepairTest {
         cluster.repair(Duration.ZERO);
         cluster.bookie(lost).crash();
 
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         assertThat(cluster.metadata(writer.ledger()).state()).isEqualTo(LedgerState.OPEN);
         cluster.append(writer, 1);
 
         BookieId joined = cluster.join("");
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         assertThat(cluster.metadata(writer.ledger()).state()).isEqualTo(LedgerState.OPEN);
         assertThat(cluster.metadata(writer.ledger()).fragments())
@@ -281,7 +281,7 @@ final class RepairTest {
     }
 
     @Test
-    void anUnreadableFragmentDoesNotBlockTheRepairOfOthers() {
+    void repairsOtherFragmentsDespiteUnreadableOne() {
         RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerWriter writer = cluster.writer(new Replication(2, 2, 2), 5);
         List<BookieId> lost = cluster.metadata(writer.ledger()).lastFragment().bookies();
@@ -294,7 +294,7 @@ final class RepairTest {
         cluster.bookie(lost.get(1)).crash();
 
         cluster.repair(Duration.ZERO);
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         LedgerMetadata now = cluster.metadata(writer.ledger());
         assertThat(now.fragments().get(0).bookies()).isEqualTo(lost);
@@ -306,14 +306,14 @@ final class RepairTest {
     }
 
     @Test
-    void aDownBookieWithMissingEntriesDoesNotBlockReplacingAnother() {
+    void replacesLostBookieWhileAnotherIsDownAndLacksEntries() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         BookieId lost = new BookieId("b1");
         BookieId behind = new BookieId("b2");
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 1);
         cluster.world.network().cut("writer", "b2");
         cluster.append(writer, 5);
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
         cluster.world.await(writer.close());
         cluster.world.network().healAll();
         BookieId joined = cluster.join("");
@@ -322,7 +322,7 @@ final class RepairTest {
         cluster.bookie(lost).crash();
 
         cluster.repair(Duration.ZERO);
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         assertThat(cluster.metadata(writer.ledger()).lastFragment().bookies())
                 .contains(behind, joined)
@@ -330,32 +330,32 @@ final class RepairTest {
         assertThat(cluster.entries(joined, writer.ledger())).hasSize(6);
 
         cluster.bookie(behind).node().restart();
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
 
         assertThat(cluster.entries(behind, writer.ledger())).hasSize(6);
         assertThat(cluster.marked()).isEmpty();
     }
 
     @Test
-    void anAuditorWhoseClockIsBehindEndsMaintenanceOnTime() {
+    void endsMaintenanceOnTimeDespiteSlowAuditorClock() {
         RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         BookieId away = cluster.metadata(ledger).lastFragment().bookies().get(0);
-        long until = cluster.world.node("admin").clock().millis() + LATER.toMillis();
+        long until = cluster.world.node("admin").clock().millis() + LONG_WAIT.toMillis();
         cluster.command(away, before -> before.withMaintenance(until));
         cluster.bookie(away).crash();
         cluster.world.node("m1").clock().step(Duration.ofDays(-8));
         cluster.repair(Duration.ZERO);
 
-        cluster.world.runFor(LATER.minus(SOON));
+        cluster.world.runFor(LONG_WAIT.minus(SHORT_WAIT));
         assertThat(cluster.metadata(ledger).lastFragment().bookies()).contains(away);
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         assertThat(cluster.metadata(ledger).lastFragment().bookies()).doesNotContain(away);
     }
 
     @Test
-    void aDrainStopsWhenTheBookieIsMadeWritableAgain() {
+    void stopsDrainWhenBookieIsMadeWritable() {
         RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         List<BookieId> before = cluster.metadata(ledger).lastFragment().bookies();
@@ -364,8 +364,8 @@ final class RepairTest {
         cluster.world.await(cluster.drain(before.get(0)).step(false));
         cluster.command(before.get(0), commands -> commands.withReadOnly(false));
 
-        cluster.repair(LATER);
-        cluster.world.runFor(SOON);
+        cluster.repair(LONG_WAIT);
+        cluster.world.runFor(SHORT_WAIT);
 
         assertThat(cluster.marked()).isEmpty();
         assertThat(cluster.metadata(ledger).lastFragment().bookies()).isEqualTo(before);
@@ -373,7 +373,7 @@ final class RepairTest {
 
     /** After a restart, a bookie is briefly writable until it has read the operator's read-only command. */
     @Test
-    void aDrainContinuesWhileTheBookieIsStillRegisteredAsWritable() {
+    void continuesDrainWhileBookieIsStillRegisteredAsWritable() {
         RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         BookieId leaving = cluster.metadata(ledger).lastFragment().bookies().get(0);
@@ -381,8 +381,8 @@ final class RepairTest {
         cluster.command(leaving, commands -> commands.withReadOnly(true));
         cluster.world.await(cluster.drain(leaving).step(false));
 
-        cluster.repair(LATER);
-        cluster.world.runFor(SOON);
+        cluster.repair(LONG_WAIT);
+        cluster.world.runFor(SHORT_WAIT);
 
         assertThat(cluster.marked()).isEmpty();
         assertThat(cluster.metadata(ledger).lastFragment().bookies()).doesNotContain(leaving);
@@ -390,15 +390,15 @@ final class RepairTest {
 
     /** The open fragment of an idle ledger cannot be moved, so the repair workers must not keep polling it. */
     @Test
-    void idleLedgersOfADrainingBookieCauseFewMetadataRequests() {
+    void makesFewMetadataRequestsForIdleLedgersDuringDrain() {
         RepairTestCluster cluster = new RepairTestCluster(4);
         for (int i = 0; i < 40; i++) {
             cluster.writer(Replication.DEFAULT, 1);
         }
         BookieId leaving = new BookieId("b1");
         cluster.command(leaving, commands -> commands.withReadOnly(true));
-        cluster.repair(LATER);
-        cluster.world.runFor(SOON);
+        cluster.repair(LONG_WAIT);
+        cluster.world.runFor(SHORT_WAIT);
         Drain drain = cluster.drain(leaving);
         long before = cluster.requests;
 
@@ -411,21 +411,21 @@ final class RepairTest {
     }
 
     @Test
-    void sealedFragmentsOfAnOpenLedgerAreMovedOffADrainingBookie() {
+    void movesSealedFragmentsOfOpenLedgerDuringDrain() {
         RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerWriter writer = cluster.writer(Replication.DEFAULT, 5);
         BookieId leaving =
                 cluster.metadata(writer.ledger()).lastFragment().bookies().get(0);
         cluster.world.network().cut("writer", leaving.value());
         cluster.append(writer, 5);
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
         assertThat(cluster.metadata(writer.ledger()).lastFragment().bookies()).doesNotContain(leaving);
         cluster.command(leaving, commands -> commands.withReadOnly(true));
-        cluster.repair(LATER);
-        cluster.world.runFor(SOON);
+        cluster.repair(LONG_WAIT);
+        cluster.world.runFor(SHORT_WAIT);
 
         cluster.world.await(cluster.drain(leaving).step(false));
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
 
         assertThat(cluster.metadata(writer.ledger()).fragments())
                 .allSatisfy(fragment -> assertThat(fragment.bookies()).doesNotContain(leaving));
@@ -433,45 +433,45 @@ final class RepairTest {
     }
 
     @Test
-    void aBrieflyOverloadedTargetStillReceivesItsCopies() {
+    void completesCopyToBrieflyOverloadedTarget() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 1_000);
         BookieId target = cluster.join("");
         AutoRecovery repair = cluster.repair(Duration.ZERO);
         cluster.bookies.get(0).crash();
-        assertThat(cluster.world.runUntil(() -> !cluster.entries(target, ledger).isEmpty(), LATER))
+        assertThat(cluster.world.runUntil(() -> !cluster.entries(target, ledger).isEmpty(), LONG_WAIT))
                 .isTrue();
 
         cluster.bookie(target).overloaded(true);
         cluster.world.runFor(Duration.ofMillis(200));
         cluster.bookie(target).overloaded(false);
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
 
         assertThat(cluster.metadata(ledger).lastFragment().bookies()).contains(target);
         assertThat(repair.progress().entries()).isEqualTo(1_000);
     }
 
     @Test
-    void aTargetThatTimesOutOnceStillReceivesItsCopies() {
+    void completesCopyAfterTargetTimesOutOnce() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 1_000);
         BookieId target = cluster.join("");
         AutoRecovery repair = cluster.repair(Duration.ZERO);
         cluster.bookies.get(0).crash();
-        assertThat(cluster.world.runUntil(() -> !cluster.entries(target, ledger).isEmpty(), LATER))
+        assertThat(cluster.world.runUntil(() -> !cluster.entries(target, ledger).isEmpty(), LONG_WAIT))
                 .isTrue();
 
         cluster.world.network().cut("m1", target.value());
         cluster.world.runFor(ClientConfig.DEFAULT.addTimeout().plusSeconds(1));
         cluster.world.network().healAll();
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
 
         assertThat(cluster.metadata(ledger).lastFragment().bookies()).contains(target);
         assertThat(repair.progress().entries()).isEqualTo(1_000);
     }
 
     @Test
-    void aBacklogOfHintsDoesNotDelayReplacingALostBookie() {
+    void replacesLostBookieDespiteBacklogOfHints() {
         RepairTestCluster cluster = new RepairTestCluster(5);
         for (int i = 0; i < 300; i++) {
             cluster.openWithHint();
@@ -483,23 +483,23 @@ final class RepairTest {
         }
         cluster.world.network().latency("m1", SimWorld.METADATA, Duration.ofMillis(400));
         cluster.repair(Duration.ZERO);
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
 
         cluster.bookie(lost).crash();
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         assertThat(cluster.metadata(ledger).lastFragment().bookies()).doesNotContain(lost);
     }
 
     @Test
-    void entriesWithoutAnyCopyAreRecordedAsLostAndTheLastEntryIsUnchanged() {
+    void recordsEntriesWithoutCopyAsLostAndKeepsLastEntryId() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerId ledger = cluster.closedLedgerWithoutCopies(5);
         LedgerReader reader = cluster.world.await(cluster.client.open(ledger, OpenOptions.DEFAULT));
         assertThatThrownBy(() -> cluster.world.await(reader.read(2, 2))).isInstanceOf(LedgerException.DataLost.class);
 
-        cluster.repair(LATER);
-        cluster.world.runFor(LATER);
+        cluster.repair(LONG_WAIT);
+        cluster.world.runFor(LONG_WAIT);
 
         LedgerMetadata now = cluster.metadata(ledger);
         assertThat(now.lastEntry()).isEqualTo(4);
@@ -508,7 +508,7 @@ final class RepairTest {
     }
 
     @Test
-    void aLedgerWithThousandsOfFragmentsThatNeedNoRepairIsUnmarked() {
+    void unmarksIntactLedgerWithThousandsOfFragments() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         List<BookieId> bookies = cluster.bookies.stream().map(MemoryBookie::id).toList();
         List<Fragment> fragments = LongStream.range(0, 5_000)
@@ -517,35 +517,35 @@ final class RepairTest {
         LedgerId ledger = cluster.closed(fragments, 4_999);
         cluster.mark(List.of(ledger), "b9");
 
-        cluster.repair(LATER);
-        cluster.world.runFor(SOON);
+        cluster.repair(LONG_WAIT);
+        cluster.world.runFor(SHORT_WAIT);
 
         assertThat(cluster.marked()).isEmpty();
     }
 
     @Test
-    void marksOfIntactOrDeletedLedgersAreRemoved() {
+    void removesMarksOfIntactOrDeletedLedgers() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerId whole = cluster.closedLedger(Replication.DEFAULT, 5);
         LedgerId deleted = cluster.closedLedger(Replication.DEFAULT, 5);
         cluster.world.await(cluster.client.delete(deleted, OpenOptions.DEFAULT));
         cluster.mark(List.of(whole, deleted), "b1");
 
-        cluster.repair(LATER);
-        cluster.world.runFor(SOON);
+        cluster.repair(LONG_WAIT);
+        cluster.world.runFor(SHORT_WAIT);
 
         assertThat(cluster.marked()).isEmpty();
     }
 
     @Test
-    void aLedgerWithASingleCopyIsNotMarkedWhenItsBookieIsLost() {
+    void doesNotMarkSingleCopyLedgerOfLostBookie() {
         RepairTestCluster cluster = new RepairTestCluster(2);
         LedgerId ledger = cluster.closedLedger(new Replication(1, 1, 1), 5);
         BookieId lost = cluster.metadata(ledger).lastFragment().bookies().get(0);
         cluster.repair(Duration.ZERO);
         cluster.bookie(lost).crash();
 
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
 
         assertThat(cluster.marked()).isEmpty();
         assertThat(cluster.metadata(ledger).lastFragment().bookies()).containsExactly(lost);
@@ -553,31 +553,31 @@ final class RepairTest {
 
     /** An operator does this to decommission a bookie, or when its machine is known to be lost. */
     @Test
-    void anOperatorCanStartARepairBeforeTheDelayExpires() {
+    void letsOperatorStartRepairBeforeDelayExpires() {
         RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         BookieId lost = cluster.metadata(ledger).lastFragment().bookies().get(0);
         cluster.repair(Duration.ofDays(1));
         cluster.bookie(lost).crash();
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
         assertThat(cluster.metadata(ledger).lastFragment().bookies()).contains(lost);
 
         RepairSettings settings = new RepairSettings(cluster.world.node("admin").metaStore(), cluster.layout);
         cluster.world.await(settings.setDelay(Duration.ofDays(1), cluster.loop));
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
 
         assertThat(cluster.metadata(ledger).lastFragment().bookies()).doesNotContain(lost);
     }
 
     /** RG-60: the search for under-replicated ledgers overloaded the metadata store. */
     @Test
-    void aHealthyClusterCausesFewMetadataRequests() {
+    void makesFewMetadataRequestsInHealthyCluster() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         for (int i = 0; i < 40; i++) {
             cluster.closedLedger(Replication.DEFAULT, 0);
         }
-        cluster.repair(LATER);
-        cluster.world.runFor(LATER);
+        cluster.repair(LONG_WAIT);
+        cluster.world.runFor(LONG_WAIT);
         long before = cluster.requests;
 
         cluster.world.runFor(Duration.ofHours(1));
@@ -587,11 +587,11 @@ final class RepairTest {
     }
 
     @Test
-    void tombstonesAreRemovedAfterAWeek() {
+    void removesTombstonesAfterAWeek() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 1);
         cluster.world.await(cluster.client.delete(ledger, OpenOptions.DEFAULT));
-        cluster.repair(SOON);
+        cluster.repair(SHORT_WAIT);
 
         cluster.world.runFor(Duration.ofDays(7));
         assertThat(cluster.tombstones(ledger)).containsExactly(ledger.value());
@@ -601,7 +601,7 @@ final class RepairTest {
     }
 
     @Test
-    void nothingIsMarkedOrRepairedWhileItIsSwitchedOff() {
+    void marksAndRepairsNothingWhileRepairIsOff() {
         RepairTestCluster cluster = new RepairTestCluster(4);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         BookieId lost = cluster.metadata(ledger).lastFragment().bookies().get(0);
@@ -609,11 +609,11 @@ final class RepairTest {
         cluster.world.await(settings.setEnabled(false, cluster.loop));
         cluster.repair(Duration.ZERO);
         cluster.bookie(lost).crash();
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(LONG_WAIT);
         assertThat(cluster.marked()).isEmpty();
 
         cluster.world.await(settings.setEnabled(true, cluster.loop));
-        cluster.world.runFor(SOON);
+        cluster.world.runFor(SHORT_WAIT);
 
         assertThat(cluster.metadata(ledger).lastFragment().bookies()).doesNotContain(lost);
     }

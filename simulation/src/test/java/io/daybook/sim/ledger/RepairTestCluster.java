@@ -195,7 +195,7 @@ final class RepairTestCluster {
 
     /** Creates the metadata of a closed ledger with {@code entries} entries that no bookie has. */
     LedgerId closedLedgerWithoutCopies(int entries) {
-        return world.await(metadataStore.create(unwritten().withClosed(entries - 1, entries), loop))
+        return world.await(metadataStore.create(newOpenMetadata().withClosed(entries - 1, entries), loop))
                 .id();
     }
 
@@ -208,7 +208,7 @@ final class RepairTestCluster {
 
     /** Creates a closed ledger with these fragments, and records all of its entries as lost. */
     LedgerId closed(List<Fragment> fragments, long lastEntry) {
-        LedgerMetadata metadata = unwritten().withFragments(fragments).withClosed(lastEntry, 0);
+        LedgerMetadata metadata = newOpenMetadata().withFragments(fragments).withClosed(lastEntry, 0);
         SortedMap<Long, Long> lost = lastEntry < 0 ? new TreeMap<>() : new TreeMap<>(Map.of(0L, lastEntry));
         return world.await(metadataStore.create(DamagedEntries.withLostEntries(metadata, lost), loop))
                 .id();
@@ -216,13 +216,14 @@ final class RepairTestCluster {
 
     /** Creates an open, empty ledger on b1 to b3, with a repair hint that b1 lacks an entry. */
     LedgerId openWithHint() {
-        LedgerId ledger = world.await(metadataStore.create(unwritten(), loop)).id();
+        LedgerId ledger =
+                world.await(metadataStore.create(newOpenMetadata(), loop)).id();
         RepairHint hint = new RepairHint(0, 0, bookies.get(0).id(), 0, 0);
         world.await(metadataStore.hints().add(ledger, List.of(hint), loop));
         return ledger;
     }
 
-    private LedgerMetadata unwritten() {
+    private LedgerMetadata newOpenMetadata() {
         return LedgerMetadata.open(
                 Replication.DEFAULT,
                 DigestType.CRC32C,

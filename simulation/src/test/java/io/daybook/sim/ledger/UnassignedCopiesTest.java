@@ -62,7 +62,7 @@ final class UnassignedCopiesTest {
     }
 
     @Test
-    void findsTheLastCopiesOfAnOpenLedgerAndThoseAfterTheEndOfAClosedOne() {
+    void findsLastCopiesInOpenLedgerAndBeyondEndOfClosedLedger() {
         LedgerId ledger = cluster.writer(Replication.DEFAULT, 5).ledger();
         cluster.world.runFor(Duration.ofMillis(100));
         List<BookieId> holders = assignToOtherBookies(ledger);
@@ -78,7 +78,7 @@ final class UnassignedCopiesTest {
     }
 
     @Test
-    void aSurplusCopyIsNeitherReportedNorAssigned() {
+    void ignoresSurplusCopy() {
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         List<BookieId> ensemble = cluster.metadata(ledger).lastFragment().bookies();
         List<BookieId> down = List.of(new BookieId("down"));
@@ -89,7 +89,7 @@ final class UnassignedCopiesTest {
     }
 
     @Test
-    void aTruncatedOrIncompleteReportCountsForTheLedgersThatItDoesNotRuleOut() {
+    void appliesPartialReportToAllLedgersItCannotRuleOut() {
         LedgerId before = cluster.emptyOn(1, 2, 3);
         LedgerId listed = cluster.emptyOn(1, 2, 3);
         LedgerId after = cluster.emptyOn(1, 2, 3);

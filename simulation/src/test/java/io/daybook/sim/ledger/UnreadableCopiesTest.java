@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class UnreadableCopiesTest {
     // Entry n is on the slots n and n + 1, modulo 3.
     private static final Replication STRIPED = new Replication(3, 2, 2);
-    private static final Duration LATER = Duration.ofMinutes(2);
+    private static final Duration REPAIR_WAIT = Duration.ofMinutes(2);
 
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
     private final RepairTestCluster cluster = new RepairTestCluster(5);
@@ -43,7 +43,7 @@ final class UnreadableCopiesTest {
     }
 
     @Test
-    void onlyTheUnreadableEntryStaysAssignedToTheLostBookie() {
+    void leavesOnlyUnreadableEntryOnLostBookie() {
         LedgerId ledger = cluster.closedLedger(STRIPED, 50);
         List<BookieId> before = cluster.metadata(ledger).lastFragment().bookies();
         BookieId lost = before.get(0);
@@ -51,7 +51,7 @@ final class UnreadableCopiesTest {
         cluster.bookie(lost).crash();
 
         cluster.repair(Duration.ZERO);
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(REPAIR_WAIT);
 
         List<Fragment> now = cluster.metadata(ledger).fragments();
         assertThat(now).extracting(Fragment::firstEntry).containsExactly(0L, 12L, 13L);
@@ -70,13 +70,13 @@ final class UnreadableCopiesTest {
         assertThat(cluster.metadata(ledger).fragments()).isEqualTo(now);
 
         cluster.bookie(lost).node().restart();
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(REPAIR_WAIT);
         assertThat(cluster.metadata(ledger).fragments()).isEqualTo(now);
         assertThat(cluster.marked()).isEmpty();
     }
 
     @Test
-    void consecutiveUnreadableEntriesStayInOneFragment() {
+    void keepsConsecutiveUnreadableEntriesInOneFragment() {
         LedgerId ledger = cluster.closedLedger(STRIPED, 50);
         List<BookieId> before = cluster.metadata(ledger).lastFragment().bookies();
         for (long entry = 12; entry <= 30; entry += 3) {
@@ -86,7 +86,7 @@ final class UnreadableCopiesTest {
         cluster.bookie(before.get(0)).crash();
 
         cluster.repair(Duration.ZERO);
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(REPAIR_WAIT);
 
         assertThat(cluster.metadata(ledger).fragments())
                 .extracting(Fragment::firstEntry)
@@ -94,7 +94,7 @@ final class UnreadableCopiesTest {
     }
 
     @Test
-    void aLedgerWithWidespreadDamageIsNotSplit() {
+    void doesNotSplitLedgerWithWidespreadDamage() {
         LedgerId ledger = cluster.closedLedger(STRIPED, 200);
         LedgerMetadata before = cluster.metadata(ledger);
         for (long entry = 6; entry < 200; entry += 6) {
@@ -103,14 +103,14 @@ final class UnreadableCopiesTest {
         cluster.bookie(before.lastFragment().bookies().get(0)).crash();
 
         cluster.repair(Duration.ZERO);
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(REPAIR_WAIT);
 
         assertThat(cluster.metadata(ledger).fragments()).isEqualTo(before.fragments());
         assertThat(cluster.mark(ledger).obstacle()).contains("entries 6, 12, 18");
     }
 
     @Test
-    void theWriterContinuesAfterASealedFragmentIsSplit() {
+    void keepsWritingAfterSealedFragmentIsSplit() {
         LedgerWriter writer = cluster.writer(STRIPED, 20);
         LedgerId ledger = writer.ledger();
         List<BookieId> before = cluster.metadata(ledger).lastFragment().bookies();
@@ -120,7 +120,7 @@ final class UnreadableCopiesTest {
         long written = cluster.metadata(ledger).lastFragment().firstEntry();
 
         cluster.repair(Duration.ZERO);
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(REPAIR_WAIT);
 
         LedgerMetadata split = cluster.metadata(ledger);
         assertThat(split.state()).isEqualTo(LedgerState.OPEN);
@@ -136,7 +136,7 @@ final class UnreadableCopiesTest {
 
     /** The entries of a bookie that is down must not be treated as unreadable. */
     @Test
-    void aBookieThatIsBrieflyDownCausesNoSplit() {
+    void doesNotSplitWhileBookieIsBrieflyDown() {
         LedgerId ledger = cluster.closedLedger(STRIPED, 50);
         LedgerMetadata before = cluster.metadata(ledger);
         BookieId away = before.lastFragment().bookies().get(1);
@@ -145,11 +145,11 @@ final class UnreadableCopiesTest {
         cluster.bookie(before.lastFragment().bookies().get(0)).crash();
 
         cluster.repair(Duration.ZERO);
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(REPAIR_WAIT);
         assertThat(cluster.metadata(ledger).fragments()).isEqualTo(before.fragments());
 
         cluster.bookie(away).node().restart();
-        cluster.world.runFor(LATER);
+        cluster.world.runFor(REPAIR_WAIT);
         assertThat(cluster.metadata(ledger).fragments()).hasSize(1);
         assertThat(cluster.marked()).isEmpty();
     }
@@ -160,7 +160,7 @@ final class UnreadableCopiesTest {
      */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
-    void aRepairNeverListsABookieForAnEntryThatItLacks(long seed) {
+    void neverListsBookieForEntryItLacks(long seed) {
         SimRandom random = new SimRandom(seed);
         int copies = random.flip() ? 2 : 3;
         Replication replication = new Replication(random.flip() ? copies : 4, copies, 2);
@@ -179,11 +179,11 @@ final class UnreadableCopiesTest {
 
         large.bookie(lost).crash();
         large.repair(Duration.ZERO);
-        large.world.runFor(LATER);
+        large.world.runFor(REPAIR_WAIT);
         assertNewBookiesHaveTheirEntries(large, ledger, before);
 
         large.bookie(before.get(before.size() - 1)).crash();
-        large.world.runFor(LATER);
+        large.world.runFor(REPAIR_WAIT);
         assertNewBookiesHaveTheirEntries(large, ledger, before);
 
         restart(large.bookie(damaged));

@@ -36,38 +36,38 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that one wrong clock does not delete records early, expire producers, or distort later timestamps. */
 final class ClockSkewTest {
-    private static final Duration AGE = Duration.ofMinutes(30);
-    private static final Duration FAR = Duration.ofDays(400);
+    private static final Duration RETENTION_AGE = Duration.ofMinutes(30);
+    private static final Duration LARGE_SKEW = Duration.ofDays(400);
 
     private final StreamWorld world = new StreamWorld(9);
     private final Metrics bookieMetrics = new Metrics();
 
-    private void step(String machine, Duration by) {
+    private void stepClock(String machine, Duration by) {
         if (machine.equals("store")) {
-            world.world.metadata().stepClock(by);
+            world.sim.metadata().stepClock(by);
         } else {
-            world.world.node(machine).clock().step(by);
+            world.sim.node(machine).clock().step(by);
         }
     }
 
     private void startBookie(String name) {
-        SimNode node = world.world.node(name);
+        SimNode node = world.sim.node(name);
         ClusterClock.startVoter(
                 node.metaStore(), world.layout().root(), new BookieId(name), node.loop("clock"), bookieMetrics);
         run(Duration.ofSeconds(5));
     }
 
     private long trueMillis() {
-        return world.world.node("observer").clock().millis();
+        return world.sim.node("observer").clock().millis();
     }
 
     private void run(Duration time) {
-        world.world.runFor(time);
+        world.sim.runFor(time);
     }
 
     private Namespace createStream(String process) {
         Namespace namespace = world.process(process);
-        world.await(namespace.create("s", StreamConfig.DEFAULT.withRetention(Retention.of(AGE))));
+        world.await(namespace.create("s", StreamConfig.DEFAULT.withRetention(Retention.of(RETENTION_AGE))));
         return namespace;
     }
 
@@ -89,43 +89,43 @@ final class ClockSkewTest {
         "writer,1,false", "writer,-1,false", "janitor,1,false", "janitor,-1,false", "store,1,false", "store,-1,false",
         "writer,1,true", "writer,-1,true", "janitor,1,true", "janitor,-1,true", "store,1,true", "store,-1,true"
     })
-    void recordsAndProducersExpireOnTime(String machine, int direction, boolean whileRunning) {
-        Duration skew = FAR.multipliedBy(direction);
-        step(machine, whileRunning ? Duration.ZERO : skew);
+    void expiresRecordsAndProducersOnTime(String machine, int direction, boolean whileRunning) {
+        Duration skew = LARGE_SKEW.multipliedBy(direction);
+        stepClock(machine, whileRunning ? Duration.ZERO : skew);
         Namespace writer = createStream("writer");
         world.janitor();
         run(Duration.ofSeconds(5));
-        step(machine, whileRunning ? skew : Duration.ZERO);
+        stepClock(machine, whileRunning ? skew : Duration.ZERO);
 
         assertThat(produce(writer, 0).timestamp()).isLessThan(trueMillis() + 5_000);
         run(Duration.ofMinutes(5));
         produce(writer, 1);
-        step(machine, skew.negated());
-        run(AGE.minusMinutes(7));
+        stepClock(machine, skew.negated());
+        run(RETENTION_AGE.minusMinutes(7));
 
         Namespace other = world.process("other");
         assertThat(head(other)).isZero();
         assertThat(produce(other, 1).duplicate()).isTrue();
         assertThat(produce(other, 2).timestamp()).isCloseTo(trueMillis(), within(5_000L));
-        run(AGE.plusMinutes(2));
+        run(RETENTION_AGE.plusMinutes(2));
         assertThat(head(other)).isEqualTo(3);
     }
 
     @ParameterizedTest
     @CsvSource({"writer,1", "writer,-1", "store,1", "store,-1", "b1,1", "b1,-1"})
-    void bookiesDecideWhichClockGivesTheTimestamps(String machine, int direction) {
-        step(machine, FAR.multipliedBy(direction));
+    void usesBookieClocksToChooseTimestampClock(String machine, int direction) {
+        stepClock(machine, LARGE_SKEW.multipliedBy(direction));
         List.of("b1", "b2", "b3").forEach(this::startBookie);
 
         assertThat(produce(createStream("writer"), 0).timestamp()).isCloseTo(trueMillis(), within(5_000L));
     }
 
     @Test
-    void recordsAppendedAfterASuspensionDoNotExpireEarly() {
+    void doesNotExpireRecordsEarlyAfterSuspension() {
         Namespace writer = createStream("writer");
         produce(writer, 0);
         // After a machine has been suspended, all wall clocks appear to have jumped ahead together.
-        List.of("writer", "store", "janitor", "observer").forEach(machine -> step(machine, FAR));
+        List.of("writer", "store", "janitor", "observer").forEach(machine -> stepClock(machine, LARGE_SKEW));
 
         produce(writer, 1);
         assertThat(produce(writer, 2).timestamp()).isCloseTo(trueMillis(), within(5_000L));
@@ -136,9 +136,9 @@ final class ClockSkewTest {
     }
 
     @Test
-    void aWriterThatIsAheadExpiresNoProducer() {
+    void keepsProducersWhenWriterClockIsAhead() {
         produce(createStream("a"), 0);
-        step("writer", FAR);
+        stepClock("writer", LARGE_SKEW);
         Namespace ahead = world.process("writer");
         StreamWriter writer = world.await(ahead.openWriter("s"));
         world.await(writer.append(LogRecord.of("x")));
@@ -156,12 +156,12 @@ final class ClockSkewTest {
         "store,1,true",
         "store,-1,true"
     })
-    void theReadGraceIsNotShortened(String machine, int direction, boolean delete) {
+    void doesNotShortenReadGrace(String machine, int direction, boolean delete) {
         Namespace namespace = createStream("a");
         produce(namespace, 0);
         produce(namespace, 1);
         List<Long> written = List.copyOf(world.ledgers.ids());
-        step(machine, FAR.multipliedBy(direction));
+        stepClock(machine, LARGE_SKEW.multipliedBy(direction));
         Namespace operator = world.process("operator");
         world.janitor();
 
@@ -174,12 +174,12 @@ final class ClockSkewTest {
     }
 
     @Test
-    void truncationByTimeIsRefusedOnAMachineThatIsAhead() {
+    void rejectsTruncationByTimeIfLocalClockIsAhead() {
         Namespace namespace = createStream("a");
         produce(namespace, 0);
-        step("operator", FAR);
+        stepClock("operator", LARGE_SKEW);
         Namespace operator = world.process("operator");
-        StartPosition weekAgo = weekBefore(world.world.node("operator").clock().millis());
+        StartPosition weekAgo = weekBefore(world.sim.node("operator").clock().millis());
 
         assertThatThrownBy(() -> world.await(operator.truncate("s", weekAgo)))
                 .isInstanceOf(StreamException.Invalid.class)
@@ -188,8 +188,8 @@ final class ClockSkewTest {
     }
 
     @Test
-    void truncationByTimeKeepsNewRecordsWithOldTimestamps() {
-        step("writer", FAR.negated());
+    void keepsNewRecordsWithOldTimestampsWhenTruncatingByTime() {
+        stepClock("writer", LARGE_SKEW.negated());
         produce(createStream("writer"), 0);
 
         assertThat(world.await(world.process("operator").truncate("s", weekBefore(trueMillis())))
@@ -203,7 +203,7 @@ final class ClockSkewTest {
 
     @ParameterizedTest
     @ValueSource(ints = {-1, 1})
-    void timesThatAnEarlierVersionTookFromAWrongClockAreNotTrusted(int direction) {
+    void distrustsUncheckedTimesFromEarlierVersion(int direction) {
         Namespace namespace = createStream("a");
         produce(namespace, 0);
         produce(namespace, 1);
@@ -211,7 +211,7 @@ final class ClockSkewTest {
                 world.await(namespace.describe("s")).segments().get(0).ledger();
         StreamId stream =
                 world.await(namespace.truncate("s", StartPosition.offset(1))).id();
-        long wrong = trueMillis() + direction * FAR.toMillis();
+        long wrong = trueMillis() + direction * LARGE_SKEW.toMillis();
         edit(stream, stored -> {
             stored.getGarbageBuilder(0).clearChecked().setNotBeforeMs(wrong);
             stored.getSegmentsBuilder(0)
@@ -225,7 +225,7 @@ final class ClockSkewTest {
 
         run(Duration.ofMinutes(4));
         assertThat(world.ledgers.ids()).contains(truncatedLedger);
-        run(AGE.minusMinutes(5));
+        run(RETENTION_AGE.minusMinutes(5));
         assertThat(world.ledgers.ids()).doesNotContain(truncatedLedger);
         assertThat(head(namespace)).isEqualTo(1);
         run(Duration.ofMinutes(3));
@@ -235,42 +235,42 @@ final class ClockSkewTest {
     private void edit(StreamId stream, Consumer<StreamRecord.Builder> change) {
         String path = world.layout().stream(stream);
         StreamRecord.Builder stored =
-                StreamMetadataFormat.parse(world.world.metadata().node(path).data()).toBuilder();
+                StreamMetadataFormat.parse(world.sim.metadata().node(path).data()).toBuilder();
         change.accept(stored);
-        SimNode node = world.world.node("editor");
+        SimNode node = world.sim.node("editor");
         Loop loop = node.loop("tool");
         world.await(node.metaStore().cas(path, stored.build().toByteArray(), MetaStore.ANY_VERSION, loop));
     }
 
     @Test
-    void skewIsExportedUntilItEnds() {
-        step("b1", Duration.ofSeconds(-90));
+    void exportsSkewMetricWhileClockIsWrong() {
+        stepClock("b1", Duration.ofSeconds(-90));
         startBookie("b1");
         assertThat(bookieMetrics.series()).singleElement().satisfies(series -> {
             assertThat(series.name()).isEqualTo("daybook.clock.skew.seconds");
             assertThat(series.value()).isBetween(-90L, -89L);
         });
 
-        step("b1", Duration.ofSeconds(90));
+        stepClock("b1", Duration.ofSeconds(90));
         run(Duration.ofMinutes(2));
 
         assertThat(bookieMetrics.series().get(0).value()).isZero();
     }
 
     @Test
-    void aBookieReportsItsClockAgainInANewSession() {
+    void reportsBookieClockAgainInNewSession() {
         startBookie("b1");
-        step("writer", FAR.negated());
-        world.world.metadata().expireSession("b1");
+        stepClock("writer", LARGE_SKEW.negated());
+        world.sim.metadata().expireSession("b1");
         run(Duration.ofSeconds(15));
 
         assertThat(produce(createStream("writer"), 0).timestamp()).isGreaterThan(trueMillis() - 5_000);
     }
 
     @Test
-    void aSlowCheckDoesNotDelayTimestamps() {
-        step("writer", FAR);
-        SimNode node = world.world.node("writer");
+    void keepsTimestampsCurrentWhenClockCheckIsSlow() {
+        stepClock("writer", LARGE_SKEW);
+        SimNode node = world.sim.node("writer");
         Loop loop = node.loop("clock");
         String directory = world.layout().root() + "/clocks";
         world.await(node.metaStore().ensure(directory, loop));
@@ -278,7 +278,7 @@ final class ClockSkewTest {
                 node.metaStore(), world.layout().root(), "writer", node.clock(), loop, new Metrics());
 
         Promise<Void> ready = Async.on(loop, clock::ready);
-        world.world.runUntil(() -> !world.world.metadata().children(directory).isEmpty(), Duration.ofSeconds(1));
+        world.sim.runUntil(() -> !world.sim.metadata().children(directory).isEmpty(), Duration.ofSeconds(1));
         node.pause(Duration.ofSeconds(6));
         world.await(ready);
 

@@ -26,7 +26,7 @@ class ClusterBindingTest {
     private final TestedCluster production = new TestedCluster("production", world.ledgers);
 
     @Test
-    void eachClusterHasItsOwnStreams() {
+    void separatesStreamsOfTwoClusters() {
         TestedCluster staging = staging();
         write(production.open(), "orders");
 
@@ -36,11 +36,11 @@ class ClusterBindingTest {
         world.await(staging.open().delete("orders"));
 
         assertThat(world.readAll(production.open(), "orders")).hasSize(1);
-        assertThat(world.world.metadata().children("/daybook/default/names")).isNotEmpty();
+        assertThat(world.sim.metadata().children("/daybook/default/names")).isNotEmpty();
     }
 
     @Test
-    void anUnboundNamespaceGoesToTheClusterThatHoldsItsLedgersNotToTheFirstOne() {
+    void bindsNamespaceToClusterThatHoldsItsLedgers() {
         TestedCluster staging = staging();
         write(world.process("earlier release"), "orders");
 
@@ -51,7 +51,7 @@ class ClusterBindingTest {
     }
 
     @Test
-    void aLedgerWithTheSameIdDoesNotProveOwnership() {
+    void ignoresUnrelatedLedgerWithSameId() {
         TestedCluster staging = staging();
         write(world.process("earlier release"), "orders");
         write(staging.open(), "tests");
@@ -65,14 +65,14 @@ class ClusterBindingTest {
     }
 
     @Test
-    void aSingleClusterAdoptsStreamsWithoutLedgers() {
+    void bindsStreamsWithoutLedgersToOnlyCluster() {
         world.await(world.process("earlier release").create("empty"));
 
         assertThat(world.await(production.open().list(""))).containsExactly("empty");
     }
 
     @Test
-    void anOperatorDecidesAboutStreamsWithoutLedgersIfThereAreTwoClusters() {
+    void requiresOperatorToBindStreamsWithoutLedgersIfTwoClustersExist() {
         TestedCluster staging = staging();
         world.await(world.process("earlier release").create("empty"));
 
@@ -86,7 +86,7 @@ class ClusterBindingTest {
     }
 
     private TestedCluster staging() {
-        return new TestedCluster("staging", new SimLedgers(world.world));
+        return new TestedCluster("staging", new SimLedgers(world.sim));
     }
 
     private void write(Namespace namespace, String name) {
@@ -102,7 +102,7 @@ class ClusterBindingTest {
         private final SameClusterStore store;
 
         TestedCluster(String name, SimLedgers service) {
-            node = world.world.node(name);
+            node = world.sim.node(name);
             loops = node.loops("stream", 1);
             ledgers = service.client(loops);
             MetadataUri uri = MetadataUri.parse("zk://zookeeper/clusters/" + name);

@@ -43,7 +43,7 @@ class ControlTest {
     }
 
     @Test
-    void aFencePermanentlyRejectsLowerTokens() {
+    void rejectsLowerTokensPermanentlyAfterFence() {
         world.await(append(writer, "of 3", 3));
         CompletableFuture<AppendResult> late = append(writer, "of 2", 2);
         CompletableFuture<AppendResult> free = writer.append(LogRecord.of("of nobody"));
@@ -71,7 +71,7 @@ class ControlTest {
     }
 
     @Test
-    void aStreamCanRequireAFenceOnEachAppend() {
+    void rejectsAppendWithoutTokenIfFenceIsRequired() {
         world.await(namespace.create("strict", StreamConfig.DEFAULT.withFenceRequired(true)));
         StreamWriter strict = world.await(namespace.openWriter("strict"));
 
@@ -81,7 +81,7 @@ class ControlTest {
     }
 
     @Test
-    void aBarrierReturnsTheTailOnlyWhileTheWriterOwnsTheStream() {
+    void returnsTailFromBarrierOnlyWhileOwner() {
         world.await(writer.append(LogRecord.of("x")));
         CompletableFuture<Long> one = writer.barrier();
         CompletableFuture<Long> other = writer.barrier();
@@ -93,7 +93,7 @@ class ControlTest {
     }
 
     @Test
-    void aSealedStreamRejectsAppends() {
+    void rejectsAppendToSealedStream() {
         StreamReader reader = world.await(namespace.openReader("s", StartPosition.head()));
         CompletableFuture<AppendResult> before = writer.append(LogRecord.of("last"));
         CompletableFuture<Void> sealed = writer.seal();
@@ -114,7 +114,7 @@ class ControlTest {
     }
 
     @Test
-    void anEmptyStreamIsSealedToo() {
+    void sealsEmptyStream() {
         world.await(writer.seal());
 
         StreamReader reader = world.await(namespace.openReader("s", StartPosition.head()));
@@ -124,10 +124,10 @@ class ControlTest {
     }
 
     @Test
-    void aSealSurvivesALedgerThatFailsMeanwhile() {
+    void completesSealDespiteLedgerFailure() {
         world.await(writer.append(LogRecord.of("x")));
         CompletableFuture<Void> sealed = writer.seal();
-        world.world.runFor(Duration.ofNanos(50_000));
+        world.sim.runFor(Duration.ofNanos(50_000));
         world.ledgers.breakNewestHandle(false);
 
         world.await(sealed);
@@ -137,7 +137,7 @@ class ControlTest {
     }
 
     @Test
-    void appendsWaitingForQueueSpaceAreStoredBeforeASeal() {
+    void storesWaitingAppendsBeforeSeal() {
         world.config = world.config.withWriter(WriterConfig.DEFAULT.withQueueSizeMax(DataSize.kibibytes(64)));
         Namespace other = world.process("b");
         world.await(other.create("full", StreamConfig.DEFAULT));
@@ -155,11 +155,11 @@ class ControlTest {
     }
 
     @Test
-    void anAppendInALostSegmentIsNotReportedAsStored() {
+    void doesNotReportAppendInLostSegmentAsStored() {
         world.await(writer.append(LogRecord.of("x")));
         world.ledgers.breakNewestHandle(false);
         AppendAttempt attempt = new AppendAttempt(writer.stream(), writer.epoch(), 1, 1);
-        world.world.node("a").kill();
+        world.sim.node("a").kill();
         Namespace other = world.process("b");
         world.await(other.forceClose(
                 "s", world.await(other.describe("s")).segments().get(0).sequence()));

@@ -26,30 +26,30 @@ import org.junit.jupiter.params.provider.ValueSource;
  * must have no gap.
  */
 class CrashPointTest {
-    private static final StreamConfig SMALL =
+    private static final StreamConfig SMALL_SEGMENTS =
             StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE);
     // The number of records that the first owner writes.
-    private static final int BEFORE = 10;
+    private static final int FIRST_OWNER_RECORDS = 10;
     // The total number of records, including those of the second owner, which rolls twice.
-    private static final int ALL = 60;
+    private static final int TOTAL_RECORDS = 60;
 
     private StreamWorld world;
     private final List<CompletableFuture<AppendResult>> results = new ArrayList<>();
     // The number of writes until the process crashes.
     private int writesLeft;
     // The index of the record during which the ledger fails, or -1.
-    private int breaksAt = -1;
+    private int ledgerFailureIndex = -1;
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void aStreamSurvivesACrashOfItsWriterAtAnyPoint(long seed) {
+    void survivesWriterCrashAtAnyPoint(long seed) {
         crashAtEveryWrite(seed);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5})
-    void aStreamSurvivesACrashOfItsWriterDuringARepair(long seed) {
-        breaksAt = 25;
+    void survivesWriterCrashDuringRepair(long seed) {
+        ledgerFailureIndex = 25;
         crashAtEveryWrite(seed);
     }
 
@@ -60,7 +60,7 @@ class CrashPointTest {
             takeOverAndCheck(stops, seed);
         }
 
-        assertThat(stops).as("writes of the process").isGreaterThan(ALL - BEFORE);
+        assertThat(stops).as("writes of the process").isGreaterThan(TOTAL_RECORDS - FIRST_OWNER_RECORDS);
     }
 
     /**
@@ -69,7 +69,7 @@ class CrashPointTest {
      */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void anInterruptedTruncationOrDeletionCanBeRepeated(boolean delete) {
+    void repeatsInterruptedTruncationOrDeletion(boolean delete) {
         int stops = 0;
         while (crashesOperatorAfter(stops + 1, delete)) {
             stops++;
@@ -82,16 +82,16 @@ class CrashPointTest {
         results.clear();
         writesLeft = Integer.MAX_VALUE;
         Namespace owner = world.process("owner");
-        world.await(owner.create("s", SMALL));
-        append(world.await(owner.openWriter("s")), ALL);
+        world.await(owner.create("s", SMALL_SEGMENTS));
+        append(world.await(owner.openWriter("s")), TOTAL_RECORDS);
         Namespace victim = world.process("victim", () -> {
             if (--writesLeft == 0) {
-                world.world.node("victim").kill();
+                world.sim.node("victim").kill();
             }
         });
         writesLeft = writes;
         CompletableFuture<?> call = delete ? victim.delete("s") : victim.truncate("s", StartPosition.offset(40));
-        world.world.runUntil(() -> writesLeft <= 0 || call.isDone(), Duration.ofMinutes(5));
+        world.sim.runUntil(() -> writesLeft <= 0 || call.isDone(), Duration.ofMinutes(5));
         boolean stopped = writesLeft <= 0;
         writesLeft = Integer.MAX_VALUE;
 
@@ -100,12 +100,12 @@ class CrashPointTest {
         if (delete) {
             // This fails if the first attempt has already removed the name, which is fine.
             next.delete("s");
-            world.world.runFor(Duration.ofHours(3));
+            world.sim.runFor(Duration.ofHours(3));
             assertThat(world.ledgers.ids()).as("stopped after write %d", writes).isEmpty();
         } else {
             assertThat(world.await(next.truncate("s", StartPosition.offset(40))).head())
                     .isEqualTo(40);
-            assertThat(world.readAll(next, "s")).hasSize(ALL - 40);
+            assertThat(world.readAll(next, "s")).hasSize(TOTAL_RECORDS - 40);
         }
         return stopped;
     }
@@ -115,25 +115,25 @@ class CrashPointTest {
         world = new StreamWorld(seed);
         results.clear();
         writesLeft = Integer.MAX_VALUE;
-        world.await(world.process("reader").create("s", SMALL));
+        world.await(world.process("reader").create("s", SMALL_SEGMENTS));
         StreamWriter first = world.await(world.process("first").openWriter("s"));
-        append(first, BEFORE);
+        append(first, FIRST_OWNER_RECORDS);
         Namespace victim = world.process("victim", () -> {
             if (--writesLeft == 0) {
-                world.world.node("victim").kill();
+                world.sim.node("victim").kill();
             }
         });
         writesLeft = writes;
         CompletableFuture<StreamWriter> opening = victim.openWriter("s", WriterOptions.takingOver());
-        if (!world.world.runUntil(() -> writesLeft <= 0 || opening.isDone(), Duration.ofMinutes(5))) {
+        if (!world.sim.runUntil(() -> writesLeft <= 0 || opening.isDone(), Duration.ofMinutes(5))) {
             throw new AssertionError("the process neither stopped nor took the stream over");
         }
-        world.world.node("first").kill();
+        world.sim.node("first").kill();
         if (writesLeft > 0) {
             StreamWriter writer = world.await(opening);
-            append(writer, ALL);
+            append(writer, TOTAL_RECORDS);
             CompletableFuture<Void> closed = writer.close();
-            world.world.runUntil(() -> writesLeft <= 0 || closed.isDone(), Duration.ofMinutes(5));
+            world.sim.runUntil(() -> writesLeft <= 0 || closed.isDone(), Duration.ofMinutes(5));
         }
         return writesLeft <= 0;
     }
@@ -141,10 +141,10 @@ class CrashPointTest {
     private void append(StreamWriter writer, int upTo) {
         while (results.size() < upTo && writesLeft > 0) {
             results.add(writer.append(record(results.size())));
-            if (results.size() == breaksAt) {
+            if (results.size() == ledgerFailureIndex) {
                 world.ledgers.breakNewestHandle(results.size() % 2 == 0);
             }
-            world.world.runFor(Duration.ofMillis(2));
+            world.sim.runFor(Duration.ofMillis(2));
         }
     }
 
@@ -180,7 +180,7 @@ class CrashPointTest {
         assertThat(end).as(where).isEqualTo(offset + 1);
         assertThat(info.owner()).as(where).isNull();
         world.janitor();
-        world.world.runFor(Duration.ofHours(4));
+        world.sim.runFor(Duration.ofHours(4));
         assertThat(world.ledgers.ids())
                 .as(where)
                 .containsExactlyElementsOf(

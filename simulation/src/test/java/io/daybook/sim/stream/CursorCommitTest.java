@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the cost of commits, and how the holder of a cursor learns that it has lost the cursor. */
 class CursorCommitTest {
     /** No heartbeat is due during a test, so only the watch can report a loss. */
-    private static final CursorOptions IDLE = CursorOptions.DEFAULT.withLease(Duration.ofHours(1));
+    private static final CursorOptions LONG_LEASE = CursorOptions.DEFAULT.withLease(Duration.ofHours(1));
 
     private final StreamWorld world = new StreamWorld(11);
     private int writes;
@@ -36,27 +36,27 @@ class CursorCommitTest {
     @BeforeEach
     void acquire() {
         stream = world.await(namespace.create("s"));
-        cursor = world.await(stream.openCursor("c", IDLE));
-        world.world.runFor(Duration.ofSeconds(2));
+        cursor = world.await(stream.openCursor("c", LONG_LEASE));
+        world.sim.runFor(Duration.ofSeconds(2));
         writes = 0;
         world.metadataReads = 0;
     }
 
     @Test
-    void aWaitingCommitCostsOneWriteAndNoReadOrTimer() {
-        long started = world.world.now();
+    void commitsWithOneWriteAndNoReadOrTimer() {
+        long started = world.sim.now();
         for (int offset = 1; offset <= 20; offset++) {
             world.await(cursor.commit(offset));
         }
 
-        assertThat(Duration.ofNanos(world.world.now() - started)).isLessThan(Duration.ofSeconds(1));
-        world.world.runFor(Duration.ofSeconds(5));
+        assertThat(Duration.ofNanos(world.sim.now() - started)).isLessThan(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(5));
         assertThat(writes).isEqualTo(20);
         assertThat(world.metadataReads).isZero();
     }
 
     @Test
-    void commitsBehindAWriteInFlightShareTheNextWrite() {
+    void mergesCommitsWhileWriteIsInFlight() {
         List<CompletableFuture<Void>> commits =
                 LongStream.rangeClosed(1, 100).mapToObj(cursor::commit).toList();
         commits.forEach(world::await);
@@ -66,7 +66,7 @@ class CursorCommitTest {
     }
 
     @Test
-    void aReleaseWritesPendingCommitsAndCanBeRepeated() {
+    void writesPendingCommitsOnIdempotentRelease() {
         cursor.commit(1);
         cursor.commit(2);
         CompletableFuture<Void> first = cursor.release();
@@ -75,27 +75,27 @@ class CursorCommitTest {
         assertThat(first).isCompleted();
         world.await(cursor.closed());
         world.await(cursor.release());
-        assertThat(world.await(other.openCursor("s", "c", IDLE)).offset()).isEqualTo(2);
+        assertThat(world.await(other.openCursor("s", "c", LONG_LEASE)).offset()).isEqualTo(2);
         assertThatThrownBy(() -> world.await(cursor.commit(3))).isInstanceOf(StreamException.Closed.class);
     }
 
     @Test
-    void anIdleHolderLearnsOfATakeover() {
-        world.await(other.openCursor("s", "c", IDLE.withTakeOver(true)));
+    void notifiesIdleHolderOfTakeover() {
+        world.await(other.openCursor("s", "c", LONG_LEASE.withTakeOver(true)));
 
         assertLost(StreamException.CursorFenced.class);
     }
 
     @Test
-    void anIdleHolderLearnsOfADeletion() {
+    void notifiesIdleHolderOfDeletion() {
         world.await(other.deleteCursor("s", "c"));
 
         assertLost(StreamException.Deleted.class);
     }
 
     @Test
-    void anIdleHolderLearnsOfADeletionByAnEarlierRelease() {
-        SimNode node = world.world.node("earlier");
+    void notifiesIdleHolderOfDeletionByOlderClient() {
+        SimNode node = world.sim.node("earlier");
         String path = world.layout().cursors(stream.id()) + "/c";
         world.await(node.metaStore().delete(path, MetaStore.ANY_VERSION, node.loop("tool")));
 
@@ -103,9 +103,9 @@ class CursorCommitTest {
     }
 
     @Test
-    void changesOfOtherCursorsDoNotDisturbAHolder() {
-        world.await(other.openCursor("s", "d", IDLE));
-        world.await(other.openCursor("s", "d", IDLE.withTakeOver(true)));
+    void ignoresChangesOfOtherCursors() {
+        world.await(other.openCursor("s", "d", LONG_LEASE));
+        world.await(other.openCursor("s", "d", LONG_LEASE.withTakeOver(true)));
         world.await(cursor.commit(1));
         world.await(other.deleteCursor("s", "d"));
         world.await(cursor.commit(2));
@@ -114,7 +114,7 @@ class CursorCommitTest {
     }
 
     @Test
-    void theStartPositionAppliesOnlyToANewCursor() {
+    void appliesStartPositionOnlyToNewCursor() {
         StreamWriter writer = world.await(namespace.openWriter("s"));
         for (int i = 0; i < 5; i++) {
             world.await(writer.append(LogRecord.of("x")));
@@ -130,40 +130,40 @@ class CursorCommitTest {
     }
 
     @Test
-    void aCancelledAcquisitionStopsPolling() {
-        CompletableFuture<StreamCursor> waiting = other.openCursor("s", "c", IDLE);
-        world.world.runFor(Duration.ofSeconds(2));
+    void stopsPollingWhenAcquisitionIsCancelled() {
+        CompletableFuture<StreamCursor> waiting = other.openCursor("s", "c", LONG_LEASE);
+        world.sim.runFor(Duration.ofSeconds(2));
         waiting.cancel(false);
-        world.world.runFor(Duration.ofSeconds(2));
+        world.sim.runFor(Duration.ofSeconds(2));
         world.metadataReads = 0;
-        world.world.runFor(Duration.ofSeconds(10));
+        world.sim.runFor(Duration.ofSeconds(10));
 
         assertThat(world.metadataReads).isZero();
     }
 
     @Test
-    void aCursorCanBeResumedUntilAnotherConsumerAcquiresIt() {
+    void allowsResumeUntilAnotherConsumerAcquiresCursor() {
         LogStream elsewhere = world.await(other.open("s"));
-        StreamCursor resumed = world.await(elsewhere.resumeCursor("c", IDLE, cursor.leaseEpoch()));
+        StreamCursor resumed = world.await(elsewhere.resumeCursor("c", LONG_LEASE, cursor.leaseEpoch()));
         assertLost(StreamException.CursorFenced.class);
         world.await(resumed.release());
-        world.await(world.await(elsewhere.resumeCursor("c", IDLE, cursor.leaseEpoch()))
+        world.await(world.await(elsewhere.resumeCursor("c", LONG_LEASE, cursor.leaseEpoch()))
                 .release());
 
-        world.await(world.await(stream.openCursor("c", IDLE)).release());
-        assertThatThrownBy(() -> world.await(elsewhere.resumeCursor("c", IDLE, cursor.leaseEpoch())))
+        world.await(world.await(stream.openCursor("c", LONG_LEASE)).release());
+        assertThatThrownBy(() -> world.await(elsewhere.resumeCursor("c", LONG_LEASE, cursor.leaseEpoch())))
                 .isInstanceOf(StreamException.CursorFenced.class);
-        assertThatThrownBy(() -> world.await(elsewhere.resumeCursor("missing", IDLE, 1)))
+        assertThatThrownBy(() -> world.await(elsewhere.resumeCursor("missing", LONG_LEASE, 1)))
                 .isInstanceOf(StreamException.Deleted.class);
     }
 
     private long offsetOf(String name, StartPosition start) {
-        return world.await(stream.openCursor(name, IDLE.withStart(start))).offset();
+        return world.await(stream.openCursor(name, LONG_LEASE.withStart(start))).offset();
     }
 
     private void assertLost(Class<? extends StreamException> reason) {
         CompletableFuture<Void> closed = cursor.closed();
-        world.world.runFor(Duration.ofSeconds(2));
+        world.sim.runFor(Duration.ofSeconds(2));
 
         assertThat(closed).isCompletedExceptionally();
         assertThatThrownBy(() -> world.await(closed)).isInstanceOf(reason).hasMessageContaining("cursor 'c'");

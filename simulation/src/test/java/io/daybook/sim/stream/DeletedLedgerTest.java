@@ -43,14 +43,13 @@ class DeletedLedgerTest {
     }
 
     private void deleteLedgerOfSegment(int index) {
-        LedgerClient operator =
-                world.ledgers.client(world.world.node("operator").loops("ledgers", 1));
+        LedgerClient operator = world.ledgers.client(world.sim.node("operator").loops("ledgers", 1));
         long ledger = world.await(namespace.describe("s")).segments().get(index).ledger();
         world.await(operator.delete(new LedgerId(ledger), OpenOptions.DEFAULT));
     }
 
     @Test
-    void aReaderDeliversTheEarlierRecordsAndThenReportsTheLoss() {
+    void deliversEarlierRecordsThenReportsLoss() {
         deleteLedgerOfSegment(1);
         StreamReader reader = world.await(namespace.openReader("s", StartPosition.head()));
 
@@ -61,7 +60,7 @@ class DeletedLedgerTest {
     }
 
     @Test
-    void aSkippingReaderReportsAGap() {
+    void reportsGapToSkippingReader() {
         deleteLedgerOfSegment(1);
         StreamReader reader = world.await(
                 namespace.openReader("s", StartPosition.offset(1), ReaderOptions.skipping(Gap.Reason.LOST)));
@@ -70,7 +69,7 @@ class DeletedLedgerTest {
     }
 
     @Test
-    void aStreamWithoutTheLedgerOfItsOpenSegmentCanBeDescribed() {
+    void describesStreamWhoseOpenLedgerWasDeleted() {
         deleteLedgerOfSegment(2);
 
         StreamInfo info = world.await(world.process("b").describe("s"));

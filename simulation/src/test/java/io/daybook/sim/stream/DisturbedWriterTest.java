@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class DisturbedWriterTest {
     /** Longer than the interval between two renewals of the owner's lease. */
-    private static final Duration RENEWAL = Duration.ofMinutes(3);
+    private static final Duration RENEWAL_WAIT = Duration.ofMinutes(3);
 
     private StreamWorld world;
     private Namespace namespace;
@@ -52,7 +52,7 @@ class DisturbedWriterTest {
     private void open(long seed) {
         world = new StreamWorld(seed);
         namespace = world.process("a");
-        operator = world.ledgers.client(world.world.node("operator").loops("ledgers", 1));
+        operator = world.ledgers.client(world.sim.node("operator").loops("ledgers", 1));
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         writer = world.await(namespace.openWriter("s"));
         world.await(append(0));
@@ -83,13 +83,13 @@ class DisturbedWriterTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
-    void aBusyWriterWhoseLedgerIsRecoveredContinuesWithoutLossOrDuplicates(long seed) {
+    void continuesWithoutLossOrDuplicatesAfterLedgerIsRecovered(long seed) {
         open(seed);
         CompletableFuture<?> recovered = operator.openAndRecover(lastLedger(), OpenOptions.DEFAULT);
         List<CompletableFuture<AppendResult>> appends = new ArrayList<>();
         for (int i = 1; i < 50; i++) {
             appends.add(append(i));
-            world.world.runFor(Duration.ofNanos(seed * 50_000));
+            world.sim.runFor(Duration.ofNanos(seed * 50_000));
         }
         world.await(recovered);
         appends.add(append(50));
@@ -99,10 +99,10 @@ class DisturbedWriterTest {
     }
 
     @Test
-    void anIdleWriterWhoseLedgerIsRecoveredOpensANewSegment() {
+    void opensNewSegmentAfterIdleLedgerIsRecovered() {
         LedgerId recovered = lastLedger();
         recoverLastLedger();
-        world.world.runFor(RENEWAL);
+        world.sim.runFor(RENEWAL_WAIT);
 
         assertThat(lastLedger()).isNotEqualTo(recovered);
         world.await(append(1));
@@ -110,7 +110,7 @@ class DisturbedWriterTest {
     }
 
     @Test
-    void aWriterWhoseLedgerWasRecoveredReleasesTheStreamWhenItCloses() {
+    void releasesStreamOnCloseAfterLedgerIsRecovered() {
         recoverLastLedger();
 
         world.await(writer.close());
@@ -120,9 +120,9 @@ class DisturbedWriterTest {
     }
 
     @Test
-    void anIdleWriterWhoseRecordsWereDeletedReleasesTheStream() {
+    void releasesIdleStreamAfterLedgerWithRecordsIsDeleted() {
         world.await(operator.delete(lastLedger(), OpenOptions.DEFAULT));
-        world.world.runFor(RENEWAL);
+        world.sim.runFor(RENEWAL_WAIT);
 
         assertThat(writer.closed()).isDone();
         assertThatThrownBy(() -> world.await(writer.closed())).hasMessageContaining("force-close s --segment 1");
@@ -131,16 +131,16 @@ class DisturbedWriterTest {
     }
 
     @Test
-    void aWriterWhoseSegmentWasForceClosedAcknowledgesNothingMore() {
+    void acknowledgesNothingAfterForceClose() {
         world.await(world.process("b").forceClose("s", 1));
 
         assertThatThrownBy(() -> world.await(append(1))).isInstanceOf(StreamException.OwnershipLost.class);
     }
 
     @Test
-    void aWriterWhoseEmptySegmentWasDeletedContinues() {
+    void continuesAfterEmptySegmentIsDeleted() {
         world.await(writer.roll());
-        world.world.runFor(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(1));
         world.await(operator.delete(lastLedger(), OpenOptions.DEFAULT));
 
         world.await(append(1));
@@ -149,14 +149,14 @@ class DisturbedWriterTest {
     }
 
     @Test
-    void aProcessThatCannotRecoverAStreamDoesNotStayItsOwner() {
+    void releasesStreamIfRecoveryFails() {
         writer.abort();
         world.await(operator.delete(lastLedger(), OpenOptions.DEFAULT));
-        world.world.runFor(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(1));
 
         assertThatThrownBy(() -> world.await(world.process("b").openWriter("s")))
                 .isInstanceOf(StreamException.DataLost.class);
-        world.world.runFor(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(1));
 
         assertThatThrownBy(() -> world.await(namespace.openWriter("s")))
                 .as("the stream is not owned by b")
@@ -164,11 +164,11 @@ class DisturbedWriterTest {
     }
 
     @Test
-    void anIdleWriterRollsWhenItsLedgerAdvisesIt() {
+    void rollsIdleWriterWhenLedgerAdvisesRoll() {
         for (int i = 0; i < 2; i++) { // the second segment is empty
             LedgerId degraded = lastLedger();
             world.ledgers.adviseRoll(degraded.value());
-            world.world.runFor(Duration.ofSeconds(5));
+            world.sim.runFor(Duration.ofSeconds(5));
             assertThat(lastLedger()).isNotEqualTo(degraded);
         }
 
@@ -178,14 +178,14 @@ class DisturbedWriterTest {
 
     /** The simulator fails the test if an exception reaches a loop. */
     @Test
-    void aBrokenInvariantEndsOnlyItsWriter() {
+    void stopsOnlyAffectedWriterOnBrokenInvariant() {
         world.ledgers.skipEntryId(lastLedger().value());
 
         assertThatThrownBy(() -> world.await(append(1)))
                 .isInstanceOf(StreamException.Unavailable.class)
                 .hasMessageContainingAll("stream s", "internal error");
 
-        world.world.runFor(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(1));
         assertThat(info().owner()).isNull();
         writer = world.await(namespace.openWriter("s"));
         world.await(append(2));
@@ -193,8 +193,8 @@ class DisturbedWriterTest {
     }
 
     @Test
-    void anUnexpectedExceptionEndsOnlyItsReader() {
-        world.world.runFor(Duration.ofSeconds(1));
+    void stopsOnlyAffectedReaderOnUnexpectedException() {
+        world.sim.runFor(Duration.ofSeconds(1));
         world.ledgers.throwOnRead(lastLedger().value());
 
         assertThatThrownBy(() -> world.await(world.await(namespace.openReader("s", StartPosition.head()))
@@ -206,11 +206,11 @@ class DisturbedWriterTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void unreadableMetadataFailsAppendsAndReadsInsteadOfBlockingThem(boolean newerFormat) {
+    void failsAppendsAndReadsIfMetadataIsUnreadable(boolean newerFormat) {
         StreamReader reader = world.await(namespace.openReader("s", StartPosition.head()));
         world.await(reader.next());
         CompletableFuture<Records> read = reader.next(1, 1 << 20, Duration.ofHours(1));
-        SimNode node = world.world.node("operator");
+        SimNode node = world.sim.node("operator");
         Loop loop = node.loop("tool");
         String path = world.layout().stream(writer.stream());
         byte[] readable = world.await(node.metaStore().get(path, loop)).data();
@@ -221,16 +221,16 @@ class DisturbedWriterTest {
                         .toByteArray()
                 : new byte[] {1, 2, 3};
         world.await(node.metaStore().cas(path, unreadable, MetaStore.ANY_VERSION, loop));
-        world.world.runFor(Duration.ofMinutes(11));
+        world.sim.runFor(Duration.ofMinutes(11));
 
         CompletableFuture<AppendResult> late = append(1);
-        world.world.runFor(Duration.ofSeconds(5));
+        world.sim.runFor(Duration.ofSeconds(5));
 
         assertThat(read).isCompletedExceptionally();
         assertThat(late).isDone();
         assertThatThrownBy(() -> world.await(late)).hasMessageContaining("metadata cannot be read");
         world.await(node.metaStore().cas(path, readable, MetaStore.ANY_VERSION, loop));
-        world.world.runFor(Duration.ofMinutes(2));
+        world.sim.runFor(Duration.ofMinutes(2));
         assertThat(info().owner()).isNull();
     }
 }

@@ -58,7 +58,7 @@ class EncodedAppendsTest {
     }
 
     @Test
-    void largeAppendsAreStoredUnchangedAndSmallOnesShareABatch() {
+    void storesLargeAppendsUnchangedAndMergesSmallOnes() {
         for (Codec codec : new Codec[] {Codec.NONE, Codec.LZ4}) {
             String stream = "s" + codec;
             world.await(namespace.create(stream, StreamConfig.DEFAULT.withCodec(codec)));
@@ -105,7 +105,7 @@ class EncodedAppendsTest {
     }
 
     @Test
-    void theLimitsOfAStreamHoldForEncodedRecordsToo() {
+    void appliesStreamLimitsToEncodedRecords() {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamWriter writer = world.await(namespace.openWriter("s"));
 
@@ -120,7 +120,7 @@ class EncodedAppendsTest {
     }
 
     @Test
-    void theTxidsOfEncodedRecordsMustBeInOrder() {
+    void rejectsEncodedTxidsOutOfOrder() {
         world.await(namespace.create("s", StreamConfig.DEFAULT.withTxidMode(TxidMode.APPLICATION)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         List<LogRecord> all = new ArrayList<>();
@@ -142,7 +142,7 @@ class EncodedAppendsTest {
     }
 
     @Test
-    void aBatchReaderStartsAtTheBatchWithItsOffsetAndACancelledReadLosesNothing() {
+    void readsBatchesFromOffsetAndLosesNoneOnCancel() {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(texts(0, 10, 8), AppendOptions.DEFAULT));
@@ -159,7 +159,7 @@ class EncodedAppendsTest {
         for (int i = 0; i < 5; i++) {
             CompletableFuture<Records> given = reader.next(1, 1, Duration.ofSeconds(1));
             given.cancel(false);
-            world.world.runFor(Duration.ofMillis(10));
+            world.sim.runFor(Duration.ofMillis(10));
             assertThat(reader.offset()).isEqualTo(5);
         }
         assertThat(world.await(reader.next()).batches())

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what the writers and readers of a stream observe when ledgers, metadata, clocks or other processes fail. */
 class FailuresTest {
-    private static final StreamConfig SMALL =
+    private static final StreamConfig SMALL_SEGMENTS =
             StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE);
 
     private StreamWorld world = new StreamWorld(23);
@@ -41,7 +41,7 @@ class FailuresTest {
     @BeforeEach
     void open() {
         namespace = world.process("a");
-        world.await(namespace.create("s", SMALL));
+        world.await(namespace.create("s", SMALL_SEGMENTS));
         writer = world.await(namespace.openWriter("s"));
     }
 
@@ -54,10 +54,10 @@ class FailuresTest {
     }
 
     @Test
-    void anOwnerPausedBeyondItsSessionLearnsOfTheNewOwner() {
+    void reportsNewOwnerAfterPauseOutlastsSession() {
         append(3);
-        world.world.node("a").pause(Duration.ofMinutes(2));
-        world.world.metadata().expireSession("a");
+        world.sim.node("a").pause(Duration.ofMinutes(2));
+        world.sim.metadata().expireSession("a");
         Namespace other = world.process("b");
         StreamWriter next = world.await(other.openWriter("s", WriterOptions.waiting(Duration.ofMinutes(1))));
         assertThat(world.await(next.append(LogRecord.of("x"))).firstOffset()).isEqualTo(3);
@@ -72,13 +72,13 @@ class FailuresTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void oneOfTwoConcurrentTakeoversWins(long seed) {
+    void letsOneOfTwoConcurrentTakeoversWin(long seed) {
         world = new StreamWorld(seed);
         open();
         append(5);
         CompletableFuture<StreamWriter> first = world.process("b").openWriter("s", WriterOptions.takingOver());
         CompletableFuture<StreamWriter> second = world.process("c").openWriter("s", WriterOptions.takingOver());
-        world.world.runFor(Duration.ofMinutes(2));
+        world.sim.runFor(Duration.ofMinutes(2));
 
         int appended = 0;
         for (CompletableFuture<StreamWriter> each : List.of(first, second)) {
@@ -91,14 +91,14 @@ class FailuresTest {
         }
         assertThat(appended).isEqualTo(1);
         // Waits until the record is visible to readers in other processes.
-        world.world.runFor(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(1));
         assertThat(world.readAll(namespace, "s")).hasSize(6);
     }
 
     @Test
-    void closedSegmentsStayReadableWhileRecoveryIsUnavailable() {
+    void readsClosedSegmentsWhileRecoveryIsUnavailable() {
         append(40);
-        world.world.node("a").kill();
+        world.sim.node("a").kill();
         world.ledgers.recoveriesFail(true);
         Namespace other = world.process("b");
         StreamInfo info = world.await(other.describe("s"));
@@ -116,17 +116,17 @@ class FailuresTest {
     }
 
     @Test
-    void aWriterThatFailedInAMetadataOutageReleasesTheStreamAfterwards() {
+    void releasesStreamOfFailedWriterAfterMetadataOutage() {
         append(3);
         Namespace other = world.process("b");
         world.ledgers.recoveriesFail(true);
         world.ledgers.breakNewestHandle(false);
-        world.world.metadata().outage(true);
+        world.sim.metadata().outage(true);
         CompletableFuture<AppendResult> lost = writer.append(LogRecord.of("lost"));
-        world.world.runFor(Duration.ofMinutes(5));
+        world.sim.runFor(Duration.ofMinutes(5));
         assertThat(lost).isCompletedExceptionally();
         world.ledgers.recoveriesFail(false);
-        world.world.metadata().outage(false);
+        world.sim.metadata().outage(false);
 
         StreamWriter next = world.await(other.openWriter("s", WriterOptions.waiting(Duration.ofMinutes(1))));
         assertThat(world.await(next.append(LogRecord.of("x"))).firstOffset()).isEqualTo(3);
@@ -134,23 +134,23 @@ class FailuresTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aTakeoverThatFailedInAMetadataOutageReleasesTheStream(boolean replyLost) {
+    void releasesStreamOfFailedTakeoverAfterMetadataOutage(boolean replyLost) {
         for (int moment = 0; moment < 30; moment++) {
             world = new StreamWorld(moment);
             open();
             append(2);
             Namespace hasty = world.process("b");
             Namespace patient = world.process("c");
-            world.world.node("a").kill();
+            world.sim.node("a").kill();
             if (replyLost) {
-                world.world.metadata().loseNextReply(true);
+                world.sim.metadata().loseNextReply(true);
             }
             CompletableFuture<StreamWriter> taking = hasty.openWriter("s", WriterOptions.takingOver());
-            world.world.runFor(Duration.ofNanos(moment * 500_000L));
-            world.world.metadata().outage(true);
-            world.world.runFor(Duration.ofMinutes(5));
+            world.sim.runFor(Duration.ofNanos(moment * 500_000L));
+            world.sim.metadata().outage(true);
+            world.sim.runFor(Duration.ofMinutes(5));
             assertThat(taking).as("moment %d", moment).isDone();
-            world.world.metadata().outage(false);
+            world.sim.metadata().outage(false);
             if (!taking.isCompletedExceptionally()) {
                 world.await(world.await(taking).close());
             }
@@ -161,7 +161,7 @@ class FailuresTest {
     }
 
     @Test
-    void otherProcessesMayChangeTheMetadataDuringARoll() {
+    void toleratesConcurrentMetadataChangesDuringRoll() {
         Namespace other = world.process("b");
         List<CompletableFuture<?>> all = new ArrayList<>();
         for (int i = 1; i <= 30; i++) {
@@ -183,7 +183,7 @@ class FailuresTest {
      * metadata change by another process. Every ledger that the metadata lists afterwards must exist.
      */
     @Test
-    void aWriterThatIsAbortedWhileItRollsLeavesAStreamThatCanBeWritten() {
+    void keepsStreamWritableAfterAbortDuringRoll() {
         for (int moment = 0; moment < 400; moment++) {
             world = new StreamWorld(moment);
             open();
@@ -191,9 +191,9 @@ class FailuresTest {
             Namespace other = world.process("b");
             world.await(other.configure("s", config -> config.withSegmentAgeMax(Duration.ofHours(3))));
             writer.roll();
-            world.world.runFor(Duration.ofNanos(moment * 20_000L));
+            world.sim.runFor(Duration.ofNanos(moment * 20_000L));
             writer.abort();
-            world.world.runFor(Duration.ofSeconds(2));
+            world.sim.runFor(Duration.ofSeconds(2));
 
             StreamWriter next = world.await(other.openWriter("s", WriterOptions.takingOver()));
             assertThat(world.await(next.append(LogRecord.of("y"))).firstOffset())
@@ -205,8 +205,8 @@ class FailuresTest {
     }
 
     @Test
-    void aReaderFindsANewSegmentWithoutANotification() {
-        world.world.faults().metaLateWatch = 1_000_000;
+    void findsNewSegmentWithoutNotification() {
+        world.sim.faults().metaLateWatch = 1_000_000;
         StreamReader reader = world.await(world.process("b").openReader("s", StartPosition.head()));
         append(100);
 
@@ -219,15 +219,15 @@ class FailuresTest {
     }
 
     @Test
-    void anUndecodableBatchAtTheTailIsSkipped() {
+    void skipsUndecodableBatchAtTail() {
         append(3);
         world.ledgers.corruptBatch(world.ledgers.ids().get(0), 1);
         StreamReader reader = world.await(
                 namespace.openReader("s", StartPosition.head(), ReaderOptions.skipping(Gap.Reason.CORRUPT)));
-        world.world.runFor(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(1));
 
         CompletableFuture<Records> first = reader.next();
-        world.world.runFor(Duration.ofMillis(100));
+        world.sim.runFor(Duration.ofMillis(100));
 
         assertThat(first).isDone();
         assertThat(world.await(first).gaps()).containsExactly(new Gap(0, 1, Gap.Reason.CORRUPT));
@@ -235,26 +235,26 @@ class FailuresTest {
     }
 
     @Test
-    void aWriterWhoseLedgerIsDeletedBeforeItCanBeClosedEnds() {
+    void stopsWriterIfLedgerIsDeletedBeforeClose() {
         append(1);
         world.ledgers.failCloses();
         world.ledgers.recoveriesFail(true);
         CompletableFuture<?> closed = writer.close();
-        world.world.runFor(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(1));
         assertThat(closed).isNotDone();
-        world.world.node("a").pause(Duration.ofHours(3));
+        world.sim.node("a").pause(Duration.ofHours(3));
         world.ledgers.recoveriesFail(false);
 
         world.janitor();
         world.await(world.process("b").delete("s"));
-        world.world.runFor(Duration.ofMinutes(181));
+        world.sim.runFor(Duration.ofMinutes(181));
 
         assertThat(world.ledgers.ids()).isEmpty();
         assertThat(closed).isDone();
     }
 
     @Test
-    void corruptionFailsAReaderOrIsSkipped() {
+    void failsOrSkipsOnCorruptBatch() {
         append(40);
         StreamInfo.Segment damaged =
                 world.await(namespace.describe("s")).segments().get(1);
@@ -292,7 +292,7 @@ class FailuresTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void recordsKeepTheirOrderWhereTheWindowOfALedgerIsSmall(long seed) {
+    void keepsRecordOrderWithSmallLedgerWindow(long seed) {
         world = new StreamWorld(seed);
         world.ledgers.windowBytes(10_000);
         open();
@@ -300,7 +300,7 @@ class FailuresTest {
         for (int i = 0; i < 200; i++) {
             all.add(writer.append(LogRecord.of(new byte[4_000])));
             if (i % 50 == 25) {
-                world.world.runFor(Duration.ofMillis(seed));
+                world.sim.runFor(Duration.ofMillis(seed));
                 world.ledgers.breakNewestHandle(i < 100);
             }
         }
@@ -313,7 +313,7 @@ class FailuresTest {
     }
 
     @Test
-    void readersSkipManyLostEntriesInFewRequests() {
+    void skipsManyLostEntriesInFewRequests() {
         world.await(namespace.create("many", StreamConfig.DEFAULT));
         writer = world.await(namespace.openWriter("many"));
         for (int i = 0; i < 2_000; i++) {
@@ -341,25 +341,25 @@ class FailuresTest {
     }
 
     @Test
-    void timestampsDoNotDecreaseWhenAllClocksStepBack() {
+    void keepsTimestampsMonotonicWhenAllClocksStepBack() {
         long before = append(1).get(0).timestamp();
-        world.world.node("a").clock().step(Duration.ofHours(-1));
-        world.world.metadata().stepClock(Duration.ofHours(-1));
-        world.world.runFor(Duration.ofMinutes(2));
+        world.sim.node("a").clock().step(Duration.ofHours(-1));
+        world.sim.metadata().stepClock(Duration.ofHours(-1));
+        world.sim.runFor(Duration.ofMinutes(2));
 
         assertThat(append(3)).extracting(AppendResult::timestamp).containsOnly(before);
-        world.world.runFor(Duration.ofMinutes(61));
+        world.sim.runFor(Duration.ofMinutes(61));
         assertThat(append(1).get(0).timestamp()).isGreaterThan(before);
     }
 
     @Test
-    void theNextOwnerKeepsTimestampsFromClocksThatWereAllAhead() {
-        world.world.node("a").clock().step(Duration.ofHours(5));
-        world.world.metadata().stepClock(Duration.ofHours(5));
-        world.world.runFor(Duration.ofMinutes(2));
+    void keepsFutureTimestampsAcrossOwners() {
+        world.sim.node("a").clock().step(Duration.ofHours(5));
+        world.sim.metadata().stepClock(Duration.ofHours(5));
+        world.sim.runFor(Duration.ofMinutes(2));
         long ahead = append(1).get(0).timestamp();
         world.await(writer.close());
-        world.world.metadata().stepClock(Duration.ofHours(-5));
+        world.sim.metadata().stepClock(Duration.ofHours(-5));
 
         writer = world.await(world.process("b").openWriter("s"));
 
@@ -368,14 +368,14 @@ class FailuresTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
-    void aStreamThatIsDeletedAndRenamedAtTheSameTimeIsEitherGoneOrRenamed(long seed) {
+    void appliesEitherDeleteOrRenameWhenTheyRace(long seed) {
         world = new StreamWorld(seed);
         open();
         append(3);
         Namespace other = world.process("b");
         CompletableFuture<StreamInfo> deleted = other.delete("s");
         CompletableFuture<Void> renamed = namespace.rename("s", "t");
-        world.world.runFor(Duration.ofMinutes(1));
+        world.sim.runFor(Duration.ofMinutes(1));
 
         assertThat(deleted.isCompletedExceptionally()).isNotEqualTo(renamed.isCompletedExceptionally());
         boolean gone = renamed.isCompletedExceptionally();
@@ -388,7 +388,7 @@ class FailuresTest {
     }
 
     @Test
-    void aFailingSubscriberDoesNotAffectOthers() {
+    void isolatesFailingSubscriber() {
         append(3);
         StreamReader reader = world.await(namespace.openReader("s", StartPosition.head()));
         reader.publisher().subscribe(new Flow.Subscriber<>() {
@@ -408,7 +408,7 @@ class FailuresTest {
             @Override
             public void onComplete() {}
         });
-        world.world.runFor(Duration.ofSeconds(10));
+        world.sim.runFor(Duration.ofSeconds(10));
 
         assertThatThrownBy(() -> world.await(reader.next())).isInstanceOf(StreamException.Closed.class);
         append(1);

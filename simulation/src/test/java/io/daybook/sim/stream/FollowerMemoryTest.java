@@ -29,14 +29,14 @@ import org.junit.jupiter.api.Test;
  * Tests that followers stay within the proxy's memory budgets, and miss no records when they have to wait for memory.
  */
 class FollowerMemoryTest {
-    private static final Duration LONG = Duration.ofMinutes(5);
+    private static final Duration LONG_WAIT = Duration.ofMinutes(5);
 
     private final StreamWorld world = new StreamWorld(3);
-    private final Namespace reading = world.process("b");
-    private final Loop loop = world.world.node("b").loop("proxy");
+    private final Namespace readerNamespace = world.process("b");
+    private final Loop loop = world.sim.node("b").loop("proxy");
     // This budget is enough for two private readers.
     private final ProxyMemory memory = ProxyMemory.of(DataSize.mebibytes(12), loop.clock());
-    private final SharedTails tails = new SharedTails(reading, loop, memory);
+    private final SharedTails tails = new SharedTails(readerNamespace, loop, memory);
     private StreamWriter writer;
     private LogStream stream;
 
@@ -45,14 +45,14 @@ class FollowerMemoryTest {
         Namespace writing = world.process("a");
         world.await(writing.create("s"));
         writer = world.await(writing.openWriter("s"));
-        stream = world.await(reading.open("s"));
+        stream = world.await(readerNamespace.open("s"));
     }
 
     private void append(int count) {
         for (int i = 0; i < count; i++) {
             world.await(writer.append(LogRecord.of(new byte[1_000])));
         }
-        world.world.runFor(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(1));
     }
 
     private ResponseMemory response() {
@@ -64,19 +64,19 @@ class FollowerMemoryTest {
     }
 
     @Test
-    void idleFollowersHoldNoMemory() {
+    void holdsNoMemoryForIdleFollowers() {
         append(1);
         for (int i = 0; i < 20; i++) {
-            follow(StartPosition.tail(), response()).next(10, 1 << 20, LONG);
+            follow(StartPosition.tail(), response()).next(10, 1 << 20, LONG_WAIT);
         }
-        world.world.runFor(Duration.ofSeconds(3));
+        world.sim.runFor(Duration.ofSeconds(3));
 
         assertThat(memory.responses().used()).isZero();
         assertThat(memory.readers().used()).isZero();
     }
 
     @Test
-    void followersWaitForResponseMemoryAndThenGetEveryRecord() {
+    void deliversEveryRecordAfterWaitingForMemory() {
         append(2);
         Reservation other = memory.responses().newReservation();
         other.resize(memory.responses().capacity());
@@ -86,9 +86,9 @@ class FollowerMemoryTest {
         append(1);
         assertThat(world.await(behind.next(1, 1, Duration.ofSeconds(5)))).isEmpty();
         assertThat(world.await(current.next(1, 1, Duration.ofSeconds(5)))).isEmpty();
-        CompletableFuture<Records> old = behind.next(1, 1, LONG);
-        CompletableFuture<Records> newest = current.next(1, 1, LONG);
-        world.world.runFor(Duration.ofSeconds(20));
+        CompletableFuture<Records> old = behind.next(1, 1, LONG_WAIT);
+        CompletableFuture<Records> newest = current.next(1, 1, LONG_WAIT);
+        world.sim.runFor(Duration.ofSeconds(20));
 
         other.close();
 
@@ -98,7 +98,7 @@ class FollowerMemoryTest {
     }
 
     @Test
-    void followersThatAreBehindTakeTurnsWithTheReaders() {
+    void sharesLimitedReadersAmongLaggingFollowers() {
         append(20);
         List<StreamReader> followers = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
@@ -107,31 +107,31 @@ class FollowerMemoryTest {
 
         for (long offset = 0; offset < 20; offset++) {
             for (StreamReader follower : followers) {
-                assertThat(world.await(follower.next(1, 1, LONG)))
+                assertThat(world.await(follower.next(1, 1, LONG_WAIT)))
                         .extracting(ReadRecord::offset)
                         .containsExactly(offset);
                 assertThat(memory.readers().used()).isLessThanOrEqualTo(2 * ProxyMemory.READER_BYTES);
             }
         }
         followers.forEach(StreamReader::close);
-        world.world.runFor(Duration.ofMillis(1));
+        world.sim.runFor(Duration.ofMillis(1));
         assertThat(memory.readers().used()).isZero();
     }
 
     @Test
-    void closingEndsAWaitingReadImmediately() {
+    void endsWaitingReadImmediatelyOnClose() {
         StreamReader leaving = follow(StartPosition.tail(), response());
-        CompletableFuture<Records> left = leaving.next(1, 1, LONG);
+        CompletableFuture<Records> left = leaving.next(1, 1, LONG_WAIT);
         CompletableFuture<Records> stopped =
-                follow(StartPosition.tail(), response()).next(1, 1, LONG);
-        world.world.runFor(Duration.ofSeconds(3));
+                follow(StartPosition.tail(), response()).next(1, 1, LONG_WAIT);
+        world.sim.runFor(Duration.ofSeconds(3));
 
         leaving.close();
-        world.world.runFor(Duration.ofMillis(1));
+        world.sim.runFor(Duration.ofMillis(1));
         assertThat(left.handle((records, failure) -> failure).getNow(null)).isInstanceOf(StreamException.Closed.class);
 
         tails.close();
-        world.world.runFor(Duration.ofMillis(1));
+        world.sim.runFor(Duration.ofMillis(1));
         assertThat(stopped.handle((records, failure) -> failure).getNow(null))
                 .isInstanceOf(StreamException.Unavailable.class);
     }

@@ -28,8 +28,8 @@ final class JanitorTest {
     private final StreamWorld world = new StreamWorld(5);
     private final NamespaceLayout layout = world.layout();
     private final Namespace namespace = world.process("a");
-    private final MetaStore operator = world.world.node("operator").metaStore();
-    private final Loop operatorLoop = world.world.node("operator").loop("tool");
+    private final MetaStore operator = world.sim.node("operator").metaStore();
+    private final Loop operatorLoop = world.sim.node("operator").loop("tool");
 
     /** Leaves one stream in the trash, with a ledger and a cursor. */
     private StreamId deletedStream() {
@@ -43,7 +43,7 @@ final class JanitorTest {
     }
 
     private List<String> trash() {
-        return world.world.metadata().children(layout.trashDirectory());
+        return world.sim.metadata().children(layout.trashDirectory());
     }
 
     private static <T> Promise<T> unavailable(Loop loop) {
@@ -51,34 +51,34 @@ final class JanitorTest {
     }
 
     @Test
-    void aMalformedTrashNodeIsKeptAndDoesNotBlockOthers() {
+    void keepsMalformedTrashNodeAndPurgesOthers() {
         deletedStream();
         StreamId sortsFirst = new StreamId(1);
         world.await(
                 operator.create(layout.trash(sortsFirst), new byte[] {-1}, MetaStore.Mode.PERSISTENT, operatorLoop));
 
         world.janitor();
-        world.world.runFor(LONGER_THAN_ALL_DELAYS);
+        world.sim.runFor(LONGER_THAN_ALL_DELAYS);
 
         assertThat(trash()).containsExactly(sortsFirst.toString());
         assertThat(world.ledgers.ids()).isEmpty();
     }
 
     @Test
-    void malformedStreamIdsAreSkipped() {
+    void skipsMalformedStreamIds() {
         deletedStream();
         world.await(operator.ensure(layout.streams() + "/00/0-no-id", operatorLoop));
         world.await(operator.ensure(layout.trashDirectory() + "/0-no-id", operatorLoop));
 
         world.janitor();
-        world.world.runFor(LONGER_THAN_ALL_DELAYS);
+        world.sim.runFor(LONGER_THAN_ALL_DELAYS);
 
         assertThat(trash()).containsExactly("0-no-id");
         assertThat(world.ledgers.ids()).isEmpty();
     }
 
     @Test
-    void aDeletionThatFailsImmediatelyStopsThePurgeUntilItSucceeds() {
+    void postponesPurgeUntilFailedDeletionSucceeds() {
         StreamId stream = deletedStream();
         AtomicBoolean failing = new AtomicBoolean(true);
         AtomicBoolean parentDeleted = new AtomicBoolean();
@@ -93,17 +93,17 @@ final class JanitorTest {
             }
         });
 
-        world.world.runFor(LONGER_THAN_ALL_DELAYS);
+        world.sim.runFor(LONGER_THAN_ALL_DELAYS);
         assertThat(parentDeleted).isFalse();
         assertThat(trash()).containsExactly(stream.toString());
 
         failing.set(false);
-        world.world.runFor(LONGER_THAN_ALL_DELAYS);
+        world.sim.runFor(LONGER_THAN_ALL_DELAYS);
         assertThat(trash()).isEmpty();
     }
 
     @Test
-    void roundsContinueAfterAFailedListing() {
+    void continuesRoundsAfterFailedListing() {
         deletedStream();
         AtomicBoolean failing = new AtomicBoolean(true);
         world.janitor(store -> new ForwardingMetaStore(store) {
@@ -112,16 +112,16 @@ final class JanitorTest {
                 return failing.get() ? unavailable(loop) : super.children(path, loop);
             }
         });
-        world.world.runFor(Duration.ofMinutes(5));
+        world.sim.runFor(Duration.ofMinutes(5));
 
         failing.set(false);
-        world.world.runFor(LONGER_THAN_ALL_DELAYS);
+        world.sim.runFor(LONGER_THAN_ALL_DELAYS);
 
         assertThat(trash()).isEmpty();
     }
 
     @Test
-    void aJanitorThatIsClosedDuringTheElectionDoesNotKeepTheLeaderNode() {
+    void releasesLeaderNodeIfClosedDuringElection() {
         deletedStream();
         AtomicBoolean electing = new AtomicBoolean();
         Janitor janitor = world.janitor(store -> new ForwardingMetaStore(store) {
@@ -131,12 +131,12 @@ final class JanitorTest {
                 return super.getLinearizable(path, loop);
             }
         });
-        assertThat(world.world.runUntil(electing::get, Duration.ofMinutes(1))).isTrue();
+        assertThat(world.sim.runUntil(electing::get, Duration.ofMinutes(1))).isTrue();
 
         janitor.close();
-        world.world.runFor(LONGER_THAN_ALL_DELAYS);
+        world.sim.runFor(LONGER_THAN_ALL_DELAYS);
 
-        assertThat(world.world.metadata().node(layout.leader())).isNull();
+        assertThat(world.sim.metadata().node(layout.leader())).isNull();
         assertThat(trash()).hasSize(1);
     }
 
@@ -144,12 +144,12 @@ final class JanitorTest {
     void closeReleasesTheLeaderNode() {
         deletedStream();
         Janitor janitor = world.janitor();
-        world.world.runFor(Duration.ofMinutes(1));
-        assertThat(world.world.metadata().node(layout.leader())).isNotNull();
+        world.sim.runFor(Duration.ofMinutes(1));
+        assertThat(world.sim.metadata().node(layout.leader())).isNotNull();
 
         janitor.close();
-        world.world.runFor(Duration.ofMinutes(1));
+        world.sim.runFor(Duration.ofMinutes(1));
 
-        assertThat(world.world.metadata().node(layout.leader())).isNull();
+        assertThat(world.sim.metadata().node(layout.leader())).isNull();
     }
 }

@@ -33,7 +33,7 @@ abstract class LedgerClientContract {
     abstract <T> T await(CompletionStage<T> stage);
 
     @Test
-    void idsCountFromZeroInTheOrderOfTheCalls() {
+    void assignsEntryIdsFromZeroInCallOrder() {
         LedgerWriter writer = create();
         List<CompletableFuture<Long>> ids = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
@@ -57,7 +57,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void recoveryFencesTheWriterAndKeepsWhatWasAcknowledged() {
+    void fencesWriterAndKeepsAcknowledgedEntriesOnRecovery() {
         LedgerWriter writer = create();
         await(writer.append(payload("a")));
         await(writer.append(payload("b")));
@@ -74,7 +74,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void recoveringALedgerOfNoEntriesEndsItBeforeTheFirst() {
+    void recoversEmptyLedgerWithoutEntries() {
         LedgerWriter writer = create();
 
         LedgerReader recovered = await(client().openAndRecover(writer.ledger(), OpenOptions.DEFAULT));
@@ -86,7 +86,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void aClosedLedgerCanBeRecoveredWithTheSameEnd() {
+    void recoversClosedLedgerWithSameLastEntry() {
         LedgerWriter writer = create();
         await(writer.append(payload("a")));
         await(writer.close());
@@ -98,7 +98,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void aReaderSeesAnAnnouncedLacWithoutAFurtherAppend() {
+    void exposesExplicitLacWithoutFurtherAppend() {
         LedgerWriter writer = create();
         await(writer.append(payload("a")));
         LedgerReader reader = await(client().open(writer.ledger(), OpenOptions.DEFAULT));
@@ -118,7 +118,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void aReaderSeesTheLastEntryOfAnIdleWriter() {
+    void exposesLastEntryOfIdleWriter() {
         LedgerWriter writer = create();
         LedgerReader reader = await(client().open(writer.ledger(), OpenOptions.DEFAULT));
         await(writer.append(payload("a")));
@@ -134,7 +134,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void aPollReturnsWhenTheLedgerIsClosed() {
+    void completesPollWhenLedgerCloses() {
         LedgerWriter writer = create();
         await(writer.append(payload("a")));
         LedgerReader reader = await(client().open(writer.ledger(), OpenOptions.DEFAULT));
@@ -154,7 +154,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void aPollReturnsAfterItsTimeout() {
+    void completesPollAfterTimeout() {
         LedgerWriter writer = create();
         LedgerReader reader = await(client().open(writer.ledger(), OpenOptions.DEFAULT));
 
@@ -167,7 +167,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void entriesThatAreNotConfirmedAreRefused() {
+    void rejectsReadOfUnconfirmedEntries() {
         LedgerWriter writer = create();
         await(writer.append(payload("a")));
         LedgerReader reader = await(client().open(writer.ledger(), OpenOptions.DEFAULT));
@@ -178,7 +178,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void customMetadataIsReadWithoutEntries() {
+    void readsCustomMetadataOfEmptyLedger() {
         LedgerWriter writer = create();
 
         assertThat(await(client().metadata(writer.ledger())).custom()).containsKey("daybook.stream");
@@ -187,7 +187,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void deletingTwiceIsNoError() {
+    void allowsDeletingTwice() {
         LedgerWriter writer = create();
         await(writer.close());
 
@@ -201,7 +201,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void aBatchReadGivesAtLeastOneEntryAndNoneAboveWhatIsConfirmed() {
+    void returnsAtLeastOneAndOnlyConfirmedEntriesFromBatchRead() {
         LedgerWriter writer = create();
         for (int i = 0; i < 20; i++) {
             await(writer.append(payload("e" + i)));
@@ -222,7 +222,7 @@ abstract class LedgerClientContract {
     }
 
     @Test
-    void abandoningLeavesTheEndToRecovery() {
+    void leavesAbandonedLedgerToRecovery() {
         LedgerWriter writer = create();
         await(writer.append(payload("a")));
         writer.abandon();

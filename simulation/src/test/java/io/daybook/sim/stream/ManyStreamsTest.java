@@ -25,12 +25,12 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class ManyStreamsTest {
     private static final int STREAMS = 100_000;
-    private static final int PAGE = 1_000;
-    private static final int AT_ONCE = 8;
+    private static final int PAGE_SIZE = 1_000;
+    private static final int CALLS_IN_FLIGHT = 8;
     private static final int PAGE_MILLIS_MAX = 50;
 
     @Test
-    void aNamespaceTakesAHundredThousandStreams() {
+    void handlesAHundredThousandStreams() {
         try (RealCluster cluster = new RealCluster(3);
                 RealCluster.Process process = cluster.process("a")) {
             Namespace namespace = process.namespace;
@@ -45,13 +45,13 @@ class ManyStreamsTest {
             List<String> page;
             do {
                 long began = System.nanoTime();
-                page = await(namespace.list("", last, PAGE));
+                page = await(namespace.list("", last, PAGE_SIZE));
                 pages.add(System.nanoTime() - began);
                 for (String name : page) {
                     assertThat(name).isEqualTo(name(found++));
                     last = name;
                 }
-            } while (page.size() == PAGE);
+            } while (page.size() == PAGE_SIZE);
             assertThat(found).isEqualTo(STREAMS);
             long first = pages.remove(0);
 
@@ -76,7 +76,7 @@ class ManyStreamsTest {
         for (int i = 0; i < STREAMS; i++) {
             long began = System.nanoTime();
             underWay.add(call.apply(name(i)).thenAccept(done -> taken.add(System.nanoTime() - began)));
-            if (underWay.size() == AT_ONCE) {
+            if (underWay.size() == CALLS_IN_FLIGHT) {
                 await(underWay.remove());
             }
         }

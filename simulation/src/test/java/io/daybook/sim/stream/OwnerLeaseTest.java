@@ -33,18 +33,18 @@ class OwnerLeaseTest {
     }
 
     @Test
-    void appendsContinueForMinutesWithoutMetadataAndThenWaitForIt() {
-        world.world.metadata().outage(true);
+    void acknowledgesAppendsDuringMetadataOutageUntilLeaseExpires() {
+        world.sim.metadata().outage(true);
         for (int i = 0; i < 9; i++) {
             world.await(writer.append(LogRecord.of("x")));
-            world.world.runFor(Duration.ofMinutes(1));
+            world.sim.runFor(Duration.ofMinutes(1));
         }
-        world.world.runFor(Duration.ofMinutes(3));
+        world.sim.runFor(Duration.ofMinutes(3));
 
         CompletableFuture<AppendResult> held = writer.append(LogRecord.of("held"));
-        world.world.runFor(Duration.ofMinutes(5));
+        world.sim.runFor(Duration.ofMinutes(5));
         assertThat(held).isNotDone();
-        world.world.metadata().outage(false);
+        world.sim.metadata().outage(false);
 
         assertThat(world.await(held).firstOffset()).isEqualTo(10);
         assertThat(world.await(writer.append(LogRecord.of("next"))).firstOffset())
@@ -53,11 +53,11 @@ class OwnerLeaseTest {
 
     /** In the worst case, the owner is paused until its ledger has been deleted, and with it the fence. */
     @Test
-    void anOwnerPausedUntilItsLedgersWereDeletedAcknowledgesNothing() {
+    void acknowledgesNothingAfterPauseOutlastsLedgerDeletion() {
         world.janitor();
         world.ledgers.forgetFences();
         long ledger = world.ledgers.ids().get(0);
-        world.world.node("a").pause(Duration.ofHours(3));
+        world.sim.node("a").pause(Duration.ofHours(3));
         Namespace other = world.process("b");
         StreamWriter next = world.await(other.openWriter("s", WriterOptions.takingOver()));
         world.await(next.append(LogRecord.of("y")));
@@ -66,14 +66,14 @@ class OwnerLeaseTest {
         world.await(next.append(LogRecord.of("z")));
         world.await(other.truncate("s", StartPosition.offset(1)));
         CompletableFuture<AppendResult> late = writer.append(LogRecord.of("late"));
-        world.world.runFor(Duration.ofMinutes(170));
+        world.sim.runFor(Duration.ofMinutes(170));
         assertThat(world.ledgers.ids()).doesNotContain(ledger);
         // Prevents the old owner from reading the metadata when it resumes.
-        world.world.network().cut("a", SimWorld.METADATA);
-        world.world.runFor(Duration.ofHours(1));
+        world.sim.network().cut("a", SimWorld.METADATA);
+        world.sim.runFor(Duration.ofHours(1));
         assertThat(late).isNotDone();
-        world.world.network().heal("a", SimWorld.METADATA);
-        world.world.runFor(Duration.ofMinutes(1));
+        world.sim.network().heal("a", SimWorld.METADATA);
+        world.sim.runFor(Duration.ofMinutes(1));
 
         assertThat(late).isDone();
         assertThatThrownBy(() -> world.await(late)).isInstanceOf(StreamException.OwnershipLost.class);
@@ -81,41 +81,41 @@ class OwnerLeaseTest {
     }
 
     @Test
-    void aSessionExpiryDoesNotAffectAHealthyOwner() {
-        world.world.metadata().expireSession("a");
+    void keepsOwnershipAfterSessionExpiry() {
+        world.sim.metadata().expireSession("a");
         for (int i = 0; i < 100; i++) {
             world.await(writer.append(LogRecord.of("x")));
-            world.world.runFor(Duration.ofMillis(50));
+            world.sim.runFor(Duration.ofMillis(50));
         }
     }
 
     @Test
-    void aFailedLeaseRenewalIsRetriedWithBackoff() {
-        SimNode operator = world.world.node("operator");
+    void retriesFailedRenewalWithBackoff() {
+        SimNode operator = world.sim.node("operator");
         String record =
                 world.layout().stream(world.await(world.process("b").open("s")).id());
         world.await(
                 operator.metaStore().cas(record, new byte[] {1, 2, 3}, MetaStore.ANY_VERSION, operator.loop("tool")));
         // Waits until the next lease renewal is due.
-        world.world.runFor(Duration.ofMinutes(3));
+        world.sim.runFor(Duration.ofMinutes(3));
         int before = world.metadataReads;
 
-        world.world.runFor(Duration.ofMinutes(1));
+        world.sim.runFor(Duration.ofMinutes(1));
 
         assertThat(world.metadataReads - before).isBetween(1, 200);
     }
 
     @Test
-    void anOwnerThatResumesWithAStaleRenewalStillAcknowledgesStoredAppends() {
-        world.world.metadata().outage(true);
-        world.world.runFor(Duration.ofMinutes(11));
+    void acknowledgesStoredAppendsAfterPauseDuringRenewal() {
+        world.sim.metadata().outage(true);
+        world.sim.runFor(Duration.ofMinutes(11));
         CompletableFuture<AppendResult> held = writer.append(LogRecord.of("held"));
-        world.world.runFor(Duration.ofMinutes(1));
+        world.sim.runFor(Duration.ofMinutes(1));
         // Pauses the owner while a lease renewal is in flight.
-        world.world.node("a").pause(Duration.ofMinutes(30));
-        world.world.runFor(Duration.ofMinutes(20));
-        world.world.metadata().outage(false);
-        world.world.runFor(Duration.ofMinutes(30));
+        world.sim.node("a").pause(Duration.ofMinutes(30));
+        world.sim.runFor(Duration.ofMinutes(20));
+        world.sim.metadata().outage(false);
+        world.sim.runFor(Duration.ofMinutes(30));
 
         assertThat(held).isDone();
         world.await(writer.close());

@@ -23,7 +23,7 @@ class PlantedProxyBugsTest {
 
     @Test
     @Tag("long")
-    void allAreFound() {
+    void findsAllPlantedBugs() {
         for (PlantedBug bug : bugs()) {
             Scenario planted = SimRunner.scenario(bug.toString());
             long seed = 1;

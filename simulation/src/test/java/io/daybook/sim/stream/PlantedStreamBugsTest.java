@@ -19,19 +19,19 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class PlantedStreamBugsTest {
     private static final int RUNS = 400;
-    private static final Options QUICK = new Options(0, false);
+    private static final Options QUICK_OPTIONS = new Options(0, false);
 
     /**
-     * Finding the other bugs takes more schedules than a build has time for, so the build replays schedules that are
-     * known to find them.
+     * Covers only some of the planted bugs. The others need more schedules than a build has time for, so the build
+     * replays schedules that are known to find them.
      */
     @ParameterizedTest
     @ValueSource(
             strings = {"FORGETS_NEXT", "GOES_ON_EARLY", "FORGETS_PRODUCERS", "TRUNCATES_TOO_MUCH", "TELLS_BY_OFFSET"})
-    void isFound(String bug) {
+    void findsPlantedBug(String bug) {
         Scenario planted = SimRunner.scenario("streams!" + bug);
         for (long seed = 1; seed <= RUNS; seed++) {
-            if (!planted.run(seed, QUICK).passed()) {
+            if (!planted.run(seed, QUICK_OPTIONS).passed()) {
                 return;
             }
         }

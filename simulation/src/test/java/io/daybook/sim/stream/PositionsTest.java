@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests readers that start at a time, a txid or a cursor, and the leases of cursors. */
 class PositionsTest {
-    private static final StreamConfig SMALL =
+    private static final StreamConfig SMALL_SEGMENTS =
             StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE);
 
     private final StreamWorld world = new StreamWorld(5);
@@ -42,12 +42,12 @@ class PositionsTest {
 
     @Test
     void findsTheFirstRecordAtOrAfterATime() {
-        world.await(namespace.create("s", SMALL));
+        world.await(namespace.create("s", SMALL_SEGMENTS));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         List<AppendResult> results = new ArrayList<>();
         for (int i = 0; i < 120; i++) {
             results.add(world.await(writer.append(LogRecord.of(new byte[3_000]))));
-            world.world.runFor(Duration.ofMillis(i % 5 == 0 ? 0 : 10));
+            world.sim.runFor(Duration.ofMillis(i % 5 == 0 ? 0 : 10));
         }
         world.await(writer.barrier());
 
@@ -72,7 +72,7 @@ class PositionsTest {
 
     @Test
     void findsTheFirstRecordWithATxid() {
-        world.await(namespace.create("s", SMALL.withTxidMode(TxidMode.APPLICATION)));
+        world.await(namespace.create("s", SMALL_SEGMENTS.withTxidMode(TxidMode.APPLICATION)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         for (int i = 0; i < 60; i++) {
             // Uses only every second txid, and each of those twice.
@@ -89,9 +89,9 @@ class PositionsTest {
     }
 
     @Test
-    void aThousandSegmentsTakeAFewReads() {
+    void searchesAThousandSegmentsWithFewReads() {
         int perSegment = 20;
-        world.await(namespace.create("s", SMALL.withTxidMode(TxidMode.APPLICATION)));
+        world.await(namespace.create("s", SMALL_SEGMENTS.withTxidMode(TxidMode.APPLICATION)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         List<AppendResult> results = new ArrayList<>();
         for (int segment = 0; segment < 1_000; segment++) {
@@ -114,8 +114,8 @@ class PositionsTest {
     }
 
     @Test
-    void aCursorKeepsItsOffsetForTheNextHolder() {
-        world.await(namespace.create("s", SMALL));
+    void keepsCursorOffsetForNextHolder() {
+        world.await(namespace.create("s", SMALL_SEGMENTS));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         for (int i = 0; i < 10; i++) {
             world.await(writer.append(LogRecord.of("x")));
@@ -128,11 +128,11 @@ class PositionsTest {
         assertThatThrownBy(() -> offsetAt(StartPosition.cursor("other"))).isInstanceOf(StreamException.NotFound.class);
 
         Namespace other = world.process("b");
-        long started = world.world.now();
+        long started = world.sim.now();
         // The holder dies without releasing the cursor.
-        world.world.node("a").kill();
+        world.sim.node("a").kill();
         StreamCursor next = world.await(other.openCursor("s", "c", CursorOptions.DEFAULT));
-        assertThat(Duration.ofNanos(world.world.now() - started)).isGreaterThan(Duration.ofSeconds(29));
+        assertThat(Duration.ofNanos(world.sim.now() - started)).isGreaterThan(Duration.ofSeconds(29));
         assertThat(next.offset()).isEqualTo(4);
         world.await(next.reset(2));
         world.await(next.release());
@@ -145,13 +145,13 @@ class PositionsTest {
     }
 
     @Test
-    void onlyOneConsumerHoldsACursor() {
-        world.await(namespace.create("s", SMALL));
+    void allowsOnlyOneCursorHolder() {
+        world.await(namespace.create("s", SMALL_SEGMENTS));
         StreamCursor old = world.await(namespace.openCursor("s", "c", CursorOptions.DEFAULT));
         Namespace other = world.process("b");
         StreamCursor taken = world.await(other.openCursor("s", "c", CursorOptions.DEFAULT.withTakeOver(true)));
         // The holder stays alive for this time and renews its lease.
-        world.world.runFor(Duration.ofMinutes(5));
+        world.sim.runFor(Duration.ofMinutes(5));
 
         assertThatThrownBy(() -> world.await(old.commit(0))).isInstanceOf(StreamException.CursorFenced.class);
         world.await(taken.commit(0));
@@ -159,8 +159,8 @@ class PositionsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
-    void aRecreatedCursorBelongsToItsLatestHolder(int commits) {
-        world.await(namespace.create("s", SMALL));
+    void givesRecreatedCursorToLatestHolder(int commits) {
+        world.await(namespace.create("s", SMALL_SEGMENTS));
         StreamCursor old = world.await(namespace.openCursor("s", "c", CursorOptions.DEFAULT));
         for (int i = 0; i < commits; i++) {
             world.await(old.commit(10));
@@ -168,7 +168,7 @@ class PositionsTest {
         Namespace other = world.process("b");
         world.await(other.deleteCursor("s", "c"));
         StreamCursor taken = world.await(other.openCursor("s", "c", CursorOptions.DEFAULT));
-        world.world.runFor(Duration.ofMinutes(5));
+        world.sim.runFor(Duration.ofMinutes(5));
 
         assertThatThrownBy(() -> world.await(old.commit(20))).isInstanceOf(StreamException.CursorFenced.class);
         world.await(taken.commit(1));
@@ -178,9 +178,9 @@ class PositionsTest {
     }
 
     @Test
-    void aStreamKeepsItsRecordsUnderAnotherName() {
-        world.await(namespace.create("s", SMALL));
-        world.await(namespace.create("taken", SMALL));
+    void keepsRecordsAfterRename() {
+        world.await(namespace.create("s", SMALL_SEGMENTS));
+        world.await(namespace.create("taken", SMALL_SEGMENTS));
         StreamWriter writer = world.await(namespace.openWriter("s"));
 
         assertThatThrownBy(() -> world.await(namespace.rename("s", "taken")))
@@ -195,8 +195,8 @@ class PositionsTest {
     }
 
     @Test
-    void aCursorBeyondTheTailTruncatesNothing() {
-        world.await(namespace.create("s", SMALL));
+    void truncatesNothingForCursorBeyondTail() {
+        world.await(namespace.create("s", SMALL_SEGMENTS));
         world.await(world.await(namespace.openWriter("s")).append(LogRecord.of("x")));
         StreamCursor cursor = world.await(namespace.openCursor("s", "c", CursorOptions.DEFAULT));
         world.await(cursor.reset(1_000));

@@ -21,47 +21,47 @@ import org.junit.jupiter.api.Test;
 
 /** Tests many producers that each append once, as happens when a client opens a writer for each request. */
 class ProducerChurnTest {
-    private static final long NAMED = ProducerSequence.idOf("importer");
+    private static final long NAMED_PRODUCER = ProducerSequence.idOf("importer");
 
     private final StreamWorld world = new StreamWorld(3);
     private final Namespace namespace = world.process("a");
 
     @Test
-    void tenThousandNewProducersAreAcceptedAndStillDeduplicatedByTheNextOwner() {
+    void deduplicatesTenThousandProducersAcrossOwners() {
         // With this limit, the producer snapshot at the start of a segment grows larger than the segment size.
         world.await(namespace.create("s", StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64))));
         StreamWriter first = world.await(namespace.openWriter("s"));
-        world.await(append(first, NAMED, 0));
-        world.world.runFor(Duration.ofMinutes(6));
+        world.await(append(first, NAMED_PRODUCER, 0));
+        world.sim.runFor(Duration.ofMinutes(6));
 
         churn(first, 0, 10_100);
         world.await(first.close());
         StreamWriter next = world.await(namespace.openWriter("s"));
 
-        assertThat(world.await(append(next, NAMED, 0)).duplicate()).isTrue();
+        assertThat(world.await(append(next, NAMED_PRODUCER, 0)).duplicate()).isTrue();
         assertThat(world.await(append(next, 0, 0)).duplicate()).isTrue();
         assertThat(world.await(append(next, 10_099, 0))).isEqualTo(new AppendResult(10_100, 10_100, 0, true));
-        assertThat(world.await(append(next, NAMED, 1)).firstOffset()).isEqualTo(10_101);
+        assertThat(world.await(append(next, NAMED_PRODUCER, 1)).firstOffset()).isEqualTo(10_101);
     }
 
     @Test
-    void aFullTableEvictsIdleProducersWithFewAppendsAndNoneThatMayRetry() {
+    void evictsOnlyIdleProducersWithFewAppends() {
         world.await(namespace.create("s"));
         StreamWriter writer = world.await(namespace.openWriter("s"));
-        world.await(append(writer, NAMED, 0));
-        world.await(append(writer, NAMED, 1));
-        world.world.runFor(Duration.ofMinutes(6));
+        world.await(append(writer, NAMED_PRODUCER, 0));
+        world.await(append(writer, NAMED_PRODUCER, 1));
+        world.sim.runFor(Duration.ofMinutes(6));
         churn(writer, 0, 49_999);
 
         assertThatThrownBy(() -> world.await(append(writer, 50_000, 0)))
                 .isInstanceOf(StreamException.LimitExceeded.class);
-        world.world.runFor(Duration.ofMinutes(6));
+        world.sim.runFor(Duration.ofMinutes(6));
         churn(writer, 50_000, 52_500);
         assertThatThrownBy(() -> world.await(append(writer, 0, 1))).isInstanceOf(StreamException.UnknownProducer.class);
 
         world.await(writer.roll());
         StreamWriter next = world.await(world.process("b").openWriter("s", WriterOptions.takingOver()));
-        assertThat(world.await(append(next, NAMED, 1)).duplicate()).isTrue();
+        assertThat(world.await(append(next, NAMED_PRODUCER, 1)).duplicate()).isTrue();
         assertThat(world.await(append(next, 50_000, 0)).duplicate()).isTrue();
     }
 

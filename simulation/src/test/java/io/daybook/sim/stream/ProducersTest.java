@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * if their writer fails.
  */
 class ProducersTest {
-    private static final long ME = ProducerSequence.idOf("me");
+    private static final long PRODUCER_ID = ProducerSequence.idOf("me");
 
     private final StreamWorld world = new StreamWorld(7);
     private final Namespace namespace = world.process("a");
@@ -52,21 +52,22 @@ class ProducersTest {
         List<LogRecord> all = IntStream.range(0, records)
                 .mapToObj(i -> LogRecord.of(epoch + "." + sequence + "." + i))
                 .toList();
-        return writer.append(all, AppendOptions.DEFAULT.withProducer(new ProducerSequence(ME, epoch, sequence)));
+        return writer.append(
+                all, AppendOptions.DEFAULT.withProducer(new ProducerSequence(PRODUCER_ID, epoch, sequence)));
     }
 
     @Test
-    void aDuplicateIsStoredOnceAndReturnsTheOriginalOffset() {
+    void storesDuplicateOnceAndReturnsOriginalOffset() {
         StreamWriter writer = open();
         world.await(append(writer, 0, 0, 1));
         CompletableFuture<AppendResult> second = append(writer, 0, 1, 3);
         // Sends a duplicate while the original is in flight.
-        CompletableFuture<AppendResult> again = append(writer, 0, 1, 3);
+        CompletableFuture<AppendResult> duplicate = append(writer, 0, 1, 3);
 
-        assertThat(world.await(again)).isEqualTo(new AppendResult(1, 3, 0, true));
+        assertThat(world.await(duplicate)).isEqualTo(new AppendResult(1, 3, 0, true));
         assertThat(world.await(second).duplicate()).isFalse();
         assertThat(world.await(append(writer, 0, 0, 1))).isEqualTo(new AppendResult(0, 0, 0, true));
-        assertThat(world.await(writer.lastSequence(ME))).isEqualTo(1);
+        assertThat(world.await(writer.lastSequence(PRODUCER_ID))).isEqualTo(1);
         assertThat(world.await(writer.lastSequence(5))).isEqualTo(-1);
         assertThat(world.readAll(namespace, "s")).hasSize(4);
     }
@@ -90,11 +91,11 @@ class ProducersTest {
     }
 
     @Test
-    void aRejectedAppendDoesNotUseUpItsSequenceNumber() {
+    void reusesSequenceNumberOfRejectedAppend() {
         StreamWriter writer = open();
         CompletableFuture<AppendResult> refused = writer.append(
                 List.of(LogRecord.of("x")),
-                AppendOptions.DEFAULT.withExpectedOffset(9).withProducer(new ProducerSequence(ME, 0, 0)));
+                AppendOptions.DEFAULT.withExpectedOffset(9).withProducer(new ProducerSequence(PRODUCER_ID, 0, 0)));
 
         assertThatThrownBy(() -> world.await(refused)).isInstanceOf(StreamException.ConditionFailed.class);
         assertThat(world.await(append(writer, 0, 0, 1)).duplicate()).isFalse();
@@ -103,23 +104,23 @@ class ProducersTest {
     /** The owner crashes with appends in flight, and all of them are sent again to the next owner. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2, 3, 5, 8, 13, 21, 34, 55, 89, 144})
-    void appendsResentAfterATakeoverAreStoredOnce(int millis) {
+    void deduplicatesAppendsResentAfterTakeover(int millis) {
         StreamWriter first = world.await(world.process("b").openWriter("s"));
         int count = 400;
         List<CompletableFuture<AppendResult>> results = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             results.add(append(first, 0, i, i % 7 == 0 ? 2 : 1));
             if (i % 10 == 0) {
-                world.world.runFor(Duration.ofNanos(millis * 40_000L));
+                world.sim.runFor(Duration.ofNanos(millis * 40_000L));
             }
         }
-        world.world.node("b").kill();
+        world.sim.node("b").kill();
 
         StreamWriter next = world.await(namespace.openWriter("s", WriterOptions.takingOver()));
-        long stored = world.await(next.lastSequence(ME));
+        long stored = world.await(next.lastSequence(PRODUCER_ID));
         for (int i = 0; i < count; i++) {
-            AppendResult again = world.await(append(next, 0, i, i % 7 == 0 ? 2 : 1));
-            assertThat(again.duplicate()).as("append %d", i).isEqualTo(i <= stored);
+            AppendResult duplicate = world.await(append(next, 0, i, i % 7 == 0 ? 2 : 1));
+            assertThat(duplicate.duplicate()).as("append %d", i).isEqualTo(i <= stored);
             CompletableFuture<AppendResult> before = results.get(i);
             if (before.isDone() && !before.isCompletedExceptionally()) {
                 assertThat(i).as("an acknowledged append").isLessThanOrEqualTo((int) stored);
@@ -145,11 +146,11 @@ class ProducersTest {
         world.await(writer.close());
 
         StreamWriter next = open();
-        assertThat(world.await(next.lastSequence(ME))).isEqualTo(1);
+        assertThat(world.await(next.lastSequence(PRODUCER_ID))).isEqualTo(1);
         assertThat(world.await(append(next, 0, 1, 1))).isEqualTo(new AppendResult(2, 2, 0, true));
         // This writer closes without having written anything in its epoch.
         world.await(next.close());
-        assertThat(world.await(open().lastSequence(ME))).isEqualTo(1);
+        assertThat(world.await(open().lastSequence(PRODUCER_ID))).isEqualTo(1);
     }
 
     @Test
@@ -175,7 +176,7 @@ class ProducersTest {
         world.await(writer.append(LogRecord.of("acknowledged")));
         world.ledgers.holdAcks(true);
         CompletableFuture<AppendResult> arrived = writer.append(LogRecord.of("arrived"));
-        world.world.runFor(Duration.ofMillis(20));
+        world.sim.runFor(Duration.ofMillis(20));
         StreamWriter next = world.await(world.process("b").openWriter("s", WriterOptions.takingOver()));
         CompletableFuture<AppendResult> late = writer.append(LogRecord.of("late"));
         world.ledgers.holdAcks(false);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
  * the same records that a new reader finds.
  */
 class ReadersAcrossEventsTest {
-    private static final StreamConfig SMALL = StreamConfig.DEFAULT
+    private static final StreamConfig SMALL_SEGMENTS = StreamConfig.DEFAULT
             .withSegmentSizeMax(DataSize.kibibytes(64))
             .withSegmentAgeMax(Duration.ofMinutes(1))
             .withCodec(Codec.NONE);
@@ -60,23 +60,23 @@ class ReadersAcrossEventsTest {
     }
 
     @Test
-    void everyReaderFollowsThroughEveryPairOfEvents() {
+    void reachesTailAfterEveryPairOfEvents() {
         playPairs(1);
     }
 
     @Test
     @Tag("long")
-    void everyReaderFollowsThroughEveryPairOfEventsInManySchedules() {
+    void reachesTailAfterEveryPairOfEventsInManySchedules() {
         for (long seed = 2; seed < 20; seed++) {
             playPairs(seed);
         }
     }
 
     @Test
-    void everyReaderReportsADeletionAfterEveryEvent() {
+    void reportsDeletionAfterEveryEvent() {
         for (Event event : Event.values()) {
             for (boolean overlapping : new boolean[] {false, true}) {
-                new Play(1, overlapping).runAndDelete(List.of(Event.FILL, event));
+                new EventRun(1, overlapping).runAndDelete(List.of(Event.FILL, event));
             }
         }
     }
@@ -86,7 +86,7 @@ class ReadersAcrossEventsTest {
             for (Event second : Event.values()) {
                 for (boolean overlapping : new boolean[] {false, true}) {
                     try {
-                        new Play(seed, overlapping).run(List.of(Event.FILL, first, second));
+                        new EventRun(seed, overlapping).run(List.of(Event.FILL, first, second));
                     } catch (RuntimeException | AssertionError wrong) {
                         throw new AssertionError(
                                 "seed %d: %s, then %s%s".formatted(seed, first, second, overlapping ? " at once" : ""),
@@ -98,7 +98,7 @@ class ReadersAcrossEventsTest {
     }
 
     /** One stream with its readers. Its writers alternate between two processes. */
-    private static final class Play {
+    private static final class EventRun {
         private final StreamWorld world;
         private final SimRandom random;
         // Whether the next event starts without waiting for the previous one to finish.
@@ -109,12 +109,12 @@ class ReadersAcrossEventsTest {
         private @Nullable StreamWriter writer;
         private String owner = "a";
 
-        Play(long seed, boolean overlapping) {
+        EventRun(long seed, boolean overlapping) {
             this.world = new StreamWorld(seed);
-            this.random = world.world.random("play");
+            this.random = world.sim.random("play");
             this.overlapping = overlapping;
             this.reading = world.process("reader");
-            world.await(reading.create("s", SMALL));
+            world.await(reading.create("s", SMALL_SEGMENTS));
             follow(StartPosition.head());
             follow(StartPosition.head());
         }
@@ -122,7 +122,7 @@ class ReadersAcrossEventsTest {
         private void playAll(List<Event> events) {
             for (Event event : events) {
                 play(event);
-                world.world.runFor(Duration.ofNanos(random.magnitude(10_000, overlapping ? 10_000_000 : 500_000_000)));
+                world.sim.runFor(Duration.ofNanos(random.magnitude(10_000, overlapping ? 10_000_000 : 500_000_000)));
             }
         }
 
@@ -131,7 +131,7 @@ class ReadersAcrossEventsTest {
 
             world.await(reading.delete("s"));
 
-            world.world.runFor(Duration.ofSeconds(30));
+            world.sim.runFor(Duration.ofSeconds(30));
             assertThat(followers)
                     .as("after %s", events)
                     .allSatisfy(f -> assertThat(f.failure).isInstanceOf(StreamException.Deleted.class));
@@ -143,7 +143,7 @@ class ReadersAcrossEventsTest {
             StreamWriter last = world.await(world.process("last").openWriter("s", WriterOptions.takingOver()));
             long end = world.await(last.append(LogRecord.of("end"))).firstOffset();
 
-            assertThat(world.world.runUntil(
+            assertThat(world.sim.runUntil(
                             () -> followers.stream().allMatch(f -> f.reached(end)), Duration.ofSeconds(30)))
                     .as("readers reach offset %d within 30 s; they are at %s", end, followers)
                     .isTrue();
@@ -175,7 +175,7 @@ class ReadersAcrossEventsTest {
                 }
                 case CRASH -> {
                     writer();
-                    world.world.node(owner).kill();
+                    world.sim.node(owner).kill();
                     writer = null;
                 }
                 case TAKE_OVER -> {
@@ -187,7 +187,7 @@ class ReadersAcrossEventsTest {
                     for (int i = 0; i < 3; i++) {
                         appends.add(writer().append(LogRecord.of(new byte[100])));
                     }
-                    world.world.runFor(Duration.ofMillis(1));
+                    world.sim.runFor(Duration.ofMillis(1));
                     if (event == Event.LEDGER_FAILS) {
                         world.ledgers.breakNewestHandle(true);
                     } else {
@@ -196,16 +196,16 @@ class ReadersAcrossEventsTest {
                 }
                 case METADATA_AWAY -> {
                     StreamWriter present = writer();
-                    world.world.metadata().outage(true);
+                    world.sim.metadata().outage(true);
                     appends.add(present.append(LogRecord.of(new byte[100])));
-                    world.world.runFor(Duration.ofSeconds(3));
-                    world.world.metadata().outage(false);
+                    world.sim.runFor(Duration.ofSeconds(3));
+                    world.sim.metadata().outage(false);
                 }
-                case TIME -> world.world.runFor(Duration.ofSeconds(100));
+                case TIME -> world.sim.runFor(Duration.ofSeconds(100));
                 case TAIL_QUERY -> {
                     world.await(writer().flush());
                     // Waits until the bookies have learned the LAC.
-                    world.world.runFor(Duration.ofMillis(20));
+                    world.sim.runFor(Duration.ofMillis(20));
                     assertThat(world.await(reading.describe("s")).tail()).isEqualTo(writer().committedTail());
                 }
                 case READER_AT_HEAD -> follow(StartPosition.head());

@@ -23,27 +23,27 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests readers that stay open while the metadata is restored from a backup, after which offsets are reused. */
 final class ReadersAfterRestoreTest {
-    private static final Duration SETTLED = Duration.ofSeconds(15);
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(15);
 
     private final StreamWorld world = new StreamWorld(3);
-    private final Namespace writing = world.process("a");
-    private final Namespace reading = world.process("b");
+    private final Namespace writerNamespace = world.process("a");
+    private final Namespace readerNamespace = world.process("b");
     private final SharedTails tails =
-            new SharedTails(reading, world.world.node("b").loop("proxy"));
+            new SharedTails(readerNamespace, world.sim.node("b").loop("proxy"));
     private SimMetadata.Backup backup;
 
     @BeforeEach
     void backUp() {
-        world.await(writing.create("s"));
-        append(writing, "first");
-        backup = world.world.metadata().backup();
+        world.await(writerNamespace.create("s"));
+        append(writerNamespace, "first");
+        backup = world.sim.metadata().backup();
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aReaderOfLostRecordsFails(boolean shared) {
+    void failsReaderThatReadLostRecords(boolean shared) {
         StreamReader reader = open(shared, StartPosition.head());
-        append(writing, "lost1", "lost2");
+        append(writerNamespace, "lost1", "lost2");
         assertThat(read(reader, 3)).containsExactly("first", "lost1", "lost2");
 
         restoreAndAppend();
@@ -54,8 +54,8 @@ final class ReadersAfterRestoreTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aReaderThatStartedAfterLostRecordsFails(boolean shared) {
-        append(writing, "lost1", "lost2");
+    void failsReaderThatStartedAfterLostRecords(boolean shared) {
+        append(writerNamespace, "lost1", "lost2");
         StreamReader reader = open(shared, StartPosition.tail());
 
         restoreAndAppend();
@@ -65,12 +65,12 @@ final class ReadersAfterRestoreTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aNewFollowerGetsNoLostRecordsFromTheCache(boolean sealed) {
+    void doesNotServeLostRecordsFromCache(boolean sealed) {
         StreamReader idle = open(true, StartPosition.tail());
-        append(writing, "lost1", "lost2");
+        append(writerNamespace, "lost1", "lost2");
         if (sealed) {
-            world.await(world.await(writing.open("s")).seal(WriterOptions.DEFAULT));
-            world.world.runFor(SETTLED);
+            world.await(world.await(writerNamespace.open("s")).seal(WriterOptions.DEFAULT));
+            world.sim.runFor(SETTLE_TIME);
         }
 
         restoreAndAppend();
@@ -80,10 +80,10 @@ final class ReadersAfterRestoreTest {
     }
 
     @Test
-    void aReaderThatHasSeenNoLostRecordContinues() {
+    void keepsReaderThatSawNoLostRecords() {
         StreamReader reader = open(false, StartPosition.head());
         assertThat(read(reader, 1)).containsExactly("first");
-        append(writing);
+        append(writerNamespace);
 
         restoreAndAppend();
 
@@ -91,9 +91,9 @@ final class ReadersAfterRestoreTest {
     }
 
     private StreamReader open(boolean shared, StartPosition start) {
-        StreamReader reader =
-                world.await(shared ? tails.open("s", start, ReaderOptions.DEFAULT) : reading.openReader("s", start));
-        world.world.runFor(Duration.ofSeconds(1));
+        StreamReader reader = world.await(
+                shared ? tails.open("s", start, ReaderOptions.DEFAULT) : readerNamespace.openReader("s", start));
+        world.sim.runFor(Duration.ofSeconds(1));
         return reader;
     }
 
@@ -102,23 +102,23 @@ final class ReadersAfterRestoreTest {
         for (String text : texts) {
             world.await(writer.append(LogRecord.of(text)));
         }
-        world.world.runFor(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(1));
         world.await(writer.close());
-        world.world.runFor(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(1));
     }
 
-    /** The readers miss the restored state: they see the metadata only after it has grown past their position. */
+    /** Pauses the readers, restores the backup, and appends past their position before they resume. */
     private void restoreAndAppend() {
-        world.world.node("b").pause(SETTLED);
-        world.world.metadata().restore(backup);
+        world.sim.node("b").pause(SETTLE_TIME);
+        world.sim.metadata().restore(backup);
         append(world.process("c"), "new1", "new2", "new3");
-        world.world.runFor(SETTLED.multipliedBy(2));
+        world.sim.runFor(SETTLE_TIME.multipliedBy(2));
     }
 
     private List<String> read(StreamReader reader, int count) {
         List<String> texts = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            world.await(reader.next(1, 1, SETTLED)).forEach(record -> texts.add(record.text()));
+            world.await(reader.next(1, 1, SETTLE_TIME)).forEach(record -> texts.add(record.text()));
         }
         return texts;
     }

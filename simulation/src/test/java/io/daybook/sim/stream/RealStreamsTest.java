@@ -41,7 +41,7 @@ class RealStreamsTest {
     }
 
     @Test
-    void aReaderFollowsAWriterThroughManySegmentsAndTheLossOfABookie() {
+    void followsWriterAcrossSegmentsAndBookieLoss() {
         int count = 50_000;
         RealCluster.await(process.namespace.create(
                 "numbers",
@@ -84,7 +84,7 @@ class RealStreamsTest {
     }
 
     @Test
-    void cancelledReadsConsumeNoRecords() {
+    void consumesNoRecordsOnCancelledRead() {
         int count = 3_000;
         RealCluster.await(process.namespace.create("cancelled", StreamConfig.DEFAULT));
         StreamWriter writer = RealCluster.await(process.namespace.openWriter("cancelled"));
@@ -110,7 +110,7 @@ class RealStreamsTest {
     }
 
     @Test
-    void aWriterThatIsTakenOverLearnsOfTheNewOwner() {
+    void reportsNewOwnerAfterTakeover() {
         RealCluster.await(process.namespace.create("shared", StreamConfig.DEFAULT));
         StreamWriter first = RealCluster.await(process.namespace.openWriter("shared"));
         RealCluster.await(first.append(LogRecord.of("one")));
@@ -156,7 +156,7 @@ class RealStreamsTest {
     }
 
     @Test
-    void deletedStreamsAreGone() {
+    void deletesStreams() {
         RealCluster.await(process.namespace.create("gone", StreamConfig.DEFAULT));
         StreamWriter writer = RealCluster.await(process.namespace.openWriter("gone"));
         RealCluster.await(writer.append(LogRecord.of("one")));

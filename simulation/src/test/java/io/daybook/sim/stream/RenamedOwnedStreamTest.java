@@ -21,22 +21,22 @@ class RenamedOwnedStreamTest {
     private static final String PROXY = "http://proxy";
 
     private final StreamWorld world = new StreamWorld(9);
-    private final Namespace others = world.process("others");
+    private final Namespace otherProcess = world.process("others");
     private final Namespace namespace = world.process(PROXY);
-    private final Loop loop = world.world.node(PROXY).loop("proxy");
+    private final Loop loop = world.sim.node(PROXY).loop("proxy");
     private final OwnedStreams owned = new OwnedStreams(
             namespace,
             Limits.idle(Duration.ofMinutes(1)),
             PROXY,
-            new SimProxyLinks(world.world, world.world.random("links"), PROXY, address -> null, () -> true),
+            new SimProxyLinks(world.sim, world.sim.random("links"), PROXY, address -> null, () -> true),
             loop);
 
     @BeforeEach
     void own() {
-        world.await(others.create("old"));
+        world.await(otherProcess.create("old"));
         append("old", "a");
-        world.world.runFor(Duration.ofSeconds(5));
-        world.await(others.rename("old", "new"));
+        world.sim.runFor(Duration.ofSeconds(5));
+        world.await(otherProcess.rename("old", "new"));
     }
 
     private void append(String stream, String text) {
@@ -44,29 +44,29 @@ class RenamedOwnedStreamTest {
     }
 
     @Test
-    void anAppendByNameReachesTheStreamThatNowHasTheName() {
-        world.await(others.create("old"));
-        world.world.runFor(Duration.ofMillis(100));
+    void routesAppendByNameToCurrentStream() {
+        world.await(otherProcess.create("old"));
+        world.sim.runFor(Duration.ofMillis(100));
         append("old", "b");
 
-        assertThat(world.readAll(others, "new")).hasSize(1);
-        assertThat(world.readAll(others, "old")).hasSize(1);
+        assertThat(world.readAll(otherProcess, "new")).hasSize(1);
+        assertThat(world.readAll(otherProcess, "old")).hasSize(1);
     }
 
     @Test
-    void theStreamIsImmediatelyWritableUnderItsNewName() {
+    void acceptsAppendsUnderNewNameImmediately() {
         append("new", "b");
 
-        assertThat(world.readAll(others, "new")).hasSize(2);
+        assertThat(world.readAll(otherProcess, "new")).hasSize(2);
     }
 
     @Test
-    void anAppendByIdFailsWithDeletedAfterTheProxyHasReleasedTheDeletedStream() {
-        Target byId =
-                Target.named("t").withId(world.await(others.create("t")).id().value());
+    void reportsDeletedForAppendByIdAfterProxyReleasedStream() {
+        Target byId = Target.named("t")
+                .withId(world.await(otherProcess.create("t")).id().value());
         world.await(owned.append(byId, List.of(LogRecord.of("a")), AppendOptions.DEFAULT));
-        world.await(others.delete("t"));
-        world.world.runFor(Duration.ofSeconds(5));
+        world.await(otherProcess.delete("t"));
+        world.sim.runFor(Duration.ofSeconds(5));
         assertThat(world.await(owned.state()).streams()).isZero();
 
         assertThatThrownBy(() -> world.await(owned.append(byId, List.of(LogRecord.of("b")), AppendOptions.DEFAULT)))

@@ -23,7 +23,7 @@ final class RestoredStreamRecordsTest {
     private final StreamWorld world = new StreamWorld(23);
 
     @Test
-    void aStreamWhoseLastSegmentWasFreedSinceTheBackupSaysHowToContinue() {
+    void advisesOperatorIfRestoredLastSegmentWasFreed() {
         Namespace namespace = world.process("a");
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamWriter first = world.await(namespace.openWriter("s"));
@@ -43,25 +43,25 @@ final class RestoredStreamRecordsTest {
     }
 
     @Test
-    void aRepeatedVersionDoesNotLetCachedMetadataOverwriteNewerMetadata() {
+    void doesNotOverwriteMetadataFromCacheWhenVersionRepeats() {
         Namespace namespace = world.process("a");
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamId stream = world.await(namespace.describe("s")).id();
         String path = world.layout().stream(stream);
-        SimMetadata metadata = world.world.metadata();
+        SimMetadata metadata = world.sim.metadata();
         SimMetadata.Backup backup = metadata.backup();
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(LogRecord.of("x")));
-        world.world.runFor(Duration.ofSeconds(5));
+        world.sim.runFor(Duration.ofSeconds(5));
         int cachedVersion = metadata.node(path).version();
 
-        world.world.node("a").pause(Duration.ofSeconds(5));
+        world.sim.node("a").pause(Duration.ofSeconds(5));
         metadata.restore(backup);
         while (metadata.node(path).version() < cachedVersion) {
             world.rewrite(stream, same -> same);
         }
         byte[] restored = metadata.node(path).data();
-        world.world.runFor(Duration.ofSeconds(10));
+        world.sim.runFor(Duration.ofSeconds(10));
         // The close may succeed or fail, but must not overwrite the restored metadata.
         world.await(writer.close().exceptionally(failure -> null));
 
@@ -70,12 +70,12 @@ final class RestoredStreamRecordsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aWriterWhoseSegmentIsNewerThanTheBackupSaysWhichOffsetsAreLost(boolean ownerInBackup) {
+    void reportsLostOffsetsIfSegmentIsMissingFromBackup(boolean ownerInBackup) {
         Namespace namespace = world.process("a");
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(LogRecord.of("kept")));
-        SimMetadata.Backup backup = world.world.metadata().backup();
+        SimMetadata.Backup backup = world.sim.metadata().backup();
         if (!ownerInBackup) {
             world.await(writer.close());
             writer = world.await(namespace.openWriter("s"));
@@ -84,10 +84,10 @@ final class RestoredStreamRecordsTest {
             world.await(writer.roll());
             world.await(writer.append(LogRecord.of("lost")));
         }
-        world.world.runFor(Duration.ofSeconds(5));
+        world.sim.runFor(Duration.ofSeconds(5));
 
-        world.world.metadata().restore(backup);
-        world.world.runFor(Duration.ofMinutes(3));
+        world.sim.metadata().restore(backup);
+        world.sim.runFor(Duration.ofMinutes(3));
 
         CompletableFuture<?> closed = writer.closed();
         assertThat(closed).isDone();
@@ -99,22 +99,22 @@ final class RestoredStreamRecordsTest {
     }
 
     @Test
-    void aWriterStopsIfTheEndOfItsPreviousSegmentIsLost() {
+    void stopsWriterIfRestoreReopensPreviousSegment() {
         Namespace namespace = world.process("a");
         world.await(namespace.create(
                 "s",
                 StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(LogRecord.of("x".repeat(60_000))));
-        world.world.runFor(Duration.ofSeconds(5));
+        world.sim.runFor(Duration.ofSeconds(5));
         assertThat(world.await(namespace.describe("s")).segments()).hasSize(2);
-        SimMetadata.Backup backup = world.world.metadata().backup();
+        SimMetadata.Backup backup = world.sim.metadata().backup();
         world.await(writer.roll());
         world.await(writer.append(LogRecord.of("in the prepared segment")));
-        world.world.runFor(Duration.ofSeconds(5));
+        world.sim.runFor(Duration.ofSeconds(5));
 
-        world.world.metadata().restore(backup);
-        world.world.runFor(Duration.ofMinutes(3));
+        world.sim.metadata().restore(backup);
+        world.sim.runFor(Duration.ofMinutes(3));
 
         assertThat(writer.closed()).isDone();
         assertThat(catchThrowable(() -> world.await(writer.closed()))).hasMessageContaining("segment 1 is open");

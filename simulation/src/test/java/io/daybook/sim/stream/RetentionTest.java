@@ -43,11 +43,11 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that retention keeps and frees the amounts that its limits specify, for any segment sizes and writer behaviour.
  */
 final class RetentionTest {
-    private static final StreamConfig PLAIN = StreamConfig.DEFAULT.withCodec(Codec.NONE);
+    private static final StreamConfig UNCOMPRESSED = StreamConfig.DEFAULT.withCodec(Codec.NONE);
     private static final DataSize LIMIT = DataSize.kibibytes(512);
     private static final int RECORD_BYTES = 16 << 10;
     private static final int RECORDS_PER_LIMIT = 32;
-    private static final Duration GRACE_AND_ROUNDS = Duration.ofMinutes(12);
+    private static final Duration DELETION_WAIT = Duration.ofMinutes(12);
 
     private final StreamWorld world = new StreamWorld(3);
     private final Namespace namespace = world.process("a");
@@ -77,19 +77,19 @@ final class RetentionTest {
         return world.await(namespace.describe("s"));
     }
 
-    private void retain(Retention retention) {
+    private void setRetention(Retention retention) {
         world.await(namespace.configure("s", config -> config.withRetention(retention)));
     }
 
     private long storedBytes() {
-        var client = world.ledgers.client(world.world.node("observer").loops("observer", 1));
+        var client = world.ledgers.client(world.sim.node("observer").loops("observer", 1));
         return world.await(client.list()).stream()
                 .mapToLong(ledger -> world.await(client.metadata(ledger)).length())
                 .sum();
     }
 
     private void assertLimitIsKeptAndFreed(long tail) {
-        world.world.runFor(GRACE_AND_ROUNDS);
+        world.sim.runFor(DELETION_WAIT);
         List<ReadRecord> kept = world.readAll(namespace, "s");
         assertThat(kept).hasSizeGreaterThanOrEqualTo(RECORDS_PER_LIMIT);
         assertThat(kept)
@@ -101,14 +101,15 @@ final class RetentionTest {
 
     @ParameterizedTest
     @ValueSource(ints = {64, 1_024, 1_048_576})
-    void aSizeLimitKeepsThatMuchAndLessThanTwice(int segmentKibibytes) {
+    void keepsBetweenOneAndTwoTimesTheSizeLimit(int segmentKibibytes) {
         world.janitor();
-        StreamWriter writer = create(
-                PLAIN.withSegmentSizeMax(DataSize.kibibytes(segmentKibibytes)).withRetention(Retention.of(LIMIT)));
+        StreamWriter writer = create(UNCOMPRESSED
+                .withSegmentSizeMax(DataSize.kibibytes(segmentKibibytes))
+                .withRetention(Retention.of(LIMIT)));
 
         for (int i = 0; i < 45; i++) {
             append(writer, 3);
-            world.world.runFor(Duration.ofSeconds(1));
+            world.sim.runFor(Duration.ofSeconds(1));
         }
 
         assertThat(info().segments()).allMatch(segment -> segment.bytes() < LIMIT.bytes() / 2);
@@ -116,9 +117,9 @@ final class RetentionTest {
     }
 
     @Test
-    void aFastWriterCreatesNoMoreSegmentsThanTheJanitorCanDelete() {
+    void limitsRollRateToWhatJanitorCanDelete() {
         world.janitor();
-        StreamWriter writer = create(PLAIN.withRetention(Retention.of(LIMIT)));
+        StreamWriter writer = create(UNCOMPRESSED.withRetention(Retention.of(LIMIT)));
 
         append(writer, 135);
 
@@ -127,9 +128,9 @@ final class RetentionTest {
     }
 
     @Test
-    void aBurstOfAppendsIsNotMergedIntoABatchThatExceedsTheLimit() {
+    void doesNotMergeBurstIntoBatchAboveSizeLimit() {
         world.janitor();
-        StreamWriter writer = create(PLAIN.withRetention(Retention.of(LIMIT)));
+        StreamWriter writer = create(UNCOMPRESSED.withRetention(Retention.of(LIMIT)));
 
         LongStream.range(0, 135).forEach(i -> writer.append(LogRecord.of(new byte[RECORD_BYTES])));
 
@@ -137,16 +138,16 @@ final class RetentionTest {
     }
 
     @Test
-    void aReaderContinuesInTheMiddleOfARewrittenSegment() {
+    void continuesReadingInsideRewrittenSegment() {
         world.config = world.config.withReader(
                 ReaderConfig.DEFAULT.toBuilder().readAheadEntries(4).build());
-        StreamWriter writer = create(PLAIN);
+        StreamWriter writer = create(UNCOMPRESSED);
         append(writer, 200);
         world.await(writer.close());
         StreamReader reader = world.await(world.process("reader").openReader("s", StartPosition.offset(170)));
         world.janitor();
 
-        retain(Retention.of(LIMIT));
+        setRetention(Retention.of(LIMIT));
         assertLimitIsKeptAndFreed(200);
 
         for (long offset = 170; offset < 200; offset++) {
@@ -157,14 +158,14 @@ final class RetentionTest {
     }
 
     @Test
-    void aSizeLimitThatIsSetLaterShrinksALargeOpenSegment() {
+    void shrinksLargeOpenSegmentWhenSizeLimitIsSet() {
         world.janitor();
-        StreamWriter writer = create(PLAIN);
+        StreamWriter writer = create(UNCOMPRESSED);
         world.await(produce(writer, 7, 0));
         append(writer, 200);
         StreamReader reader = world.await(namespace.openReader("s", StartPosition.offset(190)));
 
-        retain(Retention.of(LIMIT));
+        setRetention(Retention.of(LIMIT));
 
         assertLimitIsKeptAndFreed(201);
         assertThat(world.await(reader.next(1, 1 << 20, Duration.ofSeconds(1))))
@@ -175,17 +176,17 @@ final class RetentionTest {
     }
 
     @Test
-    void aJanitorThatDiesDuringARewriteLeavesNothingBehind() {
-        StreamWriter writer = create(PLAIN);
+    void leavesNoLedgerBehindIfJanitorDiesDuringRewrite() {
+        StreamWriter writer = create(UNCOMPRESSED);
         append(writer, 200);
         world.await(writer.close());
-        retain(Retention.of(LIMIT));
+        setRetention(Retention.of(LIMIT));
         world.janitor();
-        assertThat(world.world.runUntil(() -> storedRecord(writer.stream()).hasRewriteLedgerId(), GRACE_AND_ROUNDS))
+        assertThat(world.sim.runUntil(() -> storedRecord(writer.stream()).hasRewriteLedgerId(), DELETION_WAIT))
                 .isTrue();
 
-        world.world.node("janitor").kill();
-        world.world.node("janitor").restart();
+        world.sim.node("janitor").kill();
+        world.sim.node("janitor").restart();
         world.janitor();
 
         assertLimitIsKeptAndFreed(200);
@@ -194,56 +195,56 @@ final class RetentionTest {
 
     private StreamRecord storedRecord(StreamId stream) {
         return StreamMetadataFormat.parse(
-                world.world.metadata().node(world.layout().stream(stream)).data());
+                world.sim.metadata().node(world.layout().stream(stream)).data());
     }
 
     @Test
-    void theLimitForUnreadRecordsAlsoKeepsThatMuch() {
+    void keepsUnreadRecordsUpToTheirSizeLimit() {
         world.janitor();
-        StreamWriter writer = create(PLAIN);
+        StreamWriter writer = create(UNCOMPRESSED);
         world.await(namespace.openCursor("s", "slow", CursorOptions.DEFAULT)).release();
         append(writer, 200);
         world.await(writer.close());
 
-        retain(Retention.of(DataSize.kibibytes(64)).withUnread(LIMIT));
+        setRetention(Retention.of(DataSize.kibibytes(64)).withUnread(LIMIT));
 
         assertLimitIsKeptAndFreed(200);
     }
 
     @Test
-    void producerSnapshotsDoNotCountAsRecords() {
+    void excludesProducerSnapshotsFromSize() {
         world.janitor();
-        StreamWriter writer = create(PLAIN.withRetention(Retention.of(LIMIT)));
+        StreamWriter writer = create(UNCOMPRESSED.withRetention(Retention.of(LIMIT)));
         LongStream.rangeClosed(1, 3_000).forEach(producer -> produce(writer, producer, 0));
         append(writer, 100);
 
-        world.world.runFor(GRACE_AND_ROUNDS);
+        world.sim.runFor(DELETION_WAIT);
 
         assertThat(info().head()).isBetween(3_000L, 3_100L - RECORDS_PER_LIMIT);
     }
 
     @Test
-    void recordsExpireUnderALiveIdleWriter() {
+    void expiresRecordsWhileWriterIsIdle() {
         world.janitor();
-        StreamWriter writer = create(PLAIN.withSegmentAgeMax(Duration.ofDays(365)));
+        StreamWriter writer = create(UNCOMPRESSED.withSegmentAgeMax(Duration.ofDays(365)));
         append(writer, 3);
-        retain(Retention.of(Duration.ofHours(1)));
+        setRetention(Retention.of(Duration.ofHours(1)));
 
-        world.world.runFor(Duration.ofMinutes(59));
+        world.sim.runFor(Duration.ofMinutes(59));
         assertThat(info().head()).isZero();
-        world.world.runFor(Duration.ofMinutes(3));
+        world.sim.runFor(Duration.ofMinutes(3));
         assertThat(info().head()).isEqualTo(3);
-        world.world.runFor(GRACE_AND_ROUNDS);
+        world.sim.runFor(DELETION_WAIT);
 
         assertThat(storedBytes()).isLessThan(RECORD_BYTES);
         assertThat(world.await(writer.append(LogRecord.of("x"))).firstOffset()).isEqualTo(3);
     }
 
     @Test
-    void theStateOfAStreamOutlivesItsLastSegment() {
+    void keepsStreamStateAfterLastSegmentIsFreed() {
         world.janitor();
-        StreamWriter writer =
-                create(PLAIN.withTxidMode(TxidMode.APPLICATION).withRetention(Retention.of(Duration.ofMinutes(1))));
+        StreamWriter writer = create(
+                UNCOMPRESSED.withTxidMode(TxidMode.APPLICATION).withRetention(Retention.of(Duration.ofMinutes(1))));
         for (long producer = 1; producer <= 10_000; producer++) {
             writer.append(
                     List.of(LogRecord.of("x").withTxid(50)),
@@ -253,7 +254,7 @@ final class RetentionTest {
         world.await(writer.close());
         List<Long> written = List.copyOf(world.ledgers.ids());
 
-        world.world.runFor(GRACE_AND_ROUNDS);
+        world.sim.runFor(DELETION_WAIT);
 
         assertThat(world.ledgers.ids()).hasSize(1).doesNotContainAnyElementsOf(written);
         assertThat(info().head()).isEqualTo(10_000);
@@ -270,16 +271,16 @@ final class RetentionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void truncationToTheTailFreesASealedOrIdleStream(boolean sealed) {
+    void freesSealedOrIdleStreamTruncatedToTail(boolean sealed) {
         world.janitor();
-        StreamWriter writer = create(PLAIN);
+        StreamWriter writer = create(UNCOMPRESSED);
         append(writer, 3);
         if (sealed) {
             world.await(writer.seal());
         }
 
         world.await(namespace.truncate("s", StartPosition.tail()));
-        world.world.runFor(GRACE_AND_ROUNDS);
+        world.sim.runFor(DELETION_WAIT);
 
         assertThat(info().segments()).allMatch(segment -> segment.startOffset() == 3);
         assertThat(storedBytes()).isLessThan(RECORD_BYTES);
@@ -288,53 +289,53 @@ final class RetentionTest {
     }
 
     @Test
-    void aTruncatedStreamIsFreedWhileARoundIsStuck() {
+    void freesTruncatedStreamWhileRoundIsStuck() {
         world.janitor(store -> new ForwardingMetaStore(store) {
             @Override
             public Promise<@Nullable List<String>> children(String path, Loop loop) {
                 return path.equals(world.layout().streams()) ? loop.promise() : super.children(path, loop);
             }
         });
-        StreamWriter writer = create(PLAIN);
+        StreamWriter writer = create(UNCOMPRESSED);
         append(writer, 3);
         world.await(writer.close());
 
         world.await(namespace.truncate("s", StartPosition.tail()));
-        world.world.runFor(GRACE_AND_ROUNDS);
+        world.sim.runFor(DELETION_WAIT);
 
         assertThat(storedBytes()).isLessThan(RECORD_BYTES);
-        assertThat(world.world.metadata().children(world.layout().truncated())).isEmpty();
+        assertThat(world.sim.metadata().children(world.layout().truncated())).isEmpty();
     }
 
     // ---- dead and live writers
 
     @Test
-    void theSegmentOfADeadWriterIsRecoveredAndExpires() {
-        world.await(namespace.create("s", PLAIN.withRetention(Retention.of(Duration.ofMinutes(10)))));
+    void recoversAndExpiresSegmentOfDeadWriter() {
+        world.await(namespace.create("s", UNCOMPRESSED.withRetention(Retention.of(Duration.ofMinutes(10)))));
         world.janitor();
         world.await(produce(world.await(world.process("dies").openWriter("s")), 7, 0));
-        world.world.node("dies").kill();
+        world.sim.node("dies").kill();
 
-        world.world.runFor(Duration.ofMinutes(2));
+        world.sim.runFor(Duration.ofMinutes(2));
         assertThat(info().owner()).isNull();
         assertThat(info().segments()).extracting(StreamInfo.Segment::state).containsExactly("CLOSED");
         assertThat(world.readAll(namespace, "s")).hasSize(1);
-        world.world.runFor(Duration.ofMinutes(12));
+        world.sim.runFor(Duration.ofMinutes(12));
 
         assertThat(info().head()).isEqualTo(1);
         assertThat(world.await(produce(open(), 7, 0)).duplicate()).isTrue();
     }
 
     @Test
-    void aWriterThatAppendsWithoutAMetadataSessionIsNotFenced() {
-        world.await(namespace.create("s", PLAIN));
+    void doesNotFenceActiveWriterWithoutSession() {
+        world.await(namespace.create("s", UNCOMPRESSED));
         world.janitor();
         StreamWriter writer = world.await(world.process("cut off").openWriter("s"));
         append(writer, 1);
-        world.world.network().cut("cut off", SimWorld.METADATA);
+        world.sim.network().cut("cut off", SimWorld.METADATA);
 
         for (int i = 0; i < 30; i++) {
-            world.world.runFor(Duration.ofSeconds(10));
+            world.sim.runFor(Duration.ofSeconds(10));
             append(writer, 1);
         }
 
@@ -342,15 +343,15 @@ final class RetentionTest {
     }
 
     @Test
-    void anIdleWriterThatRenewsItsSessionIsNotFenced() {
-        world.await(namespace.create("s", PLAIN));
+    void doesNotFenceIdleWriterThatRenewsSession() {
+        world.await(namespace.create("s", UNCOMPRESSED));
         StreamWriter writer = world.await(world.process("pauses").openWriter("s"));
         append(writer, 1);
-        world.world.node("pauses").pause(Duration.ofSeconds(15));
-        world.world.metadata().expireSession("pauses");
+        world.sim.node("pauses").pause(Duration.ofSeconds(15));
+        world.sim.metadata().expireSession("pauses");
 
         world.janitor();
-        world.world.runFor(Duration.ofMinutes(5));
+        world.sim.runFor(Duration.ofMinutes(5));
 
         assertThat(info().owner()).isNotNull();
         append(writer, 1);
@@ -360,9 +361,9 @@ final class RetentionTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"nothing", "before", "after"})
-    void producersSurviveAForceClose(String truncation) {
+    void keepsProducersAfterForceClose(String truncation) {
         world.janitor();
-        StreamWriter first = create(PLAIN);
+        StreamWriter first = create(UNCOMPRESSED);
         world.await(produce(first, 7, 0));
         world.await(first.close());
         StreamWriter second = open();
@@ -376,7 +377,7 @@ final class RetentionTest {
         world.await(namespace.forceClose("s", lost.sequence()));
         if (truncation.equals("after")) {
             world.await(namespace.truncate("s", StartPosition.tail()));
-            world.world.runFor(Duration.ofMinutes(70));
+            world.sim.runFor(Duration.ofMinutes(70));
             assertThat(storedBytes()).isLessThan(RECORD_BYTES);
         }
 
@@ -386,11 +387,11 @@ final class RetentionTest {
     // ---- other streams
 
     @Test
-    void unreadableStreamsAndStrayTrashNodesHarmNoOtherStream() {
-        StreamWriter writer = create(PLAIN.withRetention(Retention.of(Duration.ofMinutes(1))));
+    void maintainsOtherStreamsDespiteUnreadableOrStrayNodes() {
+        StreamWriter writer = create(UNCOMPRESSED.withRetention(Retention.of(Duration.ofMinutes(1))));
         append(writer, 1);
         world.await(writer.close());
-        world.await(namespace.create("kept", PLAIN));
+        world.await(namespace.create("kept", UNCOMPRESSED));
         StreamWriter kept = world.await(namespace.openWriter("kept"));
         append(kept, 1);
         put(world.layout().trash(kept.stream()), new byte[0]);
@@ -404,14 +405,14 @@ final class RetentionTest {
                         .toByteArray());
 
         world.janitor();
-        world.world.runFor(Duration.ofMinutes(70));
+        world.sim.runFor(Duration.ofMinutes(70));
 
         assertThat(info().head()).isEqualTo(1);
         assertThat(world.readAll(namespace, "kept")).hasSize(1);
     }
 
     private void put(String path, byte[] data) {
-        SimNode node = world.world.node("operator");
+        SimNode node = world.sim.node("operator");
         MetaStore store = node.metaStore();
         Loop loop = node.loop("tool");
         world.await(store.ensure(path, loop));

@@ -38,25 +38,25 @@ class ReusedNamesTest {
             AppendOptions.DEFAULT.withProducer(new ProducerSequence(7, 0, 0));
 
     private final StreamWorld world = new StreamWorld(9);
-    private final Namespace others = world.process("others");
+    private final Namespace otherProcess = world.process("others");
     private final Namespace namespace = withoutNotifications(world.process(PROXY));
     private final OwnedStreams owned = new OwnedStreams(
             namespace,
             Limits.idle(Duration.ofMinutes(1)),
             PROXY,
-            new SimProxyLinks(world.world, world.world.random("links"), PROXY, address -> null, () -> true),
-            world.world.node(PROXY).loop("proxy"));
+            new SimProxyLinks(world.sim, world.sim.random("links"), PROXY, address -> null, () -> true),
+            world.sim.node(PROXY).loop("proxy"));
     private final StreamRequests requests = new StreamRequests(namespace);
     private long id;
 
     @BeforeEach
     void own() {
-        id = world.await(others.create("s")).id().value();
+        id = world.await(otherProcess.create("s")).id().value();
         append(Target.named("s"), "old", FIRST_OF_PRODUCER);
     }
 
     @Test
-    void anAppendByNameIsNotTakenForADuplicateInTheDeletedStream() {
+    void doesNotDeduplicateAgainstDeletedStreamOfSameName() {
         recreate();
 
         assertThat(world.await(owned.lastSequence(Target.named("s"), 7))).isEqualTo(-1);
@@ -66,8 +66,8 @@ class ReusedNamesTest {
     }
 
     @Test
-    void truncationByTimeDependsOnTheClockOfTheClientAndNotOfTheProxy() {
-        long now = world.world.node("client").clock().millis();
+    void checksClientClockNotProxyClockForTruncationByTime() {
+        long now = world.sim.node("client").clock().millis();
         long ahead = now + Duration.ofDays(8).toMillis();
         StartPosition soon = StartPosition.time(Instant.ofEpochMilli(now + 1_000));
 
@@ -76,22 +76,22 @@ class ReusedNamesTest {
                 .hasMessageContaining("ahead");
         assertThat(texts("s")).containsExactly("old");
 
-        world.world.node(PROXY).clock().step(Duration.ofDays(8));
+        world.sim.node(PROXY).clock().step(Duration.ofDays(8));
         assertThat(world.await(requests.truncate("s", id, soon, false, OptionalLong.of(now)))
                         .head())
                 .isEqualTo(1);
     }
 
     @Test
-    void anAppendByTheOldNameDoesNotReachARenamedStream() {
-        world.await(others.rename("s", "t"));
+    void doesNotRouteOldNameToRenamedStream() {
+        world.await(otherProcess.rename("s", "t"));
 
         assertThatThrownBy(() -> append(Target.named("s"), "new", AppendOptions.DEFAULT))
                 .isInstanceOf(StreamException.NotFound.class);
     }
 
     @Test
-    void aNewSessionByNameAppendsToTheNewStreamInOrder() {
+    void routesNewSessionToRecreatedStreamInOrder() {
         recreate();
         Appends session = owned.openSession(Target.named("s"), 0);
 
@@ -104,7 +104,7 @@ class ReusedNamesTest {
     }
 
     @Test
-    void anOpenSessionReadsNoMetadata() {
+    void readsNoMetadataInOpenSession() {
         Appends session = owned.openSession(Target.named("s"), 0);
         world.await(session.append(List.of(LogRecord.of("a")), AppendOptions.DEFAULT));
         int before = world.metadataReads;
@@ -115,7 +115,7 @@ class ReusedNamesTest {
     }
 
     @Test
-    void anAppendByNameIsNotAppliedWhileNamesCannotBeRead() {
+    void rejectsAppendByNameWhileNamesAreUnreadable() {
         world.unreadable = "/s";
 
         assertThatThrownBy(() -> append(Target.named("s"), "a", AppendOptions.DEFAULT))
@@ -127,7 +127,7 @@ class ReusedNamesTest {
     }
 
     @Test
-    void lateRequestsForADeletedStreamLeaveItsSuccessorAlone() {
+    void doesNotApplyLateRequestsToRecreatedStream() {
         recreate();
         append(Target.named("s"), "new", AppendOptions.DEFAULT);
 
@@ -137,42 +137,42 @@ class ReusedNamesTest {
                 requests.rename("s", id, "t", OptionalLong.empty()),
                 requests.deleteCursor("s", id, "c", OptionalLong.empty()),
                 owned.seal(new Target("s", id, "")));
-        world.world.runFor(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(1));
 
         assertThat(late).allMatch(CompletableFuture::isCompletedExceptionally);
         assertThat(texts("s")).containsExactly("new");
     }
 
     @Test
-    void aDuplicateCreateAfterADeleteIsRefused() {
+    void rejectsDuplicateCreateAfterDelete() {
         Runnable duplicate = sendOnce(version -> namespace.createAtVersion("t", StreamConfig.DEFAULT, version));
-        world.await(others.delete("t"));
+        world.await(otherProcess.delete("t"));
 
         assertThatThrownBy(duplicate::run).isInstanceOf(StreamException.ConditionFailed.class);
     }
 
     @Test
-    void aDuplicateRenameAfterARenameBackIsRefused() {
+    void rejectsDuplicateRenameAfterRenameBack() {
         Runnable duplicate = sendOnce(version -> requests.rename("s", id, "t", version));
-        world.await(others.rename("t", "s"));
+        world.await(otherProcess.rename("t", "s"));
 
         assertThatThrownBy(duplicate::run).isInstanceOf(StreamException.ConditionFailed.class);
     }
 
     @Test
-    void aDuplicateConfigurationAfterItWasRevertedIsRefused() {
+    void rejectsDuplicateConfigureAfterRevert() {
         StreamConfig brief = StreamConfig.DEFAULT.withRetention(Retention.of(Duration.ofMinutes(1)));
         Runnable duplicate = sendOnce(version -> requests.configure("s", id, StreamConfig.DEFAULT, brief, version));
-        world.await(others.configure("s", config -> StreamConfig.DEFAULT));
+        world.await(otherProcess.configure("s", config -> StreamConfig.DEFAULT));
 
         assertThatThrownBy(duplicate::run).isInstanceOf(StreamException.ConditionFailed.class);
     }
 
     @Test
-    void aDuplicateDeletionOfACursorThatWasCreatedAgainIsRefused() {
-        world.await(others.openCursor("s", "c", CursorOptions.DEFAULT));
+    void rejectsDuplicateDeleteOfRecreatedCursor() {
+        world.await(otherProcess.openCursor("s", "c", CursorOptions.DEFAULT));
         Runnable duplicate = sendOnce(version -> requests.deleteCursor("s", id, "c", version));
-        world.await(others.openCursor("s", "c", CursorOptions.DEFAULT));
+        world.await(otherProcess.openCursor("s", "c", CursorOptions.DEFAULT));
 
         assertThatThrownBy(duplicate::run).isInstanceOf(StreamException.ConditionFailed.class);
     }
@@ -190,8 +190,8 @@ class ReusedNamesTest {
     }
 
     private void recreate() {
-        world.await(others.delete("s"));
-        world.await(others.create("s"));
+        world.await(otherProcess.delete("s"));
+        world.await(otherProcess.create("s"));
     }
 
     private AppendResult append(Target target, String text, AppendOptions options) {

@@ -26,8 +26,8 @@ final class SegmentPageCacheTest {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
     }
 
-    private void writeSegments(Namespace through, int recordsEach) {
-        StreamWriter writer = world.await(through.openWriter("s"));
+    private void writeSegments(Namespace client, int recordsEach) {
+        StreamWriter writer = world.await(client.openWriter("s"));
         for (int segment = 0; segment < 10; segment++) {
             for (int i = 0; i < recordsEach; i++) {
                 world.await(writer.append(LogRecord.of("x")));
@@ -37,18 +37,18 @@ final class SegmentPageCacheTest {
         world.await(writer.close());
     }
 
-    private int readsToDescribe(Namespace through) {
+    private int readsToDescribe(Namespace client) {
         int before = world.metadataReads;
-        world.await(through.describe("s"));
+        world.await(client.describe("s"));
         return world.metadataReads - before;
     }
 
     @Test
-    void eachPageIsReadOnce() {
+    void readsEachPageOnce() {
         writeSegments(namespace, 1);
         Namespace reading = world.process("b");
         StreamId stream = world.await(namespace.open("s")).id();
-        List<String> pages = world.world.metadata().children(world.layout().stream(stream));
+        List<String> pages = world.sim.metadata().children(world.layout().stream(stream));
 
         int first = readsToDescribe(reading);
         int second = readsToDescribe(reading);
@@ -57,13 +57,13 @@ final class SegmentPageCacheTest {
     }
 
     @Test
-    void pagesFromBeforeARestoreAreNotUsed() {
-        SimMetadata.Backup withoutSegments = world.world.metadata().backup();
+    void ignoresPagesCachedBeforeRestore() {
+        SimMetadata.Backup withoutSegments = world.sim.metadata().backup();
         writeSegments(namespace, 1);
         world.await(namespace.describe("s"));
 
-        world.world.metadata().restore(withoutSegments);
-        world.world.runFor(Duration.ofMinutes(1));
+        world.sim.metadata().restore(withoutSegments);
+        world.sim.runFor(Duration.ofMinutes(1));
         Namespace other = world.process("b");
         writeSegments(other, 2);
 

@@ -24,14 +24,14 @@ class SharedTailTest {
     private final StreamWorld world = new StreamWorld(3);
 
     @Test
-    void aThousandFollowersShareOneReadAndASlowOneDelaysNoOther() {
+    void sharesOneReadAmongFollowersAndIsolatesSlowOne() {
         Namespace writing = world.process("a");
         world.await(writing.create(
                 "s",
                 StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.mebibytes(64)).withCodec(Codec.NONE)));
         StreamWriter writer = world.await(writing.openWriter("s"));
         Namespace reading = world.process("b");
-        SharedTails tails = new SharedTails(reading, world.world.node("b").loop("proxy"));
+        SharedTails tails = new SharedTails(reading, world.sim.node("b").loop("proxy"));
         List<StreamReader> followers = new ArrayList<>();
         for (int i = 0; i < 1_000; i++) {
             followers.add(world.await(tails.open("s", StartPosition.tail(), ReaderOptions.DEFAULT)));
@@ -46,7 +46,7 @@ class SharedTailTest {
                 world.await(writer.append(LogRecord.of(new byte[40_000])));
             }
             expected += 10;
-            world.world.runFor(Duration.ofMillis(50));
+            world.sim.runFor(Duration.ofMillis(50));
             for (StreamReader follower : followers.subList(1, followers.size())) {
                 while (follower.offset() < expected) {
                     assertThat(world.await(follower.next()).size()).isPositive();
@@ -66,10 +66,10 @@ class SharedTailTest {
     }
 
     @Test
-    void theTotalBufferSizeIsLimitedAndEvictedRecordsAreStillDelivered() {
+    void limitsBufferSizeAndStillDeliversEvictedRecords() {
         Namespace writing = world.process("a");
         SharedTails tails =
-                new SharedTails(world.process("b"), world.world.node("b").loop("proxy"), DataSize.mebibytes(2));
+                new SharedTails(world.process("b"), world.sim.node("b").loop("proxy"), DataSize.mebibytes(2));
         List<StreamReader> followers = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
             world.await(writing.create("s" + i, StreamConfig.DEFAULT.withCodec(Codec.NONE)));
@@ -81,7 +81,7 @@ class SharedTailTest {
                 world.await(writer.append(LogRecord.of(new byte[40_000])));
             }
         }
-        world.world.runFor(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(1));
 
         int before = world.ledgers.requestCount();
         for (StreamReader follower : followers) {
@@ -98,7 +98,7 @@ class SharedTailTest {
     }
 
     @Test
-    void anIdleFollowerContinuesAfterItsStreamWasRenamed() {
+    void keepsIdleFollowerWorkingAfterRename() {
         Namespace writing = world.process("a");
         world.await(writing.create("old"));
         StreamWriter writer = world.await(writing.openWriter("old"));
@@ -106,13 +106,13 @@ class SharedTailTest {
             world.await(writer.append(LogRecord.of("" + i)));
         }
         SharedTails tails =
-                new SharedTails(world.process("b"), world.world.node("b").loop("proxy"));
+                new SharedTails(world.process("b"), world.sim.node("b").loop("proxy"));
         StreamReader reader = world.await(tails.open("old", StartPosition.head(), ReaderOptions.DEFAULT));
         assertThat(world.await(reader.next(1, 1, Duration.ofSeconds(1))).size()).isEqualTo(1);
 
         world.await(writing.rename("old", "new"));
         world.await(writing.create("old"));
-        world.world.runFor(Duration.ofSeconds(5));
+        world.sim.runFor(Duration.ofSeconds(5));
 
         while (reader.offset() < 10) {
             long next = reader.offset();

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletionStage;
 
 class SimLedgersTest extends LedgerClientContract {
     private final StreamWorld world = new StreamWorld(7);
-    private final Loops loops = world.world.node("client").loops("loop", 1);
+    private final Loops loops = world.sim.node("client").loops("loop", 1);
     private final LedgerClient client = world.ledgers.client(loops);
 
     @Override

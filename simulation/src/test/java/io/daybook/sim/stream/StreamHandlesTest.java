@@ -40,9 +40,9 @@ import org.junit.jupiter.api.Test;
  */
 class StreamHandlesTest {
     // Long enough for a few storage round trips, but too short to wait for the metadata store.
-    private static final Duration IMMEDIATELY = Duration.ofMillis(50);
-    private static final Duration NEGATIVE = Duration.ofSeconds(Long.MIN_VALUE);
-    private static final Duration ENDLESS = Duration.ofSeconds(Long.MAX_VALUE);
+    private static final Duration SHORT_TIMEOUT = Duration.ofMillis(50);
+    private static final Duration NEGATIVE_DURATION = Duration.ofSeconds(Long.MIN_VALUE);
+    private static final Duration ENDLESS_DURATION = Duration.ofSeconds(Long.MAX_VALUE);
 
     private final StreamWorld world = new StreamWorld(1);
     private final Namespace namespace = world.process("a");
@@ -58,7 +58,7 @@ class StreamHandlesTest {
     // ---- reported state includes every completed call
 
     @Test
-    void aWritersTailIncludesAcknowledgedAppends() {
+    void includesAcknowledgedAppendsInWriterTail() {
         List<Long> behind = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
             writer.append(LogRecord.of("x")).thenAccept(result -> {
@@ -75,10 +75,10 @@ class StreamHandlesTest {
     }
 
     @Test
-    void aTailQueryIncludesAppendsAcknowledgedInTheSameProcess() {
+    void includesLocalAppendsInTailQuery() {
         for (int i = 0; i < 20; i++) {
             CompletableFuture<AppendResult> first = writer.append(LogRecord.of("x"));
-            world.world.runFor(Duration.ofNanos(10_000));
+            world.sim.runFor(Duration.ofNanos(10_000));
             CompletableFuture<AppendResult> second = writer.append(LogRecord.of("y"));
             long next = world.await(first).lastOffset() + 1;
             // While another append is in flight, the LAC of the first is not announced to the bookies.
@@ -96,7 +96,7 @@ class StreamHandlesTest {
     }
 
     @Test
-    void aReadersOffsetIncludesDeliveredRecords() {
+    void includesDeliveredRecordsInReaderOffset() {
         for (int i = 0; i < 50; i++) {
             writer.append(LogRecord.of("x"));
         }
@@ -104,7 +104,7 @@ class StreamHandlesTest {
 
         for (int i = 1; i <= 50; i++) {
             long expected = i;
-            world.await(reader.next(1, 1, ENDLESS).thenAccept(records -> {
+            world.await(reader.next(1, 1, ENDLESS_DURATION).thenAccept(records -> {
                 assertThat(reader.offset()).isEqualTo(expected);
                 assertThat(reader.position().offset()).isEqualTo(expected);
             }));
@@ -114,37 +114,37 @@ class StreamHandlesTest {
     // ---- outcomes during a metadata outage
 
     @Test
-    void anAbortFailsAppendsImmediatelyDuringAMetadataOutage() {
+    void failsAppendsImmediatelyOnAbortDuringMetadataOutage() {
         StreamWriter unused = world.await(
                 world.await(namespace.create("t", StreamConfig.DEFAULT)).openWriter(WriterOptions.DEFAULT));
         world.await(writer.append(LogRecord.of("x")));
-        world.world.metadata().outage(true);
+        world.sim.metadata().outage(true);
         world.ledgers.holdAcks(true);
 
         List<CompletableFuture<?>> all = new ArrayList<>();
         for (StreamWriter each : List.of(writer, unused)) {
             all.addAll(List.of(each.append(LogRecord.of("y")), each.flush(), each.roll(), each.close()));
-            world.world.runFor(Duration.ofMillis(5));
+            world.sim.runFor(Duration.ofMillis(5));
             each.abort();
             all.addAll(List.of(each.append(LogRecord.of("z")), each.writable(), each.closed()));
         }
 
-        assertDone(all, IMMEDIATELY);
+        assertDone(all, SHORT_TIMEOUT);
     }
 
     @Test
-    void anAbortFailsAppendsImmediatelyWhileTheNewOwnerIsLookedUp() {
+    void failsAppendsImmediatelyOnAbortDuringOwnerLookup() {
         world.await(writer.append(LogRecord.of("x")));
         StreamWriter next = world.await(world.process("b").openWriter("s", WriterOptions.takingOver()));
         world.await(next.append(LogRecord.of("y")));
-        world.world.metadata().outage(true);
+        world.sim.metadata().outage(true);
         CompletableFuture<AppendResult> fenced = writer.append(LogRecord.of("z"));
-        world.world.runFor(IMMEDIATELY);
+        world.sim.runFor(SHORT_TIMEOUT);
         assertThat(fenced).isNotDone();
 
         writer.abort();
 
-        assertDone(List.of(fenced, writer.closed()), IMMEDIATELY);
+        assertDone(List.of(fenced, writer.closed()), SHORT_TIMEOUT);
         assertThatThrownBy(() -> world.await(fenced))
                 .isInstanceOfSatisfying(
                         StreamException.Closed.class,
@@ -152,11 +152,11 @@ class StreamHandlesTest {
     }
 
     @Test
-    void aFencedAppendDoesNotWaitForMetadataForLong() {
+    void failsFencedAppendSoonDuringMetadataOutage() {
         world.await(writer.append(LogRecord.of("x")));
         StreamWriter next = world.await(world.process("b").openWriter("s", WriterOptions.takingOver()));
         world.await(next.append(LogRecord.of("y")));
-        world.world.metadata().outage(true);
+        world.sim.metadata().outage(true);
 
         CompletableFuture<AppendResult> fenced = writer.append(LogRecord.of("z"));
 
@@ -165,7 +165,7 @@ class StreamHandlesTest {
     }
 
     @Test
-    void appendsAfterACloseAreRejectedInOrder() {
+    void rejectsAppendsAfterCloseInOrder() {
         CompletableFuture<AppendResult> before = writer.append(LogRecord.of("x"));
         CompletableFuture<Void> closed = writer.close();
         CompletableFuture<AppendResult> after = writer.append(LogRecord.of("y"));
@@ -182,9 +182,9 @@ class StreamHandlesTest {
 
     @Test
     @SuppressWarnings("NullAway")
-    void anInvalidCallFailsImmediatelyAndAffectsNoOther() {
+    void rejectsInvalidCallWithoutAffectingOthers() {
         StreamReader reader = world.await(stream.openReader(StartPosition.head()));
-        SimNode node = world.world.node("a");
+        SimNode node = world.sim.node("a");
         StreamNodes records = new StreamNodes(node.metaStore(), world.layout());
         Loops loops = node.loops("more", 1);
         StreamReaders readers = new StreamReaders(records, world.ledgers.client(loops), ReaderConfig.DEFAULT, loops);
@@ -199,13 +199,13 @@ class StreamHandlesTest {
                 () -> reader.next(0, 1, Duration.ZERO),
                 () -> reader.next(Integer.MIN_VALUE, 1, Duration.ZERO),
                 () -> reader.next(1, Long.MIN_VALUE, Duration.ZERO),
-                () -> reader.next(1, 1, NEGATIVE),
+                () -> reader.next(1, 1, NEGATIVE_DURATION),
                 () -> reader.next(1, 1, null),
                 () -> writers.open(null, WriterOptions.DEFAULT),
                 () -> writers.open(stream.id(), null),
                 () -> writers.open(stream.id(), new WriterOptions(null, Duration.ZERO)),
                 () -> writers.open(stream.id(), new WriterOptions(WriterOptions.Mode.WAIT, null)),
-                () -> writers.open(stream.id(), WriterOptions.waiting(NEGATIVE)),
+                () -> writers.open(stream.id(), WriterOptions.waiting(NEGATIVE_DURATION)),
                 () -> readers.open(stream.id(), null),
                 () -> readers.open(null, StartPosition.head()),
                 () -> readers.open(stream.id(), new StartPosition(null, 0, null)),
@@ -221,13 +221,13 @@ class StreamHandlesTest {
 
         long offset = world.await(writer.append(LogRecord.of("x"))).firstOffset();
         assertThat(offset).isZero();
-        assertThat(world.await(reader.next(Integer.MAX_VALUE, Long.MAX_VALUE, ENDLESS))
+        assertThat(world.await(reader.next(Integer.MAX_VALUE, Long.MAX_VALUE, ENDLESS_DURATION))
                         .size())
                 .isEqualTo(1);
     }
 
     @Test
-    void tamperingWithAFutureAffectsOnlyItsCaller() {
+    void isolatesCallersThatTamperWithTheirFutures() {
         StreamReader reader = world.await(stream.openReader(StartPosition.head()));
         writer.closed().cancel(true);
         writer.closed().complete(null);
@@ -236,11 +236,14 @@ class StreamHandlesTest {
         writer.flush().cancel(true);
         writer.roll().cancel(true);
         reader.next().cancel(true);
-        world.world.runFor(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(1));
 
         assertThat(writer.closed()).isNotDone();
         assertThat(world.await(writer.append(LogRecord.of("y"))).firstOffset()).isEqualTo(1);
-        assertThat(world.await(reader.next(1, 1, ENDLESS)).records().get(0).text())
+        assertThat(world.await(reader.next(1, 1, ENDLESS_DURATION))
+                        .records()
+                        .get(0)
+                        .text())
                 .isEqualTo("x");
         assertThat(world.await(reader.next()).records().get(0).text()).isEqualTo("y");
         writer.close().cancel(true);
@@ -249,21 +252,21 @@ class StreamHandlesTest {
     }
 
     @Test
-    void aCancelledOpenReleasesTheStream() {
+    void releasesStreamAfterCancelledOpen() {
         world.await(writer.close());
-        SimNode node = world.world.node("b");
+        SimNode node = world.sim.node("b");
         Loops loops = node.loops("stream", 1);
         StreamWriters writers = writers(node, new StreamNodes(node.metaStore(), world.layout()), loops);
 
         writers.open(stream.id(), WriterOptions.DEFAULT).cancel(true);
-        world.world.runFor(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(1));
 
         assertThat(world.await(stream.describe()).epoch()).isEqualTo(2);
         assertThat(world.await(stream.describe()).owner()).isNull();
     }
 
     @Test
-    void concurrentOpensInOneProcessDoNotTakeTheStreamFromEachOther() {
+    void preventsTakeoverBetweenConcurrentOpensInOneProcess() {
         world.await(writer.append(LogRecord.of("x")));
         // Leaves an open segment for the next owner to recover.
         writer.abort();
@@ -282,7 +285,7 @@ class StreamHandlesTest {
     }
 
     @Test
-    void readsChainedInCallbacksContinueWhileThereAreRecords() {
+    void supportsReadsChainedInCallbacks() {
         int count = 50_000;
         for (int i = 0; i < count; i++) {
             writer.append(LogRecord.of("x"));
@@ -292,7 +295,7 @@ class StreamHandlesTest {
 
         followOneByOne(reader);
 
-        assertThat(world.world.runUntil(() -> reader.offset() == count, Duration.ofMinutes(1)))
+        assertThat(world.sim.runUntil(() -> reader.offset() == count, Duration.ofMinutes(1)))
                 .as("the reader is at %d", reader.offset())
                 .isTrue();
     }
@@ -302,7 +305,7 @@ class StreamHandlesTest {
     }
 
     @Test
-    void closedHandlesFailWithClosed() {
+    void failsCallsOnClosedHandles() {
         StreamReader reader = world.await(stream.openReader(StartPosition.head()));
         CompletableFuture<Records> waiting = reader.next();
         reader.close();
@@ -324,9 +327,9 @@ class StreamHandlesTest {
     }
 
     @Test
-    void handlesReportThatTheirLoopHasEnded() {
+    void failsCallsAfterLoopHasEnded() {
         StreamReader reader = world.await(stream.openReader(StartPosition.head()));
-        world.world.node("a").kill();
+        world.sim.node("a").kill();
 
         reader.close();
         writer.abort();
@@ -350,11 +353,11 @@ class StreamHandlesTest {
                 loops,
                 node.entropy(),
                 node.clock(),
-                world.world.allocator());
+                world.sim.allocator());
     }
 
     private void assertDone(List<? extends CompletableFuture<?>> all, Duration within) {
-        assertThat(world.world.runUntil(() -> all.stream().allMatch(CompletableFuture::isDone), within))
+        assertThat(world.sim.runUntil(() -> all.stream().allMatch(CompletableFuture::isDone), within))
                 .as("within %s: %s", within, all)
                 .isTrue();
     }
@@ -362,7 +365,7 @@ class StreamHandlesTest {
     private @Nullable Throwable failureOf(Callable<CompletableFuture<?>> call) {
         try {
             CompletableFuture<?> response = call.call();
-            assertDone(List.of(response), IMMEDIATELY);
+            assertDone(List.of(response), SHORT_TIMEOUT);
             world.await(response);
             return null;
         } catch (Exception failure) {

@@ -80,18 +80,18 @@ class StreamHistoryTest {
 
     @ParameterizedTest
     @MethodSource("impossible")
-    void namesTheViolatedInvariant(String invariant, Consumer<Example> spoil) {
+    void namesTheViolatedInvariant(String invariant, Consumer<Example> corrupt) {
         assertThatThrownBy(() -> {
                     Example example = new Example();
-                    spoil.accept(example);
+                    corrupt.accept(example);
                     example.check();
                 })
                 .isInstanceOf(AssertionError.class)
                 .hasMessageStartingWith(invariant + " is broken");
     }
 
-    private static Arguments of(String invariant, Consumer<Example> spoil) {
-        return Arguments.of(invariant, spoil);
+    private static Arguments of(String invariant, Consumer<Example> corrupt) {
+        return Arguments.of(invariant, corrupt);
     }
 
     static List<Arguments> impossible() {

@@ -39,7 +39,7 @@ class StreamIdentityTest {
     private final Namespace other = world.process("b");
 
     @Test
-    void aStreamHandleNeverChangesTheStreamThatTookItsName() {
+    void neverChangesOtherStreamWithReusedName() {
         LogStream old = world.await(namespace.create("s"));
         world.await(other.rename("s", "archive"));
         world.await(other.create("s"));
@@ -53,9 +53,9 @@ class StreamIdentityTest {
     }
 
     @Test
-    void aCreateWhoseResponseWasLostIsNotRepeatedAfterADelete() {
+    void doesNotRepeatCreateAfterLostResponseAndDelete() {
         AtomicBoolean armed = new AtomicBoolean();
-        Namespace slow = losingResponses(armed);
+        Namespace slow = openNamespaceThatLosesResponse(armed);
         armed.set(true);
 
         CompletableFuture<LogStream> created = slow.create("s", StreamConfig.DEFAULT);
@@ -67,10 +67,10 @@ class StreamIdentityTest {
     }
 
     @Test
-    void aRenameWhoseResponseWasLostIsNotRepeatedAfterARenameBack() {
+    void doesNotRepeatRenameAfterLostResponseAndRenameBack() {
         world.await(other.create("s"));
         AtomicBoolean armed = new AtomicBoolean();
-        Namespace slow = losingResponses(armed);
+        Namespace slow = openNamespaceThatLosesResponse(armed);
         armed.set(true);
 
         CompletableFuture<Void> renamed = slow.rename("s", "t");
@@ -85,7 +85,7 @@ class StreamIdentityTest {
     }
 
     @Test
-    void theWriterOfADeletedStreamAcknowledgesNothingFromMemory() {
+    void doesNotAcknowledgeFromMemoryAfterStreamIsDeleted() {
         AppendOptions numbered = AppendOptions.DEFAULT.withProducer(new ProducerSequence(7, 0, 0));
         Function<StreamWriter, CompletableFuture<?>> append =
                 writer -> writer.append(List.of(LogRecord.of("x")), numbered.withFence(1));
@@ -101,7 +101,7 @@ class StreamIdentityTest {
     }
 
     @Test
-    void aLaterPageOfNamesShowsAcknowledgedChanges() {
+    void showsAcknowledgedChangesInLaterPageOfNames() {
         List.of("a", "b", "c").forEach(name -> world.await(other.create(name)));
         assertThat(world.await(namespace.list("", "", 1))).containsExactly("a");
         world.await(other.delete("b"));
@@ -111,8 +111,8 @@ class StreamIdentityTest {
     }
 
     @Test
-    void theFirstPageOfNamesIsNotServedFromAStaleReplica() {
-        world.world.faults().metaStaleRead = 1_000_000;
+    void doesNotListNamesFromStaleReplica() {
+        world.sim.faults().metaStaleRead = 1_000_000;
         for (int i = 1; i <= 5; i++) {
             world.await(other.create("s" + i));
             assertThat(world.await(namespace.list(""))).hasSize(i);
@@ -120,7 +120,7 @@ class StreamIdentityTest {
     }
 
     @Test
-    void concurrentLookupsOfANameShareReads() {
+    void sharesReadsAmongConcurrentLookups() {
         world.await(other.create("s"));
         int before = world.metadataReads;
 
@@ -130,14 +130,14 @@ class StreamIdentityTest {
     }
 
     @Test
-    void twoConsumersInOneProcessNeverBothHoldACursor() {
+    void allowsOnlyOneCursorHolderWithinOneProcess() {
         LogStream stream = world.await(namespace.create("s"));
         for (int i = 0; i < 20; i++) {
             world.await(world.await(stream.openCursor("c" + i, CursorOptions.DEFAULT))
                     .release());
             CompletableFuture<StreamCursor> first = stream.openCursor("c" + i, CursorOptions.DEFAULT);
             CompletableFuture<StreamCursor> second = stream.openCursor("c" + i, CursorOptions.DEFAULT);
-            world.world.runFor(Duration.ofSeconds(1));
+            world.sim.runFor(Duration.ofSeconds(1));
 
             assertThat(first.isDone()).isNotEqualTo(second.isDone());
             first.cancel(false);
@@ -146,19 +146,19 @@ class StreamIdentityTest {
     }
 
     @Test
-    void theHolderOfADeletedCursorCannotMoveANewOneThatHasReachedTheSameVersion() {
+    void rejectsOldHolderOfRecreatedCursorWithSameVersion() {
         world.await(namespace.create("s"));
         CursorOptions idle = CursorOptions.DEFAULT.withLease(Duration.ofHours(1));
         StreamCursor old = world.await(namespace.openCursor("s", "c", idle));
-        moveOften(old);
+        commitRepeatedly(old);
         world.await(other.deleteCursor("s", "c"));
-        moveOften(world.await(other.openCursor("s", "c", idle)));
+        commitRepeatedly(world.await(other.openCursor("s", "c", idle)));
 
         assertThatThrownBy(() -> world.await(old.reset(0))).isInstanceOf(StreamException.CursorFenced.class);
     }
 
     @Test
-    void aDeletedStreamHasNoCursorsToOpen() {
+    void rejectsOpeningCursorOfDeletedStream() {
         LogStream stream = world.await(namespace.create("s"));
         world.await(other.delete("s"));
 
@@ -166,7 +166,7 @@ class StreamIdentityTest {
                 .isInstanceOf(StreamException.Deleted.class);
     }
 
-    private void moveOften(StreamCursor cursor) {
+    private void commitRepeatedly(StreamCursor cursor) {
         for (int i = 1; i <= 120; i++) {
             world.await(cursor.reset(i));
         }
@@ -174,13 +174,13 @@ class StreamIdentityTest {
 
     private void awaitNames(String... names) {
         for (int i = 0; i < 100 && !world.await(other.list("")).equals(List.of(names)); i++) {
-            world.world.runFor(Duration.ofMillis(10));
+            world.sim.runFor(Duration.ofMillis(10));
         }
     }
 
     /** Opens a namespace in which, once {@code armed} is set, one transaction reports an unknown outcome after 10 s. */
-    private Namespace losingResponses(AtomicBoolean armed) {
-        SimNode node = world.world.node("slow");
+    private Namespace openNamespaceThatLosesResponse(AtomicBoolean armed) {
+        SimNode node = world.sim.node("slow");
         Loops loops = node.loops("stream", 1);
         MetaStore store = new ForwardingMetaStore(node.metaStore()) {
             @Override

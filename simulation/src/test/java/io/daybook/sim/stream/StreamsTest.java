@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class StreamsTest {
-    private static final StreamConfig SMALL =
+    private static final StreamConfig SMALL_SEGMENTS =
             StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE);
 
     private final StreamWorld world = new StreamWorld(1);
@@ -61,7 +61,7 @@ class StreamsTest {
 
     @Test
     void followsTheTailAcrossSegments() {
-        world.await(namespace.create("s", SMALL));
+        world.await(namespace.create("s", SMALL_SEGMENTS));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         StreamReader reader = world.await(world.process("r").openReader("s", StartPosition.tail()));
 
@@ -102,7 +102,7 @@ class StreamsTest {
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(LogRecord.of("one")));
 
-        world.world.runFor(Duration.ofMinutes(5));
+        world.sim.runFor(Duration.ofMinutes(5));
 
         StreamInfo info = world.await(namespace.describe("s"));
         assertThat(info.segments()).hasSize(2);
@@ -122,7 +122,7 @@ class StreamsTest {
             for (int i = 0; i < 50; i++) {
                 results.add(writer.append(LogRecord.of("r" + i)));
             }
-            world.world.runFor(Duration.ofNanos(50_000));
+            world.sim.runFor(Duration.ofNanos(50_000));
             world.ledgers.breakNewestHandle(arrived);
             for (int i = 0; i < 50; i++) {
                 assertThat(world.await(results.get(i)).firstOffset()).isEqualTo(i + 1);
@@ -174,7 +174,7 @@ class StreamsTest {
     }
 
     @Test
-    void aRecordAboveTheBookiesLimitFailsAloneAndBatchesStayBelowThatLimit() {
+    void rejectsOversizedRecordAndKeepsBatchesWithinBookieLimit() {
         world.await(namespace.create("s", StreamConfig.DEFAULT.withCodec(Codec.NONE)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(LogRecord.of(new byte[300_000])));
@@ -196,7 +196,7 @@ class StreamsTest {
     }
 
     @Test
-    void pendingBatchesAreSplitWhenTheBookiesLimitDrops() {
+    void splitsPendingBatchesWhenBookieLimitDrops() {
         world.await(namespace.create("s", StreamConfig.DEFAULT.withCodec(Codec.NONE)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(LogRecord.of("first")));
@@ -207,7 +207,7 @@ class StreamsTest {
             value[0] = (byte) i;
             results.add(writer.append(LogRecord.of(value)));
         }
-        world.world.runFor(Duration.ofMillis(100));
+        world.sim.runFor(Duration.ofMillis(100));
         world.ledgers.payloadBytesMax(200_000);
         world.ledgers.holdAcks(false);
 
@@ -221,24 +221,24 @@ class StreamsTest {
     }
 
     @Test
-    void anIdleWriterContinuesAfterItsLedgerFailed() {
+    void continuesAfterLedgerFailsWhileIdle() {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         CompletableFuture<AppendResult> first = writer.append(LogRecord.of("first"));
-        world.world.runFor(Duration.ofMillis(1));
+        world.sim.runFor(Duration.ofMillis(1));
         world.ledgers.breakNewestHandle(true);
         CompletableFuture<Void> rolled = writer.roll();
 
         world.await(first);
         world.await(rolled);
-        world.world.runFor(Duration.ofMinutes(5));
+        world.sim.runFor(Duration.ofMinutes(5));
 
         assertThat(world.await(writer.append(LogRecord.of("second"))).firstOffset())
                 .isEqualTo(1);
     }
 
     @Test
-    void aFlushAfterASplitBatchCompletes() {
+    void completesFlushAfterSplitBatch() {
         world.await(namespace.create("s", StreamConfig.DEFAULT.withCodec(Codec.NONE)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(LogRecord.of("first")));
@@ -246,15 +246,15 @@ class StreamsTest {
         for (int i = 0; i < 7; i++) {
             // Two batches are in flight, and the other records wait together in a third.
             writer.append(LogRecord.of(new byte[90_000]));
-            world.world.runFor(Duration.ofMillis(10));
+            world.sim.runFor(Duration.ofMillis(10));
         }
         world.ledgers.payloadBytesMax(200_000);
         world.ledgers.holdAcks(false);
         world.ledgers.holdAcks(true);
-        world.world.runFor(Duration.ofMillis(100));
+        world.sim.runFor(Duration.ofMillis(100));
 
         CompletableFuture<Void> flushed = writer.flush();
-        world.world.runFor(Duration.ofMillis(100));
+        world.sim.runFor(Duration.ofMillis(100));
         assertThat(flushed).isNotDone();
         world.ledgers.holdAcks(false);
 
@@ -263,21 +263,21 @@ class StreamsTest {
     }
 
     @Test
-    void everyAppendCompletesWhenOneNoLongerFitsAnyLedger() {
+    void completesEveryAppendWhenOneIsTooLargeForAnyLedger() {
         world.await(namespace.create("s", StreamConfig.DEFAULT.withCodec(Codec.NONE)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(LogRecord.of("first")));
         List<CompletableFuture<AppendResult>> results = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
             results.add(writer.append(LogRecord.of(new byte[i == 0 ? 150_000 : 50_000])));
-            world.world.runFor(Duration.ofNanos(20_000));
+            world.sim.runFor(Duration.ofNanos(20_000));
         }
         world.ledgers.payloadBytesMax(100_000);
 
         // Fails the ledger before the first append has been stored.
         world.ledgers.breakNewestHandle(false);
 
-        world.world.runFor(Duration.ofMinutes(1));
+        world.sim.runFor(Duration.ofMinutes(1));
         assertThat(results).allSatisfy(result -> assertThat(result).isDone());
         assertThat(results).anySatisfy(result -> assertThat(result).isCompletedExceptionally());
     }
@@ -300,7 +300,7 @@ class StreamsTest {
     }
 
     @Test
-    void aFullQueueRejectsAppendsUnlessTheyMayWait() {
+    void rejectsAppendsOnFullQueueUnlessTheyMayWait() {
         world.config = world.config.withWriter(world.config.writer().withQueueSizeMax(DataSize.kibibytes(100)));
         Namespace tight = world.process("b");
         world.await(tight.create("s", StreamConfig.DEFAULT));
@@ -319,7 +319,7 @@ class StreamsTest {
     }
 
     @Test
-    void aWriterThatStopsOnRefusalLeavesNoHole() {
+    void leavesNoHoleWithStopOnRefusal() {
         world.config = world.config.withWriter(world.config.writer().withQueueSizeMax(DataSize.kibibytes(100)));
         Namespace tight = world.process("b");
         world.await(tight.create("s", StreamConfig.DEFAULT));
@@ -339,7 +339,7 @@ class StreamsTest {
     }
 
     @Test
-    void flushCompletesAfterEverythingBefore() {
+    void completesFlushAfterAllEarlierAppends() {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         CompletableFuture<AppendResult> result = writer.append(LogRecord.of("a"));
@@ -351,8 +351,8 @@ class StreamsTest {
     }
 
     @Test
-    void aReaderStartsAtTheRequestedPosition() {
-        world.await(namespace.create("s", SMALL.withInitialOffset(100)));
+    void startsReadingAtRequestedPosition() {
+        world.await(namespace.create("s", SMALL_SEGMENTS.withInitialOffset(100)));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         for (int i = 0; i < 100; i++) {
             world.await(writer.append(LogRecord.of(new byte[2_000])));
@@ -377,7 +377,7 @@ class StreamsTest {
     }
 
     @Test
-    void anEmptyReadReturnsAfterItsWait() {
+    void returnsEmptyReadAfterTimeout() {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamReader reader = world.await(namespace.openReader("s", StartPosition.head()));
 
@@ -405,7 +405,7 @@ class StreamsTest {
     }
 
     @Test
-    void aLiveOwnerIsRespectedWaitedForOrTakenOver() {
+    void failsWaitsOrTakesOverIfOwnerIsAlive() {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamWriter first = world.await(namespace.openWriter("s"));
         world.await(first.append(LogRecord.of("a")));
@@ -416,7 +416,7 @@ class StreamsTest {
                         StreamException.Owned.class,
                         e -> assertThat(e.owner().address()).isEqualTo("a"));
         CompletableFuture<StreamWriter> waiting = other.openWriter("s", WriterOptions.waiting(Duration.ofMinutes(10)));
-        world.world.runFor(Duration.ofMinutes(1));
+        world.sim.runFor(Duration.ofMinutes(1));
         assertThat(waiting).isNotDone();
         world.await(first.close());
         StreamWriter second = world.await(waiting);
@@ -438,7 +438,7 @@ class StreamsTest {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamWriter first = world.await(namespace.openWriter("s"));
         world.await(first.append(LogRecord.of("a")));
-        world.world.node("a").kill();
+        world.sim.node("a").kill();
 
         Namespace other = world.process("b");
         StreamWriter second = world.await(other.openWriter("s", WriterOptions.waiting(Duration.ofMinutes(1))));
@@ -449,25 +449,25 @@ class StreamsTest {
 
     @Test
     void appendsThroughAMetadataOutage() {
-        world.await(namespace.create("s", SMALL));
+        world.await(namespace.create("s", SMALL_SEGMENTS));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         for (int i = 0; i < 12; i++) {
             world.await(writer.append(LogRecord.of(new byte[4_000])));
         }
-        world.world.metadata().outage(true);
+        world.sim.metadata().outage(true);
 
         for (int i = 0; i < 40; i++) {
             // Writes past one roll, into the segment that was prepared before the outage.
             world.await(writer.append(LogRecord.of(new byte[4_000])));
         }
-        world.world.metadata().outage(false);
+        world.sim.metadata().outage(false);
         world.await(writer.close());
 
         assertThat(world.readAll(namespace, "s")).hasSize(52);
     }
 
     @Test
-    void namesCanBeCreatedListedAndDeleted() {
+    void createsListsAndDeletesStreams() {
         world.await(namespace.create("b/two", StreamConfig.DEFAULT));
         world.await(namespace.create("a", StreamConfig.DEFAULT));
         world.await(namespace.create("b/ön%e", StreamConfig.DEFAULT));
@@ -485,7 +485,7 @@ class StreamsTest {
     }
 
     @Test
-    void deletingEndsWriterAndReader() {
+    void stopsWriterAndReaderOnDelete() {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         StreamWriter writer = world.await(namespace.openWriter("s"));
         world.await(writer.append(LogRecord.of("a")));
@@ -504,7 +504,7 @@ class StreamsTest {
 
     @Test
     void createsOnceThoughTheReplyIsLost() {
-        world.world.metadata().loseNextReply(true);
+        world.sim.metadata().loseNextReply(true);
 
         world.await(namespace.create("s", StreamConfig.DEFAULT));
 

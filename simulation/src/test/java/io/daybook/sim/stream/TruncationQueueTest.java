@@ -29,10 +29,10 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that the janitor frees truncated streams through the queue, without waiting for a round over all streams. */
 final class TruncationQueueTest {
-    private static final StreamConfig SMALL =
+    private static final StreamConfig SMALL_SEGMENTS =
             StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE);
     private static final Duration ROUND_INTERVAL = Duration.ofHours(3);
-    private static final Duration READ_GRACE_AND_MORE = Duration.ofMinutes(6);
+    private static final Duration DELETION_WAIT = Duration.ofMinutes(6);
     private static final long NEW_HEAD = 30;
 
     private final List<String> janitorReads = new ArrayList<>();
@@ -45,7 +45,7 @@ final class TruncationQueueTest {
     void createStream() {
         world = new StreamWorld(3);
         namespace = world.process("a");
-        stream = world.await(namespace.create("s", SMALL)).id();
+        stream = world.await(namespace.create("s", SMALL_SEGMENTS)).id();
         StreamWriter writer = world.await(namespace.openWriter("s"));
         for (int i = 0; i < 40; i++) {
             world.await(writer.append(LogRecord.of(new byte[4_000])));
@@ -83,12 +83,12 @@ final class TruncationQueueTest {
                 return super.children(path, loop);
             }
         });
-        world.world.runFor(Duration.ofMinutes(1));
+        world.sim.runFor(Duration.ofMinutes(1));
         janitorReads.clear();
     }
 
     private List<String> queue() {
-        return world.world.metadata().children(world.layout().truncated());
+        return world.sim.metadata().children(world.layout().truncated());
     }
 
     private boolean isFreed() {
@@ -96,14 +96,14 @@ final class TruncationQueueTest {
     }
 
     @Test
-    void theJanitorReadsOnlyTheTruncatedStream() {
+    void readsOnlyTruncatedStream() {
         for (int i = 0; i < 20; i++) {
-            world.await(namespace.create("other-" + i, SMALL));
+            world.await(namespace.create("other-" + i, SMALL_SEGMENTS));
         }
         startJanitor();
 
         world.await(namespace.truncate("s", StartPosition.offset(NEW_HEAD)));
-        world.world.runFor(READ_GRACE_AND_MORE);
+        world.sim.runFor(DELETION_WAIT);
 
         assertThat(isFreed()).isTrue();
         assertThat(queue()).isEmpty();
@@ -113,8 +113,8 @@ final class TruncationQueueTest {
     }
 
     @Test
-    void theFirstTruncationCreatesTheQueue() {
-        assertThat(world.world.metadata().node(world.layout().truncated())).isNull();
+    void createsQueueOnFirstTruncation() {
+        assertThat(world.sim.metadata().node(world.layout().truncated())).isNull();
 
         world.await(namespace.truncate("s", StartPosition.offset(NEW_HEAD)));
 
@@ -122,7 +122,7 @@ final class TruncationQueueTest {
     }
 
     @Test
-    void aCrashAfterAnyWriteLeavesTheStreamUnchangedOrQueued() {
+    void leavesStreamUnchangedOrQueuedAfterAnyCrash() {
         List<Long> heads = new ArrayList<>();
         for (int writes = 1; !heads.contains(NEW_HEAD); writes++) {
             assertThat(writes).as("writes of a truncation").isLessThan(20);
@@ -131,13 +131,13 @@ final class TruncationQueueTest {
             AtomicInteger writesLeft = new AtomicInteger(Integer.MAX_VALUE);
             Namespace crashing = world.process("b", () -> {
                 if (writesLeft.decrementAndGet() == 0) {
-                    world.world.node("b").kill();
+                    world.sim.node("b").kill();
                 }
             });
             writesLeft.set(writes);
 
             crashing.truncate("s", StartPosition.offset(NEW_HEAD));
-            world.world.runFor(READ_GRACE_AND_MORE);
+            world.sim.runFor(DELETION_WAIT);
 
             long head = world.await(namespace.describe("s")).head();
             assertThat(writesLeft.get()).as("writes left before the crash").isNotPositive();
@@ -149,9 +149,9 @@ final class TruncationQueueTest {
     }
 
     @Test
-    void aTruncationQueuesItsStreamAgainIfTheEntryIsRemovedBeforeTheTransaction() {
+    void requeuesStreamIfEntryIsRemovedBeforeTransaction() {
         String entry = world.layout().truncated() + "/" + stream;
-        SimNode node = world.world.node("b");
+        SimNode node = world.sim.node("b");
         Loops loops = node.loops("stream", 1);
         AtomicBoolean removed = new AtomicBoolean();
         MetaStore racing = new ForwardingMetaStore(node.metaStore()) {
@@ -175,22 +175,22 @@ final class TruncationQueueTest {
     }
 
     @Test
-    void aRoundFreesAStreamThatAnOlderClientTruncatedWithoutQueueingIt() {
+    void freesUnqueuedTruncationInRegularRound() {
         startJanitor();
-        long now = world.world.node("a").clock().millis();
+        long now = world.sim.node("a").clock().millis();
 
         world.rewrite(stream, world.config.writer().upkeep().truncate(NEW_HEAD, now)::apply);
-        world.world.runFor(READ_GRACE_AND_MORE);
+        world.sim.runFor(DELETION_WAIT);
         assertThat(isFreed()).isFalse();
 
-        world.world.runFor(ROUND_INTERVAL);
+        world.sim.runFor(ROUND_INTERVAL);
         assertThat(isFreed()).isTrue();
     }
 
     /** An older janitor holds the same leader node, and ignores the queue. */
     @Test
-    void theQueueIsServedOnceAnOlderJanitorHasResigned() {
-        SimNode older = world.world.node("older");
+    void processesQueueAfterOlderJanitorResigns() {
+        SimNode older = world.sim.node("older");
         Loop loop = older.loop("janitor");
         world.await(older.metaStore().create(world.layout().leader(), new byte[0], MetaStore.Mode.EPHEMERAL, loop));
         String purgedMeanwhile = new StreamId(1).toString();
@@ -198,11 +198,11 @@ final class TruncationQueueTest {
         startJanitor();
 
         world.await(namespace.truncate("s", StartPosition.offset(NEW_HEAD)));
-        world.world.runFor(READ_GRACE_AND_MORE);
+        world.sim.runFor(DELETION_WAIT);
         assertThat(queue()).containsExactlyInAnyOrder(purgedMeanwhile, stream.toString());
 
         older.metaStore().close();
-        world.world.runFor(Duration.ofMinutes(1));
+        world.sim.runFor(Duration.ofMinutes(1));
         assertThat(isFreed()).isTrue();
         assertThat(queue()).isEmpty();
     }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
  * deletion delay.
  */
 class TruncationTest {
-    private static final StreamConfig SMALL =
+    private static final StreamConfig SMALL_SEGMENTS =
             StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE);
 
     private final StreamWorld world = new StreamWorld(11);
@@ -44,7 +44,7 @@ class TruncationTest {
         // A low limit forces old segments into pages.
         world.config = world.config.withRecordSegmentsMax(4);
         namespace = world.process("a");
-        world.await(namespace.create("s", SMALL));
+        world.await(namespace.create("s", SMALL_SEGMENTS));
         writer = world.await(namespace.openWriter("s"));
         // Fills about six segments.
         append(100);
@@ -59,14 +59,14 @@ class TruncationTest {
     /** Returns the names of the page nodes of the only stream. */
     private List<String> pages() {
         String streams = world.layout().streams();
-        String bucket = streams + "/" + world.world.metadata().children(streams).get(0);
-        return world.world
+        String bucket = streams + "/" + world.sim.metadata().children(streams).get(0);
+        return world.sim
                 .metadata()
-                .children(bucket + "/" + world.world.metadata().children(bucket).get(0));
+                .children(bucket + "/" + world.sim.metadata().children(bucket).get(0));
     }
 
     @Test
-    void pagesAreDeletedWithTheirSegments() {
+    void deletesPagesWithTheirSegments() {
         append(200);
         int most = pages().size();
         assertThat(most).isGreaterThan(4);
@@ -91,7 +91,7 @@ class TruncationTest {
     }
 
     @Test
-    void readersSeeNothingBeforeTheHeadAndLedgersAreDeletedAfterTheReadGrace() {
+    void hidesTruncatedRecordsAndDeletesLedgersAfterReadGrace() {
         world.janitor();
         int before = ledgers();
 
@@ -105,16 +105,16 @@ class TruncationTest {
                 .isInstanceOfSatisfying(
                         StreamException.OffsetTruncated.class,
                         e -> assertThat(e.actual()).isEqualTo(50));
-        world.world.runFor(Duration.ofMinutes(4));
+        world.sim.runFor(Duration.ofMinutes(4));
         assertThat(ledgers()).isEqualTo(before);
-        world.world.runFor(Duration.ofMinutes(3));
+        world.sim.runFor(Duration.ofMinutes(3));
         assertThat(ledgers()).isLessThan(before).isEqualTo(info.segments().size());
         append(40);
         assertThat(world.readAll(namespace, "s")).hasSize(90);
     }
 
     @Test
-    void aTruncatedOpenSegmentIsDeletedOnceItHasEnded() {
+    void deletesTruncatedOpenSegmentAfterItEnds() {
         world.janitor();
         world.await(namespace.truncate("s", StartPosition.tail()));
         for (int i = 0; i < 2; i++) {
@@ -122,7 +122,7 @@ class TruncationTest {
             append(1);
         }
 
-        world.world.runFor(Duration.ofMinutes(10));
+        world.sim.runFor(Duration.ofMinutes(10));
 
         StreamInfo info = world.await(namespace.describe("s"));
         assertThat(info.segments().get(0).endOffset()).isGreaterThan(info.head());
@@ -130,7 +130,7 @@ class TruncationTest {
     }
 
     @Test
-    void nothingIsTruncatedBeyondTheTail() {
+    void rejectsTruncationBeyondTail() {
         assertThatThrownBy(() -> world.await(namespace.truncate("s", StartPosition.offset(101))))
                 .isInstanceOf(StreamException.OffsetBeyondTail.class);
         assertThat(world.await(namespace.describe("s")).head()).isZero();
@@ -146,9 +146,9 @@ class TruncationTest {
     }
 
     @Test
-    void theNextOwnerContinuesAfterTheRemainingRecords() {
+    void continuesAfterRemainingRecordsWithNextOwner() {
         world.await(namespace.truncate("s", StartPosition.offset(95)));
-        world.world.node("a").kill();
+        world.sim.node("a").kill();
 
         Namespace other = world.process("b");
         StreamWriter next = world.await(other.openWriter("s", WriterOptions.takingOver()));
@@ -158,7 +158,7 @@ class TruncationTest {
     }
 
     @Test
-    void aReaderBehindTheHeadFailsOrReportsAGap() {
+    void failsOrReportsGapForReaderBehindHead() {
         StreamReader strict = world.await(namespace.openReader("s", StartPosition.head()));
         StreamReader lenient = world.await(
                 namespace.openReader("s", StartPosition.head(), ReaderOptions.skipping(Gap.Reason.TRUNCATED)));
@@ -200,11 +200,11 @@ class TruncationTest {
     void retentionDeletesOldSegments() {
         world.janitor();
         world.await(namespace.configure("s", config -> config.withRetention(Retention.of(Duration.ofHours(1)))));
-        world.world.runFor(Duration.ofMinutes(50));
+        world.sim.runFor(Duration.ofMinutes(50));
         assertThat(world.await(namespace.describe("s")).head()).isZero();
         append(1);
 
-        world.world.runFor(Duration.ofMinutes(20));
+        world.sim.runFor(Duration.ofMinutes(20));
 
         StreamInfo info = world.await(namespace.describe("s"));
         assertThat(info.head()).isBetween(60L, 100L);
@@ -221,36 +221,35 @@ class TruncationTest {
                 "s",
                 config -> config.withRetention(
                         Retention.of(DataSize.kibibytes(100)).withUnread(DataSize.bytes(0)))));
-        world.world.runFor(Duration.ofMinutes(5));
+        world.sim.runFor(Duration.ofMinutes(5));
         assertThat(world.await(namespace.describe("s")).head()).isBetween(10L, 40L);
 
         world.await(cursor.commit(100));
-        world.world.runFor(Duration.ofMinutes(5));
+        world.sim.runFor(Duration.ofMinutes(5));
 
         assertThat(world.await(namespace.describe("s")).head()).isGreaterThan(60);
     }
 
     @Test
-    void nothingIsLeftOfADeletedStream() {
+    void purgesDeletedStreamCompletely() {
         world.janitor();
         world.await(namespace.openCursor("s", "c", CursorOptions.DEFAULT)).release();
         world.await(namespace.delete("s"));
-        world.world.runFor(Duration.ofMinutes(30));
+        world.sim.runFor(Duration.ofMinutes(30));
         assertThat(ledgers()).as("one was fenced").isEqualTo(1);
 
-        world.world.runFor(Duration.ofMinutes(40));
+        world.sim.runFor(Duration.ofMinutes(40));
 
         assertThat(ledgers()).isZero();
-        assertThat(world.world.metadata().children(world.layout().trashDirectory()))
+        assertThat(world.sim.metadata().children(world.layout().trashDirectory()))
                 .isEmpty();
-        String bucket =
-                world.world.metadata().children(world.layout().streams()).get(0);
-        assertThat(world.world.metadata().children(world.layout().streams() + "/" + bucket))
+        String bucket = world.sim.metadata().children(world.layout().streams()).get(0);
+        assertThat(world.sim.metadata().children(world.layout().streams() + "/" + bucket))
                 .isEmpty();
     }
 
     @Test
-    void nothingIsLeftOfAStreamThatWasTakenOverShortlyBeforeItWasDeleted() {
+    void purgesStreamDeletedShortlyAfterTakeover() {
         world.janitor();
         while (world.await(namespace.describe("s")).segments().stream()
                 .noneMatch(segment -> segment.state().equals("NEXT"))) {
@@ -259,32 +258,32 @@ class TruncationTest {
         Namespace other = world.process("b");
         StreamWriter next = world.await(other.openWriter("s", WriterOptions.takingOver()));
         world.await(next.append(LogRecord.of("x")));
-        world.world.runFor(Duration.ofMinutes(30));
+        world.sim.runFor(Duration.ofMinutes(30));
         world.await(other.delete("s"));
 
-        world.world.runFor(Duration.ofHours(2));
+        world.sim.runFor(Duration.ofHours(2));
 
         assertThat(ledgers()).isZero();
-        assertThat(world.world.metadata().children(world.layout().trashDirectory()))
+        assertThat(world.sim.metadata().children(world.layout().trashDirectory()))
                 .isEmpty();
     }
 
     @Test
-    void aStandbyJanitorTakesOver() {
+    void failsOverToStandbyJanitor() {
         Janitor first = world.janitor();
-        world.world.runFor(Duration.ofMinutes(1));
+        world.sim.runFor(Duration.ofMinutes(1));
         world.janitor();
         first.close();
         int before = ledgers();
         world.await(namespace.truncate("s", StartPosition.tail()));
 
-        world.world.runFor(Duration.ofMinutes(8));
+        world.sim.runFor(Duration.ofMinutes(8));
 
         assertThat(ledgers()).isLessThan(before);
     }
 
     @Test
-    void aLostSegmentDoesNotAffectOtherSegments() {
+    void keepsOtherSegmentsIntactWhenOneIsLost() {
         world.await(namespace.create(
                 "lossy",
                 StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE)));
@@ -309,7 +308,7 @@ class TruncationTest {
         }
         world.janitor();
         world.await(namespace.truncate("lossy", StartPosition.offset(lost.endOffset())));
-        world.world.runFor(Duration.ofHours(2));
+        world.sim.runFor(Duration.ofHours(2));
         assertThat(world.ledgers.ids()).doesNotContain(lost.ledger());
     }
 }

@@ -59,7 +59,7 @@ final class UnreadableSegmentEndTest {
 
     private void loseBeforeEnd(int distance) {
         long ledger = segment().ledger();
-        var client = world.ledgers.client(world.world.node("observer").loops("observer", 1));
+        var client = world.ledgers.client(world.sim.node("observer").loops("observer", 1));
         world.ledgers.lose(
                 ledger, world.await(client.metadata(new LedgerId(ledger))).lastEntry() - distance);
     }
@@ -74,7 +74,7 @@ final class UnreadableSegmentEndTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void recordsAndProducersSurviveTheLossOfTheEndMarkerOrTheSnapshot(int distance) {
+    void keepsRecordsAndProducersIfEndMarkerOrSnapshotIsLost(int distance) {
         fill(3);
         loseBeforeEnd(distance);
 
@@ -87,11 +87,11 @@ final class UnreadableSegmentEndTest {
     }
 
     @Test
-    void producersOfTruncatedRecordsSurviveTheLossOfTheSnapshotOfARewrite() {
+    void keepsProducersIfSnapshotOfRewrittenSegmentIsLost() {
         fill(100);
         world.await(namespace.configure("s", config -> config.withRetention(Retention.of(DataSize.kibibytes(512)))));
         world.janitor();
-        world.world.runFor(Duration.ofMinutes(3));
+        world.sim.runFor(Duration.ofMinutes(3));
         assertThat(segment().startOffset()).isPositive();
         loseBeforeEnd(0);
 
@@ -99,7 +99,7 @@ final class UnreadableSegmentEndTest {
     }
 
     @Test
-    void producersAreNotTakenFromBeforeLostRecords() {
+    void doesNotUseProducerStateOlderThanLostRecords() {
         fill(3);
         for (int distance = 0; distance < 3; distance++) {
             loseBeforeEnd(distance);
@@ -109,11 +109,11 @@ final class UnreadableSegmentEndTest {
     }
 
     @Test
-    void aRecoveryThatTimesOutSaysWhatToDo() {
+    void advisesOperatorWhenRecoveryTimesOut() {
         world.await(namespace.create("s", StreamConfig.DEFAULT));
         produce(open(), 7, 0);
-        world.world.node("a").crash();
-        world.world.runFor(Duration.ofMinutes(1));
+        world.sim.node("a").crash();
+        world.sim.runFor(Duration.ofMinutes(1));
         world.ledgers.recoveriesFail(true);
         Namespace other = world.process("b");
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The writers of {@link Daybook} continue after an outage that outlasts the retries of the underlying writer. */
+/** Tests that {@link Daybook}'s writers continue after an outage that outlasts the underlying writer's retries. */
 class WriterRecoveryTest {
     private final StreamWorld world = new StreamWorld(7);
     private final Namespace direct = world.process("a");
@@ -54,19 +54,19 @@ class WriterRecoveryTest {
     private void appendInSeparateBatches(StreamWriter writer, int count) {
         for (int i = 0; i < count; i++) {
             append(writer);
-            world.world.runFor(Duration.ofNanos(20_000));
+            world.sim.runFor(Duration.ofNanos(20_000));
         }
     }
 
     private void runUntilReopening(StreamWriter writer) {
         for (int seconds = 0; writer.writable().isDone(); seconds++) {
             assertThat(seconds).as("seconds until the underlying writer fails").isLessThan(600);
-            world.world.runFor(Duration.ofSeconds(1));
+            world.sim.runFor(Duration.ofSeconds(1));
         }
     }
 
     private List<String> stored() {
-        world.world.runFor(Duration.ofSeconds(1));
+        world.sim.runFor(Duration.ofSeconds(1));
         return world.readAll(direct, "s").stream().map(ReadRecord::text).toList();
     }
 
@@ -82,14 +82,14 @@ class WriterRecoveryTest {
 
     @ParameterizedTest
     @CsvSource({"true,true", "true,false", "false,true", "false,false"})
-    void pipelinedAppendsAreStoredOnceAndInOrder(boolean ordered, boolean firstArrives) {
+    void storesPipelinedAppendsOnceAndInOrder(boolean ordered, boolean firstArrives) {
         StreamWriter writer = open(WriterOptions.DEFAULT.withOrdered(ordered));
         long epoch = writer.epoch();
         if (firstArrives) {
             // The first append is stored without an acknowledgement, and the next ones are lost in flight.
             world.ledgers.holdAcks(true);
             append(writer);
-            world.world.runFor(Duration.ofSeconds(1));
+            world.sim.runFor(Duration.ofSeconds(1));
             appendInSeparateBatches(writer, 4);
         }
         startOutage();
@@ -114,7 +114,7 @@ class WriterRecoveryTest {
     }
 
     @Test
-    void aCloseDuringTheOutageStoresTheEarlierAppendsAndReleasesTheStream() {
+    void storesEarlierAppendsAndReleasesStreamOnCloseDuringOutage() {
         StreamWriter writer = open(WriterOptions.ORDERED);
         startOutage();
         appendInSeparateBatches(writer, 3);
@@ -130,7 +130,7 @@ class WriterRecoveryTest {
     }
 
     @Test
-    void anAbortDuringTheOutageEndsTheRecovery() {
+    void stopsRecoveryOnAbortDuringOutage() {
         StreamWriter writer = open(WriterOptions.DEFAULT);
         startOutage();
         CompletableFuture<AppendResult> append = append(writer);
@@ -144,7 +144,7 @@ class WriterRecoveryTest {
     }
 
     @Test
-    void afterALongOutageAnOrderedWriterHasStopped() {
+    void stopsOrderedWriterAfterLongOutage() {
         StreamWriter writer = afterLongOutage(WriterOptions.ORDERED);
 
         assertThatThrownBy(() -> world.await(append(writer)))
@@ -153,7 +153,7 @@ class WriterRecoveryTest {
     }
 
     @Test
-    void afterALongOutageAnotherWriterReopensTheStreamAtItsNextAppend() {
+    void reopensUnorderedWriterAtNextAppendAfterLongOutage() {
         StreamWriter writer = afterLongOutage(WriterOptions.DEFAULT);
 
         world.await(append(writer));
@@ -164,14 +164,14 @@ class WriterRecoveryTest {
         StreamWriter writer = open(options);
         startOutage();
         CompletableFuture<AppendResult> append = append(writer);
-        world.world.runFor(Duration.ofMinutes(10));
+        world.sim.runFor(Duration.ofMinutes(10));
         assertThatThrownBy(() -> world.await(append)).isInstanceOf(StreamException.Unavailable.class);
         world.ledgers.recoveriesFail(false);
         return writer;
     }
 
     @Test
-    void aRefusalStillStopsTheWriterAfterItHasReopenedTheStream() {
+    void keepsStopOnRefusalAfterReopening() {
         StreamWriter writer = open(WriterOptions.DEFAULT.withStopOnRefusal(true));
         startOutage();
         append(writer);
@@ -184,7 +184,7 @@ class WriterRecoveryTest {
     }
 
     @Test
-    void aWriterThatWasTakenOverDoesNotReopenTheStream() {
+    void doesNotReopenStreamAfterTakeover() {
         StreamWriter writer = open(WriterOptions.DEFAULT);
         world.await(world.await(world.process("b").openWriter("s", WriterOptions.takingOver()))
                 .close());

@@ -26,12 +26,12 @@ import org.junit.jupiter.api.Test;
 class StreamMetadataFormatTest {
     private static final StreamOwner SELF = new StreamOwner("ab".repeat(16), "here", 5);
     private static final OwnerMutations OWNER = new OwnerMutations(SELF, 1, 100, 10);
-    private static final StreamMetadata NEW =
+    private static final StreamMetadata NEW_STREAM =
             StreamMetadata.created(new StreamId(77), "orders", StreamConfig.DEFAULT.withInitialOffset(9), 1_000);
 
     @Test
     void readsBackEveryStateOfAStream() {
-        StreamMetadata owned = OWNER.claim().apply(NEW);
+        StreamMetadata owned = OWNER.claim().apply(NEW_STREAM);
         StreamMetadata open = OWNER.openSegment(1, new LedgerId(50), 9, 1_001).apply(owned);
         StreamMetadata next = OWNER.addNext(2, new LedgerId(51), 1_002).apply(open);
         SegmentEnding ending = new SegmentEnding(1, 9, 20, 4, 400, 1_001, 1_003, 1_003, false);
@@ -40,9 +40,9 @@ class StreamMetadataFormatTest {
         StreamMetadata released =
                 OWNER.release(null, rolled.tail(), true, 1_005).apply(rolled);
 
-        for (StreamMetadata record : List.of(NEW, owned, open, next, rolled, released, released.deleting())) {
-            assertThat(again(record).with(draft -> draft.stored = StreamRecord.getDefaultInstance()))
-                    .isEqualTo(record);
+        for (StreamMetadata metadata : List.of(NEW_STREAM, owned, open, next, rolled, released, released.deleting())) {
+            assertThat(roundTrip(metadata).with(draft -> draft.stored = StreamRecord.getDefaultInstance()))
+                    .isEqualTo(metadata);
         }
         assertThat(rolled.segments()).extracting(SegmentInfo::startOffset).containsExactly(9L, 20L);
     }
@@ -57,7 +57,7 @@ class StreamMetadataFormatTest {
                                 .build())
                 .build();
         StreamMetadata open = OWNER.openSegment(1, new LedgerId(50), 9, 1_001)
-                .apply(OWNER.claim().apply(NEW));
+                .apply(OWNER.claim().apply(NEW_STREAM));
         StreamRecord.Builder stored = StreamRecord.parseFrom(StreamMetadataFormat.encode(open)).toBuilder();
         stored.setUnknownFields(later);
         stored.getConfigBuilder().setUnknownFields(later).setRequireFence(true);
@@ -77,10 +77,10 @@ class StreamMetadataFormatTest {
     }
 
     @Test
-    void aStreamRestrictedToOtherWritersIsNotWritable() {
+    void treatsStreamRestrictedToOtherWritersAsNotWritable() {
         StreamRecord.Builder stored;
         try {
-            stored = StreamRecord.parseFrom(StreamMetadataFormat.encode(NEW)).toBuilder();
+            stored = StreamRecord.parseFrom(StreamMetadataFormat.encode(NEW_STREAM)).toBuilder();
         } catch (com.google.protobuf.InvalidProtocolBufferException impossible) {
             throw new AssertionError(impossible);
         }
@@ -89,7 +89,7 @@ class StreamMetadataFormatTest {
         assertThat(StreamMetadataFormat.writable(
                         StreamMetadataFormat.decode(stored.build().toByteArray())))
                 .isFalse();
-        assertThat(StreamMetadataFormat.writable(NEW)).isTrue();
+        assertThat(StreamMetadataFormat.writable(NEW_STREAM)).isTrue();
     }
 
     @Test
@@ -106,14 +106,15 @@ class StreamMetadataFormatTest {
     @Test
     void rejectsMetadataAboveTheSizeLimit() {
         String name = "n".repeat(StreamMetadataFormat.RECORD_BYTES_MAX);
-        StreamMetadata large = StreamMetadata.created(NEW.id(), name, NEW.config(), NEW.createdMillis());
+        StreamMetadata large =
+                StreamMetadata.created(NEW_STREAM.id(), name, NEW_STREAM.config(), NEW_STREAM.createdMillis());
 
         assertThatThrownBy(() -> StreamMetadataFormat.encode(large)).isInstanceOf(StreamException.LimitExceeded.class);
     }
 
     /** Writes metadata and reads it back. {@code nodes} holds the pages, as the metadata store would. */
-    private static StreamMetadata store(StreamMetadata record, Map<Integer, byte[]> nodes) {
-        Written written = StreamMetadataFormat.write(record, 4);
+    private static StreamMetadata store(StreamMetadata metadata, Map<Integer, byte[]> nodes) {
+        Written written = StreamMetadataFormat.write(metadata, 4);
         nodes.putAll(written.createdPages());
         nodes.keySet().removeAll(written.removedPages());
         List<Integer> numbers = StreamMetadataFormat.pages(written.record());
@@ -126,38 +127,38 @@ class StreamMetadataFormatTest {
                         .map(n -> StreamMetadataFormat.page(nodes.get(n)))
                         .toList());
         assertThat(read).isEqualTo(written.metadata());
-        assertThat(read.segments()).isEqualTo(record.segments());
+        assertThat(read.segments()).isEqualTo(metadata.segments());
         return read;
     }
 
     @Test
-    void oldSegmentsMoveToImmutablePages() {
+    void movesOldSegmentsToImmutablePages() {
         Map<Integer, byte[]> nodes = new TreeMap<>();
-        StreamMetadata record =
-                OWNER.openSegment(1, new LedgerId(1), 9, 1).apply(OWNER.claim().apply(NEW));
+        StreamMetadata metadata =
+                OWNER.openSegment(1, new LedgerId(1), 9, 1).apply(OWNER.claim().apply(NEW_STREAM));
         for (int seq = 2; seq <= 20; seq++) {
             SegmentEnding ending = new SegmentEnding(seq - 1, 7 + seq, 8 + seq, 4, 400, 1, 3, 3, false);
-            record = store(
+            metadata = store(
                     OWNER.replaceSegment(ending, seq, new LedgerId(seq), new TailState(8 + seq, 3, 3, 0), 4)
-                            .apply(record),
+                            .apply(metadata),
                     nodes);
         }
-        assertThat(record.segments()).hasSize(20);
+        assertThat(metadata.segments()).hasSize(20);
         assertThat(nodes).hasSizeGreaterThanOrEqualTo(8);
         Map<Integer, byte[]> before = new TreeMap<>(nodes);
 
         UpkeepMutations upkeep = new UpkeepMutations(1, 1);
         // Removes only the first segment of a page.
-        record = store(upkeep.truncate(9 + 7, 5).apply(record), nodes);
-        assertThat(record.segments().get(0).seq()).isEqualTo(8);
+        metadata = store(upkeep.truncate(9 + 7, 5).apply(metadata), nodes);
+        assertThat(metadata.segments().get(0).seq()).isEqualTo(8);
         assertThat(before).containsAllEntriesOf(nodes);
 
         int left = nodes.size();
-        record = store(UpkeepMutations.forceClose(10, 6).apply(record), nodes);
-        assertThat(record.segment(10).state()).isEqualTo(SegmentInfo.State.LOST);
+        metadata = store(UpkeepMutations.forceClose(10, 6).apply(metadata), nodes);
+        assertThat(metadata.segment(10).state()).isEqualTo(SegmentInfo.State.LOST);
         assertThat(nodes).hasSize(left);
-        record = store(upkeep.truncate(100, 7).apply(record), nodes);
-        assertThat(record.segments()).hasSize(2);
+        metadata = store(upkeep.truncate(100, 7).apply(metadata), nodes);
+        assertThat(metadata.segments()).hasSize(2);
         assertThat(nodes).isEmpty();
     }
 
@@ -184,7 +185,7 @@ class StreamMetadataFormatTest {
     }
 
     @Test
-    void metadataWithoutItsPagesIsRejected() {
+    void rejectsMetadataWithoutItsPages() {
         StreamRecord stored = StreamRecord.newBuilder()
                 .setStreamId(1)
                 .addPages(PageReference.newBuilder().setN(1).setCount(2))
@@ -198,9 +199,9 @@ class StreamMetadataFormatTest {
     }
 
     @Test
-    void anEmptySegmentGoesToGarbageUnlessItIsTheOnlyOne() {
+    void dropsEmptySegmentUnlessItIsTheOnlyOne() {
         StreamMetadata open = OWNER.openSegment(1, new LedgerId(50), 9, 1_001)
-                .apply(OWNER.claim().apply(NEW));
+                .apply(OWNER.claim().apply(NEW_STREAM));
         SegmentEnding empty = new SegmentEnding(1, 9, 9, 0, 100, 0, 0, 0, true);
 
         StreamMetadata kept = OWNER.finishRecovery(List.of(empty), TailState.initial(9), -1, 1_002)
@@ -219,8 +220,8 @@ class StreamMetadataFormatTest {
     }
 
     @Test
-    void anEarlierOwnerChangesNothing() {
-        StreamMetadata mine = OWNER.claim().apply(NEW);
+    void rejectsChangesByEarlierOwner() {
+        StreamMetadata mine = OWNER.claim().apply(NEW_STREAM);
         OwnerMutations later = new OwnerMutations(new StreamOwner("cd".repeat(16), "there", 6), 2, 100, 10);
         StreamMetadata theirs = later.claim().apply(mine);
 
@@ -234,15 +235,15 @@ class StreamMetadataFormatTest {
     }
 
     @Test
-    void ofTwoClaimsByOneProcessOnlyTheStoredOneMayChangeTheMetadata() {
+    void acceptsChangesOnlyFromTheStoredClaimOfAProcess() {
         StreamOwner other = new StreamOwner(SELF.instanceId(), SELF.address(), SELF.sinceMillis() + 1);
-        StreamMetadata theirs = new OwnerMutations(other, 1, 100, 10).claim().apply(NEW);
+        StreamMetadata theirs = new OwnerMutations(other, 1, 100, 10).claim().apply(NEW_STREAM);
 
         assertThat(OWNER.ownerRefusal(theirs)).isInstanceOf(StreamException.OwnershipLost.class);
-        assertThat(OWNER.ownerRefusal(OWNER.claim().apply(NEW))).isNull();
+        assertThat(OWNER.ownerRefusal(OWNER.claim().apply(NEW_STREAM))).isNull();
     }
 
-    private static StreamMetadata again(StreamMetadata record) {
-        return StreamMetadataFormat.decode(StreamMetadataFormat.encode(record));
+    private static StreamMetadata roundTrip(StreamMetadata metadata) {
+        return StreamMetadataFormat.decode(StreamMetadataFormat.encode(metadata));
     }
 }

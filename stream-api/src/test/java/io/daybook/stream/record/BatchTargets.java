@@ -16,7 +16,7 @@ import java.util.List;
 
 /** The fuzz targets for data batches and control batches, with and without compression. */
 public final class BatchTargets {
-    private static final int CLAIM_BYTES = 25;
+    private static final int DECLARED_PROPERTIES_BYTES = 25;
     private static final BatchStamp STAMP = new BatchStamp(77, 3, 7, 0, false, 10, 0, 0);
 
     private BatchTargets() {}
@@ -24,8 +24,8 @@ public final class BatchTargets {
     public static List<Target> all() {
         List<byte[]> samples = new ArrayList<>();
         for (Codec codec : Codec.values()) {
-            for (boolean ownTxids : new boolean[] {false, true}) {
-                samples.add(taken(batch(ownTxids).seal(STAMP, codec)));
+            for (boolean applicationTxids : new boolean[] {false, true}) {
+                samples.add(toBytes(batch(applicationTxids).seal(STAMP, codec)));
             }
         }
         for (ControlRecord control : List.of(
@@ -35,7 +35,7 @@ public final class BatchTargets {
                 new ControlRecord.Snapshot(List.of()),
                 new ControlRecord.Seal(9),
                 new ControlRecord.Fence(3))) {
-            samples.add(taken(ControlRecord.encode(control, 9, STAMP, ByteBufAllocator.DEFAULT)));
+            samples.add(toBytes(ControlRecord.encode(control, 9, STAMP, ByteBufAllocator.DEFAULT)));
         }
         return List.of(
                 Target.of("batch", BatchTargets::read, StreamException.Corrupt.class, samples)
@@ -53,10 +53,10 @@ public final class BatchTargets {
     private static List<byte[]> encoded() {
         List<byte[]> samples = new ArrayList<>();
         for (Codec codec : Codec.values()) {
-            for (boolean ownTxids : new boolean[] {false, true}) {
+            for (boolean applicationTxids : new boolean[] {false, true}) {
                 EncodedBody body =
-                        EncodedRecords.encode(records(ownTxids), codec).body();
-                samples.add(ByteBuffer.allocate(CLAIM_BYTES + body.bytes().length)
+                        EncodedRecords.encode(records(applicationTxids), codec).body();
+                samples.add(ByteBuffer.allocate(DECLARED_PROPERTIES_BYTES + body.bytes().length)
                         .put((byte) body.codec().number())
                         .putInt(body.count())
                         .putInt(body.plainLength())
@@ -70,7 +70,7 @@ public final class BatchTargets {
     }
 
     private static void check(byte[] input) {
-        if (input.length < CLAIM_BYTES) {
+        if (input.length < DECLARED_PROPERTIES_BYTES) {
             return;
         }
         ByteBuffer claim = ByteBuffer.wrap(input);
@@ -79,7 +79,7 @@ public final class BatchTargets {
         int plainLength = claim.getInt();
         long firstTxid = claim.getLong();
         long lastTxid = claim.getLong();
-        byte[] bytes = Arrays.copyOfRange(input, CLAIM_BYTES, input.length);
+        byte[] bytes = Arrays.copyOfRange(input, DECLARED_PROPERTIES_BYTES, input.length);
         int crc = RecordFormat.crc(Unpooled.wrappedBuffer(bytes), 0, bytes.length);
         EncodedRecords records = EncodedRecords.checked(
                 new EncodedBody(codec, bytes, crc, count, plainLength, firstTxid, lastTxid), 1 << 20);
@@ -93,24 +93,24 @@ public final class BatchTargets {
         }
     }
 
-    private static OpenBatch batch(boolean ownTxids) {
-        OpenBatch open = new OpenBatch(ByteBufAllocator.DEFAULT, 5, ownTxids, false, 256);
-        records(ownTxids).forEach(open::add);
+    private static OpenBatch batch(boolean applicationTxids) {
+        OpenBatch open = new OpenBatch(ByteBufAllocator.DEFAULT, 5, applicationTxids, false, 256);
+        records(applicationTxids).forEach(open::add);
         return open;
     }
 
-    private static List<LogRecord> records(boolean ownTxids) {
+    private static List<LogRecord> records(boolean applicationTxids) {
         List<LogRecord> records = new ArrayList<>();
         byte[] word = {'w', 'o', 'r', 'd'};
         for (int i = 0; i < 12; i++) {
             LogRecord record = i % 4 == 3 ? LogRecord.tombstone(word) : LogRecord.of("text ".repeat(5));
             record = i % 3 == 1 ? record.withKey(word).withHeader(new RecordHeader(word, word)) : record;
-            records.add(ownTxids ? record.withTxid(i * 200L) : record);
+            records.add(applicationTxids ? record.withTxid(i * 200L) : record);
         }
         return records;
     }
 
-    private static byte[] taken(RecordBatch batch) {
+    private static byte[] toBytes(RecordBatch batch) {
         ByteBuf frame = batch.frame();
         byte[] bytes = new byte[frame.readableBytes()];
         frame.readBytes(bytes);

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class EncodedRecordsTest {
-    private static final int MANY = 8 << 20;
+    private static final int PLAIN_BYTES_MAX = 8 << 20;
     private static final BatchStamp STAMP = new BatchStamp(7, 2, 3, 0, false, 1_000, 0, 5);
 
     private static List<LogRecord> records(int count, boolean txids) {
@@ -42,13 +42,13 @@ class EncodedRecordsTest {
 
     @ParameterizedTest
     @EnumSource(Codec.class)
-    void encodedRecordsPassValidationAndAreStoredUnchanged(Codec codec) {
+    void validatesEncodedRecordsAndStoresThemUnchanged(Codec codec) {
         for (boolean txids : new boolean[] {false, true}) {
             List<LogRecord> records = records(300, txids);
             EncodedBody sent = EncodedRecords.encode(records, codec).body();
             assertThat(sent.codec()).isEqualTo(codec);
 
-            EncodedRecords checked = EncodedRecords.checked(sent, MANY);
+            EncodedRecords checked = EncodedRecords.checked(sent, PLAIN_BYTES_MAX);
 
             assertThat(checked).isEqualTo(records);
             assertThat(checked.contentBytes())
@@ -81,7 +81,7 @@ class EncodedRecordsTest {
                     bytes[at] = (byte) value;
                     EncodedBody changed = with(whole, bytes, whole.count(), bytes.length);
                     boolean readable = isReadable(changed);
-                    boolean passes = passes(changed);
+                    boolean passes = passesValidation(changed);
                     assertThat(passes).as("%d at %d", value, at).isEqualTo(readable);
                     refusals += passes ? 0 : 1;
                     changes++;
@@ -91,9 +91,9 @@ class EncodedRecordsTest {
         assertThat(refusals).isBetween(changes / 20, changes * 19 / 20);
     }
 
-    private static boolean passes(EncodedBody body) {
+    private static boolean passesValidation(EncodedBody body) {
         try {
-            EncodedRecords.checked(body, MANY);
+            EncodedRecords.checked(body, PLAIN_BYTES_MAX);
             return true;
         } catch (StreamException.Invalid refused) {
             return false;
@@ -134,20 +134,20 @@ class EncodedRecordsTest {
     void rejectsWrongDeclaredProperties(Codec codec) {
         EncodedBody body = EncodedRecords.encode(records(100, false), codec).body();
 
-        for (int plainLength : new int[] {-1, 0, 1, body.plainLength() - 1, body.plainLength() + 1, MANY}) {
-            assertThat(passes(with(body, body.bytes(), body.count(), plainLength)))
+        for (int plainLength : new int[] {-1, 0, 1, body.plainLength() - 1, body.plainLength() + 1, PLAIN_BYTES_MAX}) {
+            assertThat(passesValidation(with(body, body.bytes(), body.count(), plainLength)))
                     .as("%d bytes", plainLength)
                     .isFalse();
         }
         for (int count : new int[] {-1, 0, 99, 101}) {
-            assertThat(passes(with(body, body.bytes(), count, body.plainLength())))
+            assertThat(passesValidation(with(body, body.bytes(), count, body.plainLength())))
                     .as("%d records", count)
                     .isFalse();
         }
         byte[] damaged = body.bytes().clone();
         damaged[damaged.length / 2] ^= 1;
         assertThatThrownBy(() -> EncodedRecords.checked(
-                        new EncodedBody(codec, damaged, body.crc(), 100, body.plainLength(), -1, -1), MANY))
+                        new EncodedBody(codec, damaged, body.crc(), 100, body.plainLength(), -1, -1), PLAIN_BYTES_MAX))
                 .isInstanceOf(StreamException.Invalid.class)
                 .hasMessageContaining("checksum")
                 .hasMessageContaining("send them again");
@@ -160,10 +160,10 @@ class EncodedRecordsTest {
                     .body();
             assertThat(bomb.bytes().length).isLessThan(100_000);
 
-            assertThatThrownBy(() -> EncodedRecords.checked(bomb, MANY))
+            assertThatThrownBy(() -> EncodedRecords.checked(bomb, PLAIN_BYTES_MAX))
                     .isInstanceOf(StreamException.TooLarge.class)
-                    .hasMessageContaining("over the limit of " + MANY);
-            assertThat(passes(with(bomb, bomb.bytes(), 1, MANY - 1)))
+                    .hasMessageContaining("over the limit of " + PLAIN_BYTES_MAX);
+            assertThat(passesValidation(with(bomb, bomb.bytes(), 1, PLAIN_BYTES_MAX - 1)))
                     .as("a declared length that is too small")
                     .isFalse();
         }

@@ -147,7 +147,7 @@ class RecordBatchTest {
     }
 
     @Test
-    void refusesABodyThatDecompressesToAnotherLengthThanAnnounced() {
+    void rejectsBodyWithWrongDecompressedLength() {
         for (int announced : new int[] {1, 242, 244, 10_000, RecordFormat.BODY_BYTES_MAX}) {
             ByteBuf entry = Unpooled.copiedBuffer(GOLDEN.get("data-lz4"));
             entry.setInt(56, announced);
@@ -174,7 +174,7 @@ class RecordBatchTest {
     }
 
     @Test
-    void arbitraryBodyBytesAreEitherDecodedOrRejected() {
+    void decodesOrRejectsArbitraryBodyBytes() {
         byte[] whole = GOLDEN.get("data-txids");
         for (int at = 100; at < whole.length; at++) {
             for (int value : new int[] {0, 1, 0x7F, 0x80, 0xFF}) {
@@ -194,7 +194,7 @@ class RecordBatchTest {
     }
 
     @Test
-    void aBatchMovedToAnotherSegmentKeepsItsBody() {
+    void keepsBodyWhenBatchMovesToAnotherSegment() {
         OpenBatch open = new OpenBatch(ALLOCATOR, 5, false, false, 256);
         open.add(LogRecord.of("x".repeat(1_000)));
         RecordBatch batch = open.seal(new BatchStamp(STREAM, 3, 7, 0, false, 10, 0, 0), Codec.LZ4);
@@ -212,7 +212,7 @@ class RecordBatchTest {
     }
 
     @Property(tries = 300)
-    void everyBatchReadsBackAsItWasWritten(
+    void roundTripsEveryBatch(
             @ForAll("records") List<LogRecord> records, @ForAll Codec codec, @ForAll boolean ownTxids) {
         OpenBatch open = new OpenBatch(ALLOCATOR, 17, ownTxids, false, 64);
         List<LogRecord> written = new ArrayList<>();

@@ -9,12 +9,12 @@ class AdaptiveCompressionTest {
     private final AdaptiveCompression compression = new AdaptiveCompression(Codec.LZ4);
 
     @Test
-    void triesEveryBatchWhileTheyShrink() {
+    void compressesEveryBatchWhileCompressionHelps() {
         assertThat(attempts(1_000, true)).isEqualTo(1_000);
     }
 
     @Test
-    void triesFewerAndFewerBatchesThatDoNotShrink() {
+    void backsOffWhileCompressionDoesNotHelp() {
         // 1, 3, 7, 15, 31 and 63 batches are skipped between these attempts.
         assertThat(attempts(127, false)).isEqualTo(7);
         // From then on, one batch in 64 is tried.
@@ -22,17 +22,17 @@ class AdaptiveCompressionTest {
     }
 
     @Test
-    void triesEveryBatchAgainOnceOneHasShrunk() {
+    void endsBackoffAfterSuccessfulCompression() {
         attempts(1_000, false);
 
-        // These batches include at least one attempt.
+        // At least one of these 64 batches is compressed.
         attempts(64, true);
 
         assertThat(attempts(1_000, true)).isEqualTo(1_000);
     }
 
     @Test
-    void aStreamWithoutACodecHasNothingToTry() {
+    void neverCompressesWithoutCodec() {
         assertThat(new AdaptiveCompression(Codec.NONE).next()).isEqualTo(Codec.NONE);
     }
 

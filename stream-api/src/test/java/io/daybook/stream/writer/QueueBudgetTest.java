@@ -18,7 +18,7 @@ class QueueBudgetTest {
     private final RequestQueue other = queue();
 
     @Test
-    void anExhaustedBudgetStillAdmitsRequestsToNearlyEmptyQueues() {
+    void admitsRequestsToNearlyEmptyQueueWhenBudgetIsExhausted() {
         int taken = 0;
         while (full.offer(request(AppendOptions.DEFAULT), false)) {
             taken++;
@@ -40,7 +40,7 @@ class QueueBudgetTest {
     }
 
     @Test
-    void requestsThatWaitForSpaceCountTowardsTheBudget() {
+    void countsWaitingRequestsTowardsBudget() {
         AppendOptions mayWait = AppendOptions.DEFAULT.withMayWait(true);
         int taken = 0;
         while (full.offer(request(mayWait), false)) {

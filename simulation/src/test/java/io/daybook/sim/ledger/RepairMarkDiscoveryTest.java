@@ -13,11 +13,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests how soon, and in which order, repair workers process the marks of under-replicated ledgers. */
-final class FindingMarksTest {
+final class RepairMarkDiscoveryTest {
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
     @BeforeEach
-    void disableLeakDetection() { // a node that dies does not release what it holds
+    void disableLeakDetection() {
+        // A crashed node does not release its buffers.
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
     }
 
@@ -28,7 +29,7 @@ final class FindingMarksTest {
 
     /** The parent nodes of a mark are created one at a time, and only the first triggers a watch. */
     @Test
-    void aMarkWhoseParentNodesAreCreatedSlowlyIsFoundSoon() {
+    void findsMarkSoonEvenIfParentNodesAreCreatedSlowly() {
         RepairTestCluster cluster = new RepairTestCluster(3);
         LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 5);
         cluster.repair(Duration.ofDays(1));
@@ -45,7 +46,7 @@ final class FindingMarksTest {
     }
 
     @Test
-    void ledgersWithTheFewestCopiesAreRepairedFirstAmongAThousand() {
+    void repairsLedgersWithFewestCopiesFirstInLargeBacklog() {
         RepairTestCluster cluster = new RepairTestCluster(6);
         List<LedgerId> urgent = new ArrayList<>();
         List<LedgerId> others = new ArrayList<>();

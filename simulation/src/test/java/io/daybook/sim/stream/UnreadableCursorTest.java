@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the holder of a cursor whose node cannot be read. */
-class CursorTroubleTest {
+class UnreadableCursorTest {
     private final StreamWorld world = new StreamWorld(7);
     private final Namespace namespace = world.process("a");
     private LogStream stream;
@@ -30,12 +30,12 @@ class CursorTroubleTest {
     }
 
     @Test
-    void aFailedReadIsRetriedWithBackoff() {
+    void retriesFailedReadWithBackoff() {
         world.await(world.process("b").openCursor("s", "c", CursorOptions.DEFAULT.withTakeOver(true)));
         world.unreadable = "/c";
         int before = world.metadataReads;
         CompletableFuture<Void> commit = cursor.commit(1);
-        world.world.runFor(Duration.ofSeconds(10));
+        world.sim.runFor(Duration.ofSeconds(10));
 
         assertThat(world.metadataReads - before).isBetween(10, 100);
         world.unreadable = "nothing";
@@ -43,12 +43,12 @@ class CursorTroubleTest {
     }
 
     @Test
-    void aMalformedNodeClosesTheCursorImmediately() {
-        SimNode operator = world.world.node("operator");
+    void closesCursorImmediatelyIfNodeIsMalformed() {
+        SimNode operator = world.sim.node("operator");
         String node = world.layout().cursors(stream.id()) + "/c";
         world.await(operator.metaStore().cas(node, new byte[] {1}, MetaStore.ANY_VERSION, operator.loop("tool")));
         CompletableFuture<Void> commit = cursor.commit(1);
-        world.world.runFor(Duration.ofSeconds(2));
+        world.sim.runFor(Duration.ofSeconds(2));
 
         assertThat(commit).isCompletedExceptionally();
         assertThatThrownBy(() -> world.await(commit))

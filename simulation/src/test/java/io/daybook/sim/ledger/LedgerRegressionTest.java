@@ -34,8 +34,8 @@ import org.junit.jupiter.api.Test;
  * Regression tests for failures that involve clients and several bookies. They run the production classes in a
  * simulated cluster.
  */
-final class LedgerLessonsTest {
-    private static final Replication THREE = new Replication(3, 3, 2);
+final class LedgerRegressionTest {
+    private static final Replication THREE_BOOKIES = new Replication(3, 3, 2);
 
     private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
 
@@ -55,7 +55,7 @@ final class LedgerLessonsTest {
      * entries. The planted bug reports missing entries of a suspect ledger as absent (R81).
      */
     @Test
-    void rg02ABookieThatLostItsDataDoesNotDecideWhereALedgerEnds() {
+    void rg02RecoveryIgnoresAbsenceReportedByBookieThatLostData() {
         RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, RecoveryAfterWipe.class))
                 .passesWith("")
                 .failsWith("R81 is violated", "ABSENT_WHILE_SUSPECT", "the acknowledged entries");
@@ -66,7 +66,7 @@ final class LedgerLessonsTest {
      * bug, a bookie that has lost data marks no ledgers as suspect (R79).
      */
     @Test
-    void rg34AWipedBookieWithItsOldIdDoesNotCountAsAReplica() {
+    void rg34DoesNotCountWipedBookieAsReplica() {
         RegressionCheck.<String>of(bug -> PlantedProgram.play(bug, RecoveryAfterWipe.class))
                 .passesWith("")
                 .failsWith("R79 is violated", "NO_DOUBTS_AFTER_LOSS", "the acknowledged entries");
@@ -129,7 +129,7 @@ final class LedgerLessonsTest {
 
         private LedgerId write() {
             LedgerClient client = world.await(client("writer").open());
-            LedgerWriter writer = world.await(client.create(LedgerOptions.DEFAULT.withReplication(THREE)));
+            LedgerWriter writer = world.await(client.create(LedgerOptions.DEFAULT.withReplication(THREE_BOOKIES)));
             world.network().cut("writer", "b3");
             for (int i = 0; i < ENTRIES; i++) {
                 world.await(writer.append(Unpooled.buffer().writeLong(i)));
@@ -161,8 +161,8 @@ final class LedgerLessonsTest {
      * replaced bookie (R46 step 6). The scenario checks I5 and I7 throughout each run.
      */
     @Test
-    void rg09TheMetadataAlwaysListsTheBookiesThatWereWrittenTo() {
-        RegressionCheck.<String>of(LedgerLessonsTest::runManySeeds)
+    void rg09KeepsMetadataConsistentWithWrittenBookies() {
+        RegressionCheck.<String>of(LedgerRegressionTest::runManySeeds)
                 .passesWith("takeover")
                 .failsWith("R46a is violated", "takeover!LIST_BEFORE_COMMIT", "the metadata and the bookies disagree")
                 .failsWith("R46 step 6 is violated", "takeover!KEEPS_ACKS", "I7 is broken");
