@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * and long polls, enter through this class. Other requests use {@link #ledger}.
  *
  * <p>A ledger is evicted only when no operation is in flight and all of its state is stored, so that reloading it
- * yields the same state. That condition is why this is not a general-purpose cache.
+ * yields the same state. A general-purpose cache could not enforce this condition.
  *
  * <p>Must be used only on its loop.
  */
@@ -24,8 +24,8 @@ public final class LedgerRegistry {
     private final LedgerServices services;
     private final int residentMax;
 
-    // A chained hash table: consecutive ids get adjacent buckets, and unlike with open addressing a removal moves
-    // nothing.
+    // A chained hash table is faster here than open addressing: consecutive ids get adjacent buckets, and a removal
+    // moves no other entries.
     private final Map<Long, HostedLedger> ledgers = new LinkedHashMap<>();
     private final LongPolls polls;
     private final ExplicitLac.Queue explicitLacs;

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A bookie whose metadata is restored from a backup. */
+/** Tests a bookie whose metadata is restored from a backup. */
 final class RestoredMetadataTest {
     private static final MetadataUri URI = MetadataUri.parse("zk+hierarchical://metadata:2181/ledgers");
     private static final BookieId BOOKIE = new BookieId("b1");
@@ -52,8 +52,8 @@ final class RestoredMetadataTest {
     private static final byte[] KEY = LedgerKeys.masterKey(PASSWORD);
     private static final EntryDigest DIGEST = EntryDigest.of(DigestType.CRC32C, PASSWORD);
     private static final Tag TAG = new Tag(Tag.V3, 1, 0);
-    private static final Duration SETTLED = Duration.ofSeconds(15);
-    private static final Duration COLLECTED = Duration.ofSeconds(90);
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(15);
+    private static final Duration GC_WAIT = Duration.ofSeconds(90);
 
     private final SimWorld world = new SimWorld(21);
     private final SimNode node = world.node("b1");
@@ -67,8 +67,8 @@ final class RestoredMetadataTest {
     private BookieServer server;
     private BookieSeams seams;
 
-    /** What the bookie does while the metadata is restored. */
-    private enum During {
+    /** The state of the bookie while the metadata is restored. */
+    private enum BookieStateDuringRestore {
         RUNNING,
         STOPPED,
         CRASHED
@@ -81,15 +81,15 @@ final class RestoredMetadataTest {
 
     @ParameterizedTest
     @EnumSource
-    void keepsAndReportsALostLedgerUntilCollectionIsResumed(During during) {
+    void keepsAndReportsALostLedgerUntilCollectionIsResumed(BookieStateDuringRestore bookieState) {
         start();
         LedgerId kept = ledgerWithAnEntry();
         SimMetadata.Backup backup = world.metadata().backup();
         LedgerId lost = ledgerWithAnEntry();
         world.runFor(Duration.ofSeconds(1));
 
-        restore(backup, during);
-        world.runFor(COLLECTED);
+        restore(backup, bookieState);
+        world.runFor(GC_WAIT);
 
         assertThat(read(lost)).isEqualTo(Status.OK);
         assertThat(reported()).isEqualTo(Map.of(Reason.MISSING, new LedgerRanges(1, lost.toString())));
@@ -99,10 +99,10 @@ final class RestoredMetadataTest {
 
         node.crash();
         start();
-        world.runFor(COLLECTED);
+        world.runFor(GC_WAIT);
         assertThat(read(lost)).isEqualTo(Status.OK);
 
-        resume();
+        resumeGarbageCollection();
         assertThat(read(lost)).isEqualTo(Status.NO_SUCH_LEDGER);
         assertThat(read(kept)).isEqualTo(Status.OK);
         assertThat(gauge("daybook.gc.stopped")).isZero();
@@ -110,29 +110,29 @@ final class RestoredMetadataTest {
 
     @ParameterizedTest
     @EnumSource
-    void keepsACopyThatTheRestoredMetadataAssignsElsewhere(During during) {
+    void keepsACopyThatTheRestoredMetadataAssignsElsewhere(BookieStateDuringRestore bookieState) {
         world.await(new RepairMarks(admin.metaStore(), cluster).prepare(loop));
         start();
         LedgerId ledger = create();
-        change(ledger, on("b2").withClosed(0, 8));
+        change(ledger, metadataOnBookie("b2").withClosed(0, 8));
         assertThat(peer.ask(new Request.Add(TAG, ledger.value(), 0, KEY, entry(ledger, 0), true, true)))
                 .isEqualTo(Status.OK);
         world.runFor(Duration.ofSeconds(1));
         SimMetadata.Backup backup = world.metadata().backup();
-        change(ledger, on("b1").withClosed(0, 8));
+        change(ledger, metadataOnBookie("b1").withClosed(0, 8));
         world.runFor(Duration.ofSeconds(2));
 
-        restore(backup, during);
-        world.runFor(COLLECTED);
+        restore(backup, bookieState);
+        world.runFor(GC_WAIT);
 
         assertThat(read(ledger)).isEqualTo(Status.OK);
         assertThat(reported()).containsOnlyKeys(Reason.UNASSIGNED);
-        resume();
+        resumeGarbageCollection();
         assertThat(read(ledger)).isEqualTo(Status.NO_SUCH_LEDGER);
     }
 
     @Test
-    void detectsARestoreThatPrecedesTheHeartbeatForANewLedger() {
+    void detectsLostLedgerCreatedAfterLastHeartbeat() {
         start();
         String heartbeat = cluster.ownRoot() + "/heartbeats/b1";
         byte[] last = world.metadata().node(heartbeat).data();
@@ -152,15 +152,15 @@ final class RestoredMetadataTest {
         start();
         ledgerWithAnEntry();
         world.metadata().expireSession("b1");
-        world.runFor(SETTLED);
+        world.runFor(SETTLE_TIME);
         world.metadata().outage(true);
-        world.runFor(SETTLED);
+        world.runFor(SETTLE_TIME);
         world.metadata().outage(false);
-        world.runFor(SETTLED);
+        world.runFor(SETTLE_TIME);
         world.metadata().loseNextReply(true);
-        world.runFor(SETTLED);
+        world.runFor(SETTLE_TIME);
         world.metadata().restore(world.metadata().backup());
-        world.runFor(SETTLED);
+        world.runFor(SETTLE_TIME);
         ledgerWithAnEntry();
         node.crash();
         start();
@@ -173,7 +173,7 @@ final class RestoredMetadataTest {
         world.await(admin.metaStore().create(heartbeat, data, MetaStore.Mode.PERSISTENT, loop));
         node.crash();
         start();
-        world.runFor(SETTLED);
+        world.runFor(SETTLE_TIME);
 
         assertThat(world.await(reports.collectionStopped(loop))).isFalse();
     }
@@ -183,18 +183,18 @@ final class RestoredMetadataTest {
         SimMetadata.Backup backup = backupOfAStoppedBookie();
         start();
         LedgerId deleted = ledgerWithAnEntry();
-        world.await(records().delete(deleted, 0, loop));
-        world.runFor(COLLECTED);
+        world.await(newMetadataStore().delete(deleted, 0, loop));
+        world.runFor(GC_WAIT);
 
         world.metadata().restore(backup);
-        world.runUntil(() -> world.metadata().node("/ledgers/available/b1") != null, SETTLED);
+        world.runUntil(() -> world.metadata().node("/ledgers/available/b1") != null, SETTLE_TIME);
 
         assertThat(world.metadata().node("/ledgers/idgen-long/HOB-0000000001")).isNotNull();
         LedgerId first = create();
         assertThat(first.value()).isGreaterThan(deleted.value());
 
-        world.runFor(SETTLED);
-        restore(backup, During.CRASHED);
+        world.runFor(SETTLE_TIME);
+        restore(backup, BookieStateDuringRestore.CRASHED);
         assertThat(create().value()).isGreaterThan(first.value());
     }
 
@@ -204,7 +204,7 @@ final class RestoredMetadataTest {
         SimMetadata.Backup backup = world.metadata().backup();
         LedgerId lost = ledgerWithAnEntry();
 
-        restore(backup, During.RUNNING);
+        restore(backup, BookieStateDuringRestore.RUNNING);
 
         assertThat(peer.ask(add(lost, 1))).isEqualTo(Status.FENCED);
     }
@@ -217,7 +217,7 @@ final class RestoredMetadataTest {
         assertThat(peer.ask(initialLac(lost))).isEqualTo(Status.OK);
         world.runFor(Duration.ofSeconds(1));
 
-        restore(backup, During.RUNNING);
+        restore(backup, BookieStateDuringRestore.RUNNING);
 
         assertThat(peer.ask(add(lost, 0))).isEqualTo(Status.FENCED);
     }
@@ -239,7 +239,7 @@ final class RestoredMetadataTest {
     void theLookupForALacAdmitsNoAddsOnABookieOutsideTheEnsemble() {
         start();
         LedgerId ledger = create();
-        change(ledger, on("b2"));
+        change(ledger, metadataOnBookie("b2"));
         assertThat(peer.ask(initialLac(ledger))).isEqualTo(Status.OK);
 
         assertThat(peer.ask(add(ledger, 0))).isEqualTo(Status.UNKNOWN_STATE);
@@ -260,7 +260,7 @@ final class RestoredMetadataTest {
         assertThat(peer.ask(Request.Read.fencing(TAG, old.value(), 0, KEY))).isEqualTo(Status.IO_ERROR);
 
         world.network().healAll();
-        world.runFor(SETTLED);
+        world.runFor(SETTLE_TIME);
         assertThat(peer.ask(add(old, 1))).isEqualTo(Status.UNKNOWN_STATE);
         assertThat(peer.ask(Request.Read.fencing(TAG, old.value(), 0, KEY))).isEqualTo(Status.NO_SUCH_LEDGER);
         assertThat(reported()).containsOnlyKeys(Reason.REUSED);
@@ -281,12 +281,12 @@ final class RestoredMetadataTest {
 
         start();
         assertThat(read(old)).isEqualTo(Status.NO_SUCH_LEDGER);
-        world.runFor(COLLECTED);
-        restore(newer, During.RUNNING);
+        world.runFor(GC_WAIT);
+        restore(newer, BookieStateDuringRestore.RUNNING);
         assertThat(read(old)).isEqualTo(Status.OK);
 
-        restore(withReusedId, During.RUNNING);
-        resume();
+        restore(withReusedId, BookieStateDuringRestore.RUNNING);
+        resumeGarbageCollection();
         assertThat(peer.ask(add(old, 1))).isEqualTo(Status.OK);
         assertThat(read(old)).isEqualTo(Status.NO_SUCH_ENTRY);
     }
@@ -300,10 +300,10 @@ final class RestoredMetadataTest {
         node.crash();
         world.metadata().restore(backup);
         world.runFor(Duration.ofSeconds(1));
-        world.await(records().delete(create(), 0, loop));
+        world.await(newMetadataStore().delete(create(), 0, loop));
 
         start();
-        world.runFor(COLLECTED);
+        world.runFor(GC_WAIT);
 
         assertThat(read(old)).isEqualTo(Status.OK);
         assertThat(reported()).containsOnlyKeys(Reason.DELETED);
@@ -311,12 +311,12 @@ final class RestoredMetadataTest {
 
     @ParameterizedTest
     @EnumSource
-    void aBookieThatJoinedAfterTheBackupReturns(During during) {
+    void reregistersBookieMissingFromBackup(BookieStateDuringRestore bookieState) {
         SimMetadata.Backup backup = world.metadata().backup();
         start();
         LedgerId lost = ledgerWithAnEntry();
 
-        restore(backup, during);
+        restore(backup, bookieState);
 
         assertThat(world.await(new BookieRegistry(admin.metaStore(), cluster).all(loop)))
                 .containsExactly(BOOKIE);
@@ -327,12 +327,12 @@ final class RestoredMetadataTest {
 
     @ParameterizedTest
     @EnumSource
-    void aBookieThatRejoinedAfterTheBackupReturnsWithItsIncarnation(During during) {
+    void keepsIncarnationNewerThanBackup(BookieStateDuringRestore bookieState) {
         SimMetadata.Backup backup = backupOfAStoppedBookie();
         node.disk().wipe(Path.of("/bookie"));
         start(Map.of("bookie.accept-data-loss", "true"));
 
-        restore(backup, during);
+        restore(backup, bookieState);
         node.crash();
         start();
 
@@ -342,7 +342,7 @@ final class RestoredMetadataTest {
     }
 
     @Test
-    void aRestoreDoesNotHideALostDisk() {
+    void detectsLostDiskAfterRestore() {
         SimMetadata.Backup backup = world.metadata().backup();
         start();
         node.crash();
@@ -381,23 +381,23 @@ final class RestoredMetadataTest {
         return world.metadata().backup();
     }
 
-    private void restore(SimMetadata.Backup backup, During during) {
-        if (during == During.STOPPED) {
+    private void restore(SimMetadata.Backup backup, BookieStateDuringRestore bookieState) {
+        if (bookieState == BookieStateDuringRestore.STOPPED) {
             world.await(server.stop());
         }
-        if (during != During.RUNNING) {
+        if (bookieState != BookieStateDuringRestore.RUNNING) {
             node.crash();
         }
         world.metadata().restore(backup);
-        world.runFor(SETTLED);
-        if (during != During.RUNNING) {
+        world.runFor(SETTLE_TIME);
+        if (bookieState != BookieStateDuringRestore.RUNNING) {
             start();
         }
     }
 
-    private void resume() {
+    private void resumeGarbageCollection() {
         world.await(reports.resumeCollection(world.await(reports.list(loop)), loop));
-        world.runFor(COLLECTED);
+        world.runFor(GC_WAIT);
     }
 
     private Map<Reason, LedgerRanges> reported() {
@@ -415,23 +415,24 @@ final class RestoredMetadataTest {
                 .value();
     }
 
-    /** Returns the store of a new client, which remembers no ids. */
-    private LedgerMetadataStore records() {
+    /** Returns a new metadata store, which has no cached ledger ids. */
+    private LedgerMetadataStore newMetadataStore() {
         return new LedgerMetadataStore(admin.metaStore(), cluster, admin.entropy());
     }
 
-    private static LedgerMetadata on(String bookie) {
+    private static LedgerMetadata metadataOnBookie(String bookie) {
         return LedgerMetadata.open(
                 Replication.parse("1/1/1"), DigestType.CRC32C, PASSWORD, List.of(new BookieId(bookie)), 1, 0, Map.of());
     }
 
     private LedgerId create() {
-        return world.await(records().create(on("b1"), loop)).id();
+        return world.await(newMetadataStore().create(metadataOnBookie("b1"), loop))
+                .id();
     }
 
     private void change(LedgerId ledger, LedgerMetadata next) {
-        Versioned<LedgerMetadata> now = world.await(records().readLinearizable(ledger, loop));
-        world.await(records()
+        Versioned<LedgerMetadata> now = world.await(newMetadataStore().readLinearizable(ledger, loop));
+        world.await(newMetadataStore()
                 .compareAndSet(ledger, next.withCreationToken(now.value().creationToken()), now.version(), loop));
     }
 
