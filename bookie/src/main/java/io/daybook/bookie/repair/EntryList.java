@@ -46,7 +46,7 @@ final class EntryList {
      * @param partsOnly whether to skip the request if the bookie would list a large ledger in a single response
      */
     static Promise<EntryList> fetch(ClientLoop client, LedgerId ledger, BookieId bookie, long end, boolean partsOnly) {
-        boolean inParts = end > PART_SIZE && client.listsParts(bookie);
+        boolean inParts = end > PART_SIZE && client.listsEntryRanges(bookie);
 
         EntryList list = new EntryList(inParts ? PART_SIZE : Long.MAX_VALUE);
         if (partsOnly && end > PART_SIZE && !inParts) {

@@ -346,21 +346,21 @@ final class LedgerRecovery {
     /**
      * Handles the result of {@link Effects#writeBack}.
      *
-     * @param tenure the value that was passed to {@link Effects#writeBack}
+     * @param generation the value that was passed to {@link Effects#writeBack}
      * @param requestError why no response arrived, or null if one did
      */
     void onWriteBackReply(
             int replyAttempt,
             BookieId bookie,
             int slot,
-            int tenure,
+            int generation,
             long entry,
             Status status,
             @Nullable String requestError) {
         if (!writesBack() || replyAttempt != attempt) {
             return;
         }
-        LedgerException refusal = writeBack().onReply(bookie, slot, tenure, entry, status, requestError);
+        LedgerException refusal = writeBack().onReply(bookie, slot, generation, entry, status, requestError);
         if (refusal != null) {
             fail(refusal);
             return;
@@ -567,10 +567,10 @@ final class LedgerRecovery {
         /**
          * Sends a recovery add. Borrows {@code body}.
          *
-         * @param tenure identifies the assignment of {@code bookie} to {@code slot}, so that a late response
+         * @param generation identifies the assignment of {@code bookie} to {@code slot}, so that a late response
          *     from a replaced bookie can be recognized
          */
-        void writeBack(int attempt, BookieId bookie, int slot, int tenure, long entry, ByteBuf body);
+        void writeBack(int attempt, BookieId bookie, int slot, int generation, long entry, ByteBuf body);
 
         /** Chooses replacement bookies for {@code slots} of {@code members}, in the order of the slots. */
         Choice pick(Replication replication, List<BookieId> members, List<Integer> slots);

@@ -238,7 +238,7 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
     }
 
     @Override
-    public void writeBack(int attempt, BookieId bookie, int slot, int tenure, long entry, ByteBuf body) {
+    public void writeBack(int attempt, BookieId bookie, int slot, int generation, long entry, ByteBuf body) {
         Request add =
                 new Request.Add(Tag.V2_HIGH, ledger.value(), entry, masterKey, body.retainedDuplicate(), true, false);
         Futures.whenDone(
@@ -248,7 +248,7 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
                         attempt,
                         bookie,
                         slot,
-                        tenure,
+                        generation,
                         entry,
                         response == null ? Status.UNKNOWN_STATE : response.status(),
                         failure == null ? null : String.valueOf(failure.getMessage()))));

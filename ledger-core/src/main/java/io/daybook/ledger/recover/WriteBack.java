@@ -96,8 +96,8 @@ final class WriteBack {
      */
     @Nullable
     LedgerException onReply(
-            BookieId bookie, int slot, int tenure, long entry, Status status, @Nullable String requestError) {
-        if (!ensemble.serves(slot, bookie, tenure)) {
+            BookieId bookie, int slot, int generation, long entry, Status status, @Nullable String requestError) {
+        if (!ensemble.serves(slot, bookie, generation)) {
             return null;
         }
         if (requestError != null) {
@@ -187,7 +187,7 @@ final class WriteBack {
     }
 
     private void send(int slot, long entry) {
-        effects.writeBack(attempt, ensemble.member(slot), slot, ensemble.tenure(slot), entry, window.body(entry));
+        effects.writeBack(attempt, ensemble.member(slot), slot, ensemble.generation(slot), entry, window.body(entry));
     }
 
     /**

@@ -81,7 +81,7 @@ public final class AddBatcher {
         void onAdds(
                 BookieId bookie,
                 int slot,
-                int tenure,
+                int generation,
                 long[] entries,
                 int from,
                 int to,
@@ -216,7 +216,7 @@ public final class AddBatcher {
          * Adds an entry, which is sent by the end of this pass. Borrows {@code body}. {@code masterKey} must not be
          * modified afterwards.
          */
-        public void add(Sender sender, int slot, int tenure, long entry, byte[] masterKey, ByteBuf body) {
+        public void add(Sender sender, int slot, int generation, long entry, byte[] masterKey, ByteBuf body) {
             schedulePassEnd();
             if (senders.count == ENTRIES_MAX || key != masterKey && !Arrays.equals(key, masterKey)) {
                 flush();
@@ -237,7 +237,7 @@ public final class AddBatcher {
                 listed = true;
                 filledBatches.add(this);
             }
-            senders.add(sender, slot, tenure, entry);
+            senders.add(sender, slot, generation, entry);
             if (sendAlone) {
                 flush();
             }
@@ -286,8 +286,8 @@ public final class AddBatcher {
     }
 
     /**
-     * Maps the entries of a batch back to their writers. Consecutive entries with the same writer, slot and tenure form
-     * one section.
+     * Maps the entries of a batch back to their writers. Consecutive entries with the same writer, slot and generation
+     * form one section.
      */
     private static final class Senders implements Bookies.AddListener {
         private static final int INITIAL_ENTRIES = 16;
@@ -296,7 +296,7 @@ public final class AddBatcher {
         // Elements per section in the sections array, at the following three offsets.
         private static final int FIELDS_PER_SECTION = 3;
         private static final int SLOT = 0;
-        private static final int TENURE = 1;
+        private static final int GENERATION = 1;
         // The exclusive end index of the section's entries. A section starts where the previous one ends.
         private static final int END = 2;
 
@@ -304,14 +304,14 @@ public final class AddBatcher {
         private long[] entries = new long[INITIAL_ENTRIES];
         // The writer of each section.
         private Sender[] senders = new Sender[INITIAL_SECTIONS];
-        // The slot, tenure and end of each section.
+        // The slot, generation and end of each section.
         private int[] sections = new int[INITIAL_SECTIONS * FIELDS_PER_SECTION];
         // The index of the last section.
         private int last = -1;
         // The section that was reported last. The search resumes there, because results usually arrive in order.
         private int lastReported;
 
-        private void add(Sender sender, int slot, int tenure, long entry) {
+        private void add(Sender sender, int slot, int generation, long entry) {
             if (count == entries.length) {
                 entries = Arrays.copyOf(entries, count * 2);
             }
@@ -319,14 +319,14 @@ public final class AddBatcher {
             if (last < 0
                     || senders[last] != sender
                     || sectionField(last, SLOT) != slot
-                    || sectionField(last, TENURE) != tenure) {
+                    || sectionField(last, GENERATION) != generation) {
                 if (++last == senders.length) {
                     senders = Arrays.copyOf(senders, last * 2);
                     sections = Arrays.copyOf(sections, last * 2 * FIELDS_PER_SECTION);
                 }
                 senders[last] = sender;
                 sections[last * FIELDS_PER_SECTION + SLOT] = slot;
-                sections[last * FIELDS_PER_SECTION + TENURE] = tenure;
+                sections[last * FIELDS_PER_SECTION + GENERATION] = generation;
             }
             sections[last * FIELDS_PER_SECTION + END] = count;
         }
@@ -341,7 +341,7 @@ public final class AddBatcher {
                     senders[index].onAdds(
                             bookie,
                             sectionField(index, SLOT),
-                            sectionField(index, TENURE),
+                            sectionField(index, GENERATION),
                             entries,
                             at,
                             end,

@@ -191,7 +191,7 @@ public final class ClientLoop {
     }
 
     /** Returns whether {@code bookie} can list a range of a ledger's entries. Other bookies always list all entries. */
-    public boolean listsParts(BookieId bookie) {
+    public boolean listsEntryRanges(BookieId bookie) {
         return features.test(bookie, BookieServiceInfo.ENTRY_LIST_RANGE);
     }
 

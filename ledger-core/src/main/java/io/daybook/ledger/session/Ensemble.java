@@ -6,8 +6,8 @@ import io.daybook.ledger.Replication;
 import java.util.List;
 
 /**
- * The bookies of a ledger's last fragment, by slot. Each slot has a <i>tenure</i>, a number that changes whenever a
- * bookie takes or retakes the slot. Requests carry the tenure, so that responses from an earlier tenure can be
+ * The bookies of a ledger's last fragment, by slot. Each slot has a <i>generation</i>, a number that changes whenever a
+ * bookie takes or retakes the slot. Requests carry the generation, so that responses from an earlier generation can be
  * ignored (R42). Not thread-safe.
  */
 public final class Ensemble {
@@ -16,8 +16,8 @@ public final class Ensemble {
 
     private final Replication replication;
     private final BookieId[] members;
-    private final int[] tenures;
-    private int lastTenure;
+    private final int[] generations;
+    private int lastGeneration;
 
     public Ensemble(Replication replication, List<BookieId> members) {
         Check.argument(
@@ -28,7 +28,7 @@ public final class Ensemble {
                 SLOTS_MAX);
         this.replication = replication;
         this.members = members.toArray(BookieId[]::new);
-        this.tenures = new int[this.members.length];
+        this.generations = new int[this.members.length];
     }
 
     public int size() {
@@ -39,18 +39,18 @@ public final class Ensemble {
         return members[slot];
     }
 
-    public int tenure(int slot) {
+    public int generation(int slot) {
         // Most ensembles never change, so skip the array access in that case.
-        return lastTenure == 0 ? 0 : tenures[slot];
+        return lastGeneration == 0 ? 0 : generations[slot];
     }
 
     public List<BookieId> members() {
         return List.of(members);
     }
 
-    /** Returns whether {@code bookie} currently holds {@code slot} with the given tenure. */
-    public boolean serves(int slot, BookieId bookie, int tenure) {
-        return tenure(slot) == tenure && members[slot].equals(bookie);
+    /** Returns whether {@code bookie} currently holds {@code slot} with the given generation. */
+    public boolean serves(int slot, BookieId bookie, int generation) {
+        return generation(slot) == generation && members[slot].equals(bookie);
     }
 
     /** Returns a bit mask of the slots that have a different bookie in {@code next}. */
@@ -76,11 +76,11 @@ public final class Ensemble {
         return replaced;
     }
 
-    /** Starts a new tenure for each slot in a bit mask. */
+    /** Starts a new generation for each slot in a bit mask. */
     public void renew(long slots) {
         for (int slot = 0; slot < members.length; slot++) {
             if ((slots & 1L << slot) != 0) {
-                tenures[slot] = ++lastTenure;
+                generations[slot] = ++lastGeneration;
             }
         }
     }

@@ -17,7 +17,7 @@ import java.util.List;
 public interface AppendEffects<T> {
 
     /** Sends a normal (non-recovery) add. Borrows {@code body}. */
-    void send(BookieId bookie, int slot, int tenure, long entry, ByteBuf body);
+    void send(BookieId bookie, int slot, int generation, long entry, ByteBuf body);
 
     /**
      * Writes {@code next} if the ledger's metadata is still at {@code version}. The result arrives as a metadata event.
@@ -47,7 +47,7 @@ public interface AppendEffects<T> {
     void bookieFailed(BookieId bookie, String why);
 
     /** Schedules a call of {@link AppendProtocol#onSlotRetry} after a backoff. */
-    void retrySlot(int slot, int tenure, long backoffNanos);
+    void retrySlot(int slot, int generation, long backoffNanos);
 
     /** Schedules a call of {@link AppendProtocol#onChangeRetry} after a backoff. */
     void retryChange(long backoffNanos);

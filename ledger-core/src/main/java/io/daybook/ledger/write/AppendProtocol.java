@@ -220,14 +220,14 @@ public final class AppendProtocol<T> {
     public void onAddReplies(
             BookieId bookie,
             int slot,
-            int tenure,
+            int generation,
             long[] entries,
             int from,
             int to,
             Status status,
             @Nullable String requestError) {
         boolean stored = requestError == null && status == Status.OK;
-        if (stored && mode != Mode.DEAD && ensemble.serves(slot, bookie, tenure)) {
+        if (stored && mode != Mode.DEAD && ensemble.serves(slot, bookie, generation)) {
             busy.accepted(slot);
             for (int i = from; i < to; i++) {
                 window.acknowledge(entries[i], slot);
@@ -238,20 +238,20 @@ public final class AppendProtocol<T> {
             return;
         }
         for (int i = from; i < to; i++) {
-            if (mode == Mode.DEAD || ensemble.tenure(slot) != tenure) {
+            if (mode == Mode.DEAD || ensemble.generation(slot) != generation) {
                 // An ack from a replaced bookie counts only as a replica in its old fragment (R42).
-                copies.onAddResult(slot, tenure, entries[i], stored);
+                copies.onAddResult(slot, generation, entries[i], stored);
             } else {
                 window.addFailed(entries[i], slot);
             }
             if (mode != Mode.DEAD && !stored && ensemble.member(slot).equals(bookie)) {
-                onRefused(bookie, slot, tenure, entries[i], status, requestError);
+                onRefused(bookie, slot, generation, entries[i], status, requestError);
             }
         }
     }
 
     private void onRefused(
-            BookieId bookie, int slot, int tenure, long entry, Status status, @Nullable String requestError) {
+            BookieId bookie, int slot, int generation, long entry, Status status, @Nullable String requestError) {
         if (requestError == null && WriterFailure.isFatal(status)) {
             if (mode != Mode.CLOSING) {
                 // Ignore a fatal status while the ledger is closing. The last entry is already chosen, and the metadata
@@ -261,7 +261,7 @@ public final class AppendProtocol<T> {
                         bookie, status, entry, lastAddConfirmed);
                 terminate(WriterFailure.refused(ledger, status, bookie, entry));
             }
-        } else if (ensemble.tenure(slot) == tenure) {
+        } else if (ensemble.generation(slot) == generation) {
             if (requestError == null && status == Status.BUSY) {
                 onBusy(slot, entry);
             } else {
@@ -273,8 +273,8 @@ public final class AppendProtocol<T> {
     /**
      * Resends the entries that a busy bookie refused, after the backoff requested by {@link AppendEffects#retrySlot}.
      */
-    void onSlotRetry(int slot, int tenure) {
-        if (mode == Mode.DEAD || ensemble.tenure(slot) != tenure || change.failed(slot)) {
+    void onSlotRetry(int slot, int generation) {
+        if (mode == Mode.DEAD || ensemble.generation(slot) != generation || change.failed(slot)) {
             return;
         }
         busy.endBackoff(slot);
@@ -463,11 +463,11 @@ public final class AppendProtocol<T> {
      *
      * @return false if the entry is no longer pending
      */
-    boolean resend(BookieId bookie, int slot, int tenure, long entry) {
+    boolean resend(BookieId bookie, int slot, int generation, long entry) {
         if (!window.pending(entry)) {
             return false;
         }
-        effects.send(bookie, slot, tenure, entry, window.body(entry));
+        effects.send(bookie, slot, generation, entry, window.body(entry));
         return true;
     }
 
@@ -519,7 +519,7 @@ public final class AppendProtocol<T> {
         if (busy.retriesExhausted(slot)) {
             onSlotFailed(slot, "stayed too busy");
         } else {
-            effects.retrySlot(slot, ensemble.tenure(slot), busy.startBackoff(slot));
+            effects.retrySlot(slot, ensemble.generation(slot), busy.startBackoff(slot));
         }
     }
 
@@ -691,7 +691,7 @@ public final class AppendProtocol<T> {
 
     private void send(int slot, long entry) {
         window.sent(entry, slot);
-        effects.send(ensemble.member(slot), slot, ensemble.tenure(slot), entry, window.body(entry));
+        effects.send(ensemble.member(slot), slot, ensemble.generation(slot), entry, window.body(entry));
     }
 
     /** The states of a writer; see the class comment for the transitions. */

@@ -47,10 +47,10 @@ final class DeferredAcks<T> {
     private long forceTarget = -1;
     private boolean closeImmediately;
 
-    /** The adds that one bookie has accepted but not synced during one tenure of a slot. */
+    /** The adds that one bookie has accepted but not synced during one generation of a slot. */
     private static final class Slot {
         private final BookieId bookie;
-        private final int tenure;
+        private final int generation;
         // The connection that carried the acknowledgements below.
         private int connection;
         // Entries accepted since the last force was sent.
@@ -61,9 +61,9 @@ final class DeferredAcks<T> {
         private boolean forceInFlight;
         private boolean failed;
 
-        Slot(BookieId bookie, int tenure) {
+        Slot(BookieId bookie, int generation) {
             this.bookie = bookie;
-            this.tenure = tenure;
+            this.generation = generation;
         }
 
         List<Long> takeAccepted() {
@@ -84,7 +84,7 @@ final class DeferredAcks<T> {
          * Sends a force to {@code bookie}, only over the given connection. The result arrives through
          * {@link #onForceReply}.
          */
-        void force(BookieId bookie, int slot, int tenure, int connection);
+        void force(BookieId bookie, int slot, int generation, int connection);
 
         /** Reports that an ack quorum has the entry in memory. Called in entry id order. */
         void accepted(T waiter, long entry);
@@ -107,7 +107,7 @@ final class DeferredAcks<T> {
     }
 
     private Slot newSlot(int slot) {
-        return new Slot(protocol.ensemble().member(slot), protocol.ensemble().tenure(slot));
+        return new Slot(protocol.ensemble().member(slot), protocol.ensemble().generation(slot));
     }
 
     /** Returns the highest id up to which every entry was accepted by an ack quorum. It never decreases (R106). */
@@ -123,10 +123,10 @@ final class DeferredAcks<T> {
     }
 
     /** Handles a successful add response, which means that {@code bookie} has the entry at least in memory. */
-    void onAccepted(BookieId bookie, int slot, int tenure, long entry, int connection) {
+    void onAccepted(BookieId bookie, int slot, int generation, long entry, int connection) {
         Slot state = slots[slot];
-        if (protocol.mode() == Mode.DEAD || state.failed || state.tenure != tenure) {
-            reportFailed(bookie, slot, tenure, List.of(entry), "was not asked to sync the entries it had accepted");
+        if (protocol.mode() == Mode.DEAD || state.failed || state.generation != generation) {
+            reportFailed(bookie, slot, generation, List.of(entry), "was not asked to sync the entries it had accepted");
             return;
         }
         protocol.busy.accepted(slot);
@@ -173,9 +173,9 @@ final class DeferredAcks<T> {
      *
      * @param requestError why no response arrived, or null if one did
      */
-    void onForceReply(int slot, int tenure, Status status, @Nullable String requestError) {
+    void onForceReply(int slot, int generation, Status status, @Nullable String requestError) {
         Slot state = slots[slot];
-        if (state.tenure != tenure) {
+        if (state.generation != generation) {
             // The bookie was replaced, and its accepted entries were already discarded.
             return;
         }
@@ -183,7 +183,7 @@ final class DeferredAcks<T> {
         if (requestError == null && status == Status.OK) {
             List<Long> synced = state.forcing;
             state.forcing = List.of();
-            protocol.onAddReplies(state.bookie, slot, tenure, ids(synced), 0, synced.size(), Status.OK, null);
+            protocol.onAddReplies(state.bookie, slot, generation, ids(synced), 0, synced.size(), Status.OK, null);
             maybeSendForce(slot);
         } else {
             discardUnsynced(
@@ -215,7 +215,7 @@ final class DeferredAcks<T> {
     /** Discards the acknowledgements of failed or replaced bookies, and completes waiters. Called after each event. */
     void update() {
         for (int slot = 0; slot < slots.length; slot++) {
-            boolean replaced = slots[slot].tenure != protocol.ensemble().tenure(slot);
+            boolean replaced = slots[slot].generation != protocol.ensemble().generation(slot);
             if (replaced || protocol.failed(slot) && !slots[slot].failed) {
                 slots[slot].failed = true;
                 discardUnsynced(slot, "failed before syncing the entries it had accepted");
@@ -229,7 +229,7 @@ final class DeferredAcks<T> {
                 reportFailed(
                         state.bookie,
                         slot,
-                        state.tenure,
+                        state.generation,
                         state.takeAccepted(),
                         "was not asked to sync the entries it had accepted");
             }
@@ -290,7 +290,7 @@ final class DeferredAcks<T> {
         if (!state.forceInFlight && state.lowestAccepted <= forceTarget && !state.accepted.isEmpty()) {
             state.forceInFlight = true;
             state.forcing = state.takeAccepted();
-            effects.force(state.bookie, slot, state.tenure, state.connection);
+            effects.force(state.bookie, slot, state.generation, state.connection);
         }
     }
 
@@ -301,12 +301,12 @@ final class DeferredAcks<T> {
         unsynced.addAll(state.takeAccepted());
         state.forcing = List.of();
         acceptedBy.replaceAll((entry, bits) -> bits & ~(1L << slot));
-        reportFailed(state.bookie, slot, state.tenure, unsynced, why);
+        reportFailed(state.bookie, slot, state.generation, unsynced, why);
     }
 
     /** Reports adds to the protocol as failed. That also fails the slot if {@code bookie} still holds it. */
-    private void reportFailed(BookieId bookie, int slot, int tenure, List<Long> entries, String why) {
-        protocol.onAddReplies(bookie, slot, tenure, ids(entries), 0, entries.size(), Status.UNKNOWN_STATE, why);
+    private void reportFailed(BookieId bookie, int slot, int generation, List<Long> entries, String why) {
+        protocol.onAddReplies(bookie, slot, generation, ids(entries), 0, entries.size(), Status.UNKNOWN_STATE, why);
     }
 
     private static long[] ids(List<Long> entries) {

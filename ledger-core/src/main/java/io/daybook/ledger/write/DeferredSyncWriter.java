@@ -53,7 +53,7 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
     }
 
     @Override
-    public void send(BookieId bookie, int slot, int tenure, long entry, ByteBuf body) {
+    public void send(BookieId bookie, int slot, int generation, long entry, ByteBuf body) {
         var add = new Request.Add(Tag.V2, ledger.value(), entry, masterKey, body.retainedDuplicate(), false, true);
         Futures.whenDone(
                 clientLoop.bookies().callTraced(bookie, add, Response.Add.class, addTimeout),
@@ -63,10 +63,10 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
                             ? Status.UNKNOWN_STATE
                             : traced.response().status();
                     if (traced != null && status == Status.OK) {
-                        Runnable report = () -> acks.onAccepted(bookie, slot, tenure, entry, traced.connection());
-                        event(() -> oversizedEntries.onAddResult(bookie, slot, tenure, entry, null, report));
+                        Runnable report = () -> acks.onAccepted(bookie, slot, generation, entry, traced.connection());
+                        event(() -> oversizedEntries.onAddResult(bookie, slot, generation, entry, null, report));
                     } else {
-                        onAdds(bookie, slot, tenure, new long[] {entry}, 0, 1, status, unreachable(failure));
+                        onAdds(bookie, slot, generation, new long[] {entry}, 0, 1, status, unreachable(failure));
                     }
                 });
     }
@@ -78,13 +78,13 @@ final class DeferredSyncWriter extends QuorumWriter implements DeferredAcks.Effe
     }
 
     @Override
-    public void force(BookieId bookie, int slot, int tenure, int connection) {
+    public void force(BookieId bookie, int slot, int generation, int connection) {
         Futures.whenDone(
                 clientLoop.bookies().force(bookie, ledger.value(), connection, addTimeout),
                 loop,
                 (response, failure) -> event(() -> acks.onForceReply(
                         slot,
-                        tenure,
+                        generation,
                         response == null ? Status.UNKNOWN_STATE : response.status(),
                         failure == null ? null : String.valueOf(failure.getMessage()))));
     }

@@ -141,7 +141,7 @@ public final class EnsembleChange {
         return returnedSlots;
     }
 
-    /** Gives the failed slots in a bit mask back to their bookies, with new tenures. */
+    /** Gives the failed slots in a bit mask back to their bookies, with new generations. */
     void restore(long slots) {
         ensemble.renew(slots);
         failed &= ~slots;

@@ -59,33 +59,33 @@ final class MissingCopies implements AppendWindow.MissingCopyListener {
         Fragment fragment = metadata.get().fragmentOf(entry);
         for (int slot = 0; slot < ensemble.size() && !deleted; slot++) {
             if ((slots & 1L << slot) != 0) {
-                track(fragment, slot, ensemble.tenure(slot), entry);
+                track(fragment, slot, ensemble.generation(slot), entry);
             }
         }
     }
 
     /** Starts tracking an add that is in flight. Entries must be passed in ascending order. */
-    private void track(Fragment fragment, int slot, int tenure, long entry) {
+    private void track(Fragment fragment, int slot, int generation, long entry) {
         InFlightAdds adds = null;
         for (InFlightAdds each : inFlight) {
-            if (each.slot == slot && each.tenure == tenure && each.fragment == fragment.firstEntry()) {
+            if (each.slot == slot && each.generation == generation && each.fragment == fragment.firstEntry()) {
                 adds = each;
             }
         }
         if (adds == null) {
             adds = new InFlightAdds(
-                    fragment.firstEntry(), slot, tenure, fragment.bookies().get(slot), entry, new BitSet());
+                    fragment.firstEntry(), slot, generation, fragment.bookies().get(slot), entry, new BitSet());
             inFlight.addLast(adds);
         }
         adds.entries.set(Math.toIntExact(entry - adds.base));
     }
 
     /** Records the result of an add that the window no longer tracks. */
-    void onAddResult(int slot, int tenure, long entry, boolean stored) {
+    void onAddResult(int slot, int generation, long entry, boolean stored) {
         for (Iterator<InFlightAdds> all = inFlight.iterator(); all.hasNext(); ) {
             InFlightAdds adds = all.next();
             long offset = entry - adds.base;
-            if (adds.slot == slot && adds.tenure == tenure && offset >= 0 && offset < adds.entries.length()) {
+            if (adds.slot == slot && adds.generation == generation && offset >= 0 && offset < adds.entries.length()) {
                 if (adds.entries.get((int) offset) && !stored) {
                     recordMissing(adds.fragment, slot, adds.bookie, entry);
                 }
@@ -148,8 +148,8 @@ final class MissingCopies implements AppendWindow.MissingCopyListener {
     }
 
     /**
-     * The adds in flight for one tenure and fragment. Bit {@code i} of {@code entries} stands for entry
+     * The adds in flight for one generation and fragment. Bit {@code i} of {@code entries} stands for entry
      * {@code base + i}.
      */
-    private record InFlightAdds(long fragment, int slot, int tenure, BookieId bookie, long base, BitSet entries) {}
+    private record InFlightAdds(long fragment, int slot, int generation, BookieId bookie, long base, BitSet entries) {}
 }

@@ -74,7 +74,7 @@ final class OversizedEntryDetector {
     void onAddResult(
             BookieId bookie,
             int slot,
-            int tenure,
+            int generation,
             long entry,
             @Nullable UnreachableException failure,
             Runnable report) {
@@ -83,7 +83,7 @@ final class OversizedEntryDetector {
         if (probe == null && closedByPeer && protocol.isLargestSoFar(entry, SUSPECT_BYTES_MIN)) {
             Probe started = new Probe(entry, new ArrayList<>(List.of(report)));
             probes.put(bookie, started);
-            scheduler.accept(() -> resend(bookie, slot, tenure, started));
+            scheduler.accept(() -> resend(bookie, slot, generation, started));
         } else if (probe != null && probe.entry == entry) {
             probes.remove(bookie);
             if (closedByPeer) {
@@ -98,8 +98,8 @@ final class OversizedEntryDetector {
         }
     }
 
-    private void resend(BookieId bookie, int slot, int tenure, Probe probe) {
-        if (probes.get(bookie) == probe && !protocol.resend(bookie, slot, tenure, probe.entry)) {
+    private void resend(BookieId bookie, int slot, int generation, Probe probe) {
+        if (probes.get(bookie) == probe && !protocol.resend(bookie, slot, generation, probe.entry)) {
             // Other bookies have stored the entry, or the writer has ended.
             probes.remove(bookie);
             probe.withheld.forEach(Runnable::run);

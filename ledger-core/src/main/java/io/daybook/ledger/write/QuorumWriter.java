@@ -384,20 +384,20 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     }
 
     @Override
-    public void send(BookieId bookie, int slot, int tenure, long entry, ByteBuf body) {
+    public void send(BookieId bookie, int slot, int generation, long entry, ByteBuf body) {
         AddBatcher.BookieBatch batch = batches[slot];
         if (batch == null || !batch.bookie().equals(bookie)) {
             batch = batcher.to(bookie);
             batches[slot] = batch;
         }
-        batch.add(this, slot, tenure, entry, masterKey, body);
+        batch.add(this, slot, generation, entry, masterKey, body);
     }
 
     @Override
     public void onAdds(
             BookieId bookie,
             int slot,
-            int tenure,
+            int generation,
             long[] entries,
             int from,
             int to,
@@ -411,7 +411,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
                 progress.onBookieAck(entries[from], clientLoop);
             }
             try {
-                protocol.onAddReplies(bookie, slot, tenure, entries, from, to, status, null);
+                protocol.onAddReplies(bookie, slot, generation, entries, from, to, status, null);
             } catch (RuntimeException broken) {
                 onBroken(broken);
             }
@@ -421,8 +421,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
             long entry = to - from == 1 ? entries[from] : -1;
             String requestError = failure == null ? null : failure.getMessage();
             Runnable report =
-                    () -> protocol.onAddReplies(bookie, slot, tenure, entries, from, to, status, requestError);
-            event(() -> oversizedEntries.onAddResult(bookie, slot, tenure, entry, failure, report));
+                    () -> protocol.onAddReplies(bookie, slot, generation, entries, from, to, status, requestError);
+            event(() -> oversizedEntries.onAddResult(bookie, slot, generation, entry, failure, report));
         }
     }
 
@@ -607,8 +607,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     }
 
     @Override
-    public void retrySlot(int slot, int tenure, long backoffNanos) {
-        loop.schedule(backoffNanos, () -> event(() -> protocol.onSlotRetry(slot, tenure)));
+    public void retrySlot(int slot, int generation, long backoffNanos) {
+        loop.schedule(backoffNanos, () -> event(() -> protocol.onSlotRetry(slot, generation)));
     }
 
     @Override

@@ -4,7 +4,7 @@
  * {@code DeferredSyncWriter} extends that writer with deferred sync, and {@code ExplicitIdWriter} wraps it to support
  * caller-chosen entry ids.
  *
- * <p>A <i>slot</i> is a position in the ensemble. A slot's <i>tenure</i> is a number that changes whenever a bookie
+ * <p>A <i>slot</i> is a position in the ensemble. A slot's <i>generation</i> is a number that changes whenever a bookie
  * takes the slot. Numbers such as (R46) refer to the rules in docs/protocol.md.
  */
 @NullMarked

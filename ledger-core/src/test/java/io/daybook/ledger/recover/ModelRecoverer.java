@@ -272,7 +272,7 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
     }
 
     @Override
-    public void writeBack(int attempt, BookieId id, int slot, int tenure, long entry, ByteBuf body) {
+    public void writeBack(int attempt, BookieId id, int slot, int generation, long entry, ByteBuf body) {
         undecided = Math.max(undecided, entry + 1);
         byte[] copy = ModelWorld.bytes(body);
         world.calls()
@@ -284,15 +284,15 @@ final class ModelRecoverer implements ModelActor, LedgerRecovery.Effects {
                         entry,
                         slot,
                         id,
-                        (long) tenure << 32 | Arrays.hashCode(copy) & 0xFFFFFFFFL,
+                        (long) generation << 32 | Arrays.hashCode(copy) & 0xFFFFFFFFL,
                         bookie -> {
                             bookie.entries.putIfAbsent(entry, copy);
                             return new ModelCall.Reply(ModelCall.Reply.OK, () -> {
                                 stored[(int) entry]++;
-                                recovery.onWriteBackReply(attempt, id, slot, tenure, entry, Status.OK, null);
+                                recovery.onWriteBackReply(attempt, id, slot, generation, entry, Status.OK, null);
                             });
                         },
-                        () -> recovery.onWriteBackReply(attempt, id, slot, tenure, entry, Status.OK, "timed out")));
+                        () -> recovery.onWriteBackReply(attempt, id, slot, generation, entry, Status.OK, "timed out")));
     }
 
     @Override

@@ -142,18 +142,18 @@ final class ModelWriter implements ModelActor, AppendEffects<Long> {
     }
 
     @Override
-    public void send(BookieId id, int slot, int tenure, long entry, ByteBuf body) {
+    public void send(BookieId id, int slot, int generation, long entry, ByteBuf body) {
         byte[] copy = ModelWorld.bytes(body);
         world.calls()
                 .send(new ModelCall(
                         world,
                         this,
                         ModelCall.Kind.ADD,
-                        tenure,
+                        generation,
                         entry,
                         slot,
                         id,
-                        // The tenure already identifies the slot.
+                        // The generation already identifies the slot.
                         0,
                         bookie -> {
                             boolean refused = bookie.fenced;
@@ -164,13 +164,13 @@ final class ModelWriter implements ModelActor, AppendEffects<Long> {
                             Status status = refused ? Status.FENCED : Status.OK;
                             return new ModelCall.Reply(
                                     refused ? ModelCall.Reply.REFUSED : ModelCall.Reply.OK,
-                                    () -> answer(id, slot, tenure, entry, status, null));
+                                    () -> answer(id, slot, generation, entry, status, null));
                         },
-                        () -> answer(id, slot, tenure, entry, Status.OK, "timed out")));
+                        () -> answer(id, slot, generation, entry, Status.OK, "timed out")));
     }
 
-    private void answer(BookieId id, int slot, int tenure, long entry, Status status, @Nullable String unanswered) {
-        protocol.onAddReplies(id, slot, tenure, new long[] {entry}, 0, 1, status, unanswered);
+    private void answer(BookieId id, int slot, int generation, long entry, Status status, @Nullable String unanswered) {
+        protocol.onAddReplies(id, slot, generation, new long[] {entry}, 0, 1, status, unanswered);
     }
 
     /** Counts a stored copy for a ghost writer, which might have received the acknowledgement before it crashed. */
@@ -209,7 +209,7 @@ final class ModelWriter implements ModelActor, AppendEffects<Long> {
     }
 
     @Override
-    public void retrySlot(int slot, int tenure, long pauseNanos) {
+    public void retrySlot(int slot, int generation, long pauseNanos) {
         throw new ModelViolation("a pause, though no bookie of the model is ever too busy");
     }
 

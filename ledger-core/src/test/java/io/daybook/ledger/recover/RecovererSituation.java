@@ -305,8 +305,8 @@ final class RecovererSituation implements StateMachine.Driven {
 
     /** Delivers a write-back response from b2. */
     private void reply(Status status, @Nullable String requestError) {
-        int tenure = h.adds.isEmpty() ? 0 : h.newest("b2", 5).tenure();
-        recovery.onWriteBackReply(h.attempt, id("b2"), 1, tenure, 5, status, requestError);
+        int generation = h.adds.isEmpty() ? 0 : h.newest("b2", 5).generation();
+        recovery.onWriteBackReply(h.attempt, id("b2"), 1, generation, 5, status, requestError);
     }
 
     @Override

@@ -143,7 +143,7 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
     /** Responds to the latest write-back of the entry to the bookie. */
     void answer(String bookie, long entry, Status status) {
         Add add = newest(bookie, entry);
-        recovery.onWriteBackReply(attempt, add.bookie, add.slot, add.tenure, entry, status, null);
+        recovery.onWriteBackReply(attempt, add.bookie, add.slot, add.generation, entry, status, null);
     }
 
     void ok(String bookie, long... entries) {
@@ -154,7 +154,7 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
 
     void failWriteBack(String bookie, long entry) {
         Add add = newest(bookie, entry);
-        recovery.onWriteBackReply(attempt, add.bookie, add.slot, add.tenure, entry, Status.OK, "timed out");
+        recovery.onWriteBackReply(attempt, add.bookie, add.slot, add.generation, entry, Status.OK, "timed out");
     }
 
     void pauseOver(LedgerRecovery.TimerKind kind) {
@@ -215,9 +215,9 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
     }
 
     @Override
-    public void writeBack(int ofAttempt, BookieId bookie, int slot, int tenure, long entry, ByteBuf body) {
+    public void writeBack(int ofAttempt, BookieId bookie, int slot, int generation, long entry, ByteBuf body) {
         effects.add("writeBack");
-        adds.add(new Add(bookie, slot, tenure, entry, body));
+        adds.add(new Add(bookie, slot, generation, entry, body));
     }
 
     @Override
@@ -255,7 +255,7 @@ final class RecoveryHarness implements LedgerRecovery.Effects {
         failure = why;
     }
 
-    record Add(BookieId bookie, int slot, int tenure, long entry, ByteBuf body) {}
+    record Add(BookieId bookie, int slot, int generation, long entry, ByteBuf body) {}
 
     record Bulk(BookieId bookie, int slot, long first, int count, long tried) {
         @Override

@@ -105,7 +105,8 @@ public class AppendHarness implements AppendEffects<String> {
 
     /** Delivers the response to an add, or a failure without a response. */
     void reply(Send send, Status status, @Nullable String requestError) {
-        protocol.onAddReplies(send.bookie, send.slot, send.tenure, new long[] {send.entry}, 0, 1, status, requestError);
+        protocol.onAddReplies(
+                send.bookie, send.slot, send.generation, new long[] {send.entry}, 0, 1, status, requestError);
     }
 
     /** Lets the latest metadata write succeed. */
@@ -139,12 +140,12 @@ public class AppendHarness implements AppendEffects<String> {
     }
 
     @Override
-    public void send(BookieId bookie, int slot, int tenure, long entry, ByteBuf body) {
+    public void send(BookieId bookie, int slot, int generation, long entry, ByteBuf body) {
         effects.add("send");
         if (body.getLong(0) != entry) {
             throw new AssertionError("entry %s was sent with other bytes".formatted(entry));
         }
-        sends.add(new Send(bookie, slot, tenure, entry));
+        sends.add(new Send(bookie, slot, generation, entry));
     }
 
     @Override
@@ -182,7 +183,7 @@ public class AppendHarness implements AppendEffects<String> {
     }
 
     @Override
-    public void retrySlot(int slot, int tenure, long pauseNanos) {
+    public void retrySlot(int slot, int generation, long pauseNanos) {
         effects.add("retrySlot");
         pauses.add(pauseNanos);
     }
@@ -227,5 +228,5 @@ public class AppendHarness implements AppendEffects<String> {
         ended = why;
     }
 
-    record Send(BookieId bookie, int slot, int tenure, long entry) {}
+    record Send(BookieId bookie, int slot, int generation, long entry) {}
 }

@@ -56,7 +56,7 @@ final class DeferredHarness extends AppendHarness implements DeferredAcks.Effect
     void accept(String bookie, int connection, long... entries) {
         for (long entry : entries) {
             Send send = newest(bookie, entry);
-            after(() -> acks.onAccepted(id(bookie), send.slot(), send.tenure(), entry, connection));
+            after(() -> acks.onAccepted(id(bookie), send.slot(), send.generation(), entry, connection));
         }
     }
 
@@ -74,12 +74,12 @@ final class DeferredHarness extends AppendHarness implements DeferredAcks.Effect
     }
 
     void forceReply(Force force) {
-        after(() -> acks.onForceReply(force.slot, force.tenure, Status.OK, null));
+        after(() -> acks.onForceReply(force.slot, force.generation, Status.OK, null));
     }
 
     void loseForce(String bookie) {
         Force force = newestForce(bookie);
-        after(() -> acks.onForceReply(force.slot, force.tenure, Status.OK, "timed out"));
+        after(() -> acks.onForceReply(force.slot, force.generation, Status.OK, "timed out"));
     }
 
     private Force newestForce(String bookie) {
@@ -104,8 +104,8 @@ final class DeferredHarness extends AppendHarness implements DeferredAcks.Effect
     }
 
     @Override
-    public void force(BookieId bookie, int slot, int tenure, int connection) {
-        forces.add(new Force(bookie, slot, tenure, connection));
+    public void force(BookieId bookie, int slot, int generation, int connection) {
+        forces.add(new Force(bookie, slot, generation, connection));
     }
 
     @Override
@@ -133,5 +133,5 @@ final class DeferredHarness extends AppendHarness implements DeferredAcks.Effect
         forced.add(waiter + " at " + lastAddConfirmed);
     }
 
-    record Force(BookieId bookie, int slot, int tenure, int connection) {}
+    record Force(BookieId bookie, int slot, int generation, int connection) {}
 }

@@ -131,7 +131,10 @@ public final class WriterSituation implements StateMachine.Driven {
 
     private void reply(long toEntry, Status status, @Nullable String unanswered) {
         int slot = slot(bookie);
-        h.reply(new AppendHarness.Send(id(bookie), slot, writer.ensemble().tenure(slot), toEntry), status, unanswered);
+        h.reply(
+                new AppendHarness.Send(id(bookie), slot, writer.ensemble().generation(slot), toEntry),
+                status,
+                unanswered);
     }
 
     private void late(Status status) {
@@ -146,7 +149,7 @@ public final class WriterSituation implements StateMachine.Driven {
         m.event(
                 "pause of a busy slot over",
                 "onSlotRetry",
-                s -> s.writer.onSlotRetry(0, s.writer.ensemble().tenure(0)));
+                s -> s.writer.onSlotRetry(0, s.writer.ensemble().generation(0)));
         m.event("pause over, of a replaced bookie", "onSlotRetry", s -> s.writer.onSlotRetry(2, 0));
         m.event("pause before a change over, a spare there", "onChangeRetry()", s -> {
             s.h.spare("b5");

@@ -75,7 +75,7 @@ public final class AppendProtocolDriver {
 
     private final class CountingEffects implements AppendEffects<Object> {
         @Override
-        public void send(BookieId bookie, int slot, int tenure, long entry, ByteBuf body) {
+        public void send(BookieId bookie, int slot, int generation, long entry, ByteBuf body) {
             sent++;
         }
 
@@ -112,7 +112,7 @@ public final class AppendProtocolDriver {
         }
 
         @Override
-        public void retrySlot(int slot, int tenure, long backoffNanos) {
+        public void retrySlot(int slot, int generation, long backoffNanos) {
             throw unexpected();
         }
 
