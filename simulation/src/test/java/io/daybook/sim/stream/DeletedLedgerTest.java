@@ -56,7 +56,7 @@ class DeletedLedgerTest {
         assertThat(world.await(reader.next(10, 1000, WAIT)).size()).isEqualTo(1);
         assertThatThrownBy(() -> world.await(reader.next(10, 1000, WAIT)))
                 .isInstanceOf(StreamException.DataLost.class)
-                .hasMessageContaining("read on from 2");
+                .hasMessageContaining("continue reading at offset 2");
     }
 
     @Test
