@@ -41,8 +41,8 @@ class BlockingAndAsyncContractTest extends ClientContract {
 
     @Test
     void connectsBothApisToTheSameStreams() {
-        try (Daybook blocking = Daybook.connect(kind.uri());
-                Namespace futures = await(Daybook.connectAsync(kind.uri()))) {
+        try (Daybook blocking = kind.connect(Map.of());
+                Namespace futures = await(Daybook.connectAsync(kind.uri(), kind.withTestNamespace(Map.of())))) {
             assertThat(await(futures.createIfMissing(name))).isTrue();
             assertThat(blocking.createIfMissing(name, StreamConfig.DEFAULT)).isFalse();
             assertThat(await(futures.createIfMissing(name, StreamConfig.DEFAULT)))

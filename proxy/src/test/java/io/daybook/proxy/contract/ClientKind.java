@@ -6,6 +6,7 @@ import io.daybook.namespace.client.Namespaces;
 import io.daybook.proxy.RunningProxies;
 import io.daybook.proxy.server.ProxyConfig;
 import java.util.Map;
+import java.util.TreeMap;
 
 /** The two Java clients. Both reach the same namespace, whose proxy runs until the JVM exits. */
 enum ClientKind {
@@ -35,9 +36,18 @@ enum ClientKind {
                         .join());
     }
 
-    /** Connects as an application does. The direct client then uses the default namespace. */
+    /** Connects as an application does. */
     Daybook connect(Map<String, String> settings) {
-        return Daybook.connect(uri(), settings);
+        return Daybook.connect(uri(), withTestNamespace(settings));
+    }
+
+    /** Keeps the direct client out of the default namespace, which an old program expects to have to itself. */
+    Map<String, String> withTestNamespace(Map<String, String> settings) {
+        Map<String, String> result = new TreeMap<>(settings);
+        if (this != PROXY) {
+            result.putIfAbsent("client.namespace", "contract-settings");
+        }
+        return result;
     }
 
     String uri() {
