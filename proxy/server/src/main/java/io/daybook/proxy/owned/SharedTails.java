@@ -126,7 +126,7 @@ public final class SharedTails implements AutoCloseable {
     public CompletableFuture<StreamReader> open(
             LogStream stream, StartPosition start, ReaderOptions options, @Nullable ResponseMemory response) {
         Reservation readerMemory = memory.readers().newReservation();
-        CompletableFuture<StreamReader> onFollowerOpened = readerMemory
+        CompletableFuture<StreamReader> opened = readerMemory
                 .reserve(ProxyMemory.READER_BYTES, OPEN_TIMEOUT, loop)
                 .thenCompose(granted -> granted
                         ? TailWait.openReader(stream, start, options, loop)
@@ -138,7 +138,7 @@ public final class SharedTails implements AutoCloseable {
                         readerMemory.close();
                     }
                 });
-        return Futures.own(onFollowerOpened, StreamReader::close);
+        return Futures.own(opened, StreamReader::close);
     }
 
     /**
