@@ -63,11 +63,11 @@ public final class BenchCommand extends CommandGroup {
     }
 
     /** Base class of the benchmarks that append for a fixed duration. */
-    abstract static class Timed extends BenchLoad {
+    abstract static class TimedBenchmark extends BenchLoad {
         @Mixin
         private final DurationOptions times = new DurationOptions();
 
-        LoadPlan timed(@Nullable Integer window, @Nullable Double rate, long volume) {
+        LoadPlan timedPlan(@Nullable Integer window, @Nullable Double rate, long volume) {
             return plan(window, rate, volume, times.warmup(), times.duration());
         }
     }
@@ -77,13 +77,13 @@ public final class BenchCommand extends CommandGroup {
             description =
                     "Measures append throughput and latency. Afterwards it reads back and verifies all acknowledged appends.",
             footer = {"", "Example: daybook bench write --size 1KiB --window 1000 --html write.html"})
-    static final class Write extends Timed {
+    static final class Write extends TimedBenchmark {
         @ArgGroup
         private Pace pace = new Pace();
 
         @Override
         LoadPlan plan() {
-            return timed(pace.window, pace.rate, Long.MAX_VALUE);
+            return timedPlan(pace.window, pace.rate, Long.MAX_VALUE);
         }
 
         @Override
@@ -137,7 +137,7 @@ public final class BenchCommand extends CommandGroup {
                 "A second phase of the same duration appends in bursts, and measures the last append of each burst. No later append tells the readers that this one is confirmed."
             },
             footer = {"", "Example: daybook bench tail --rate 2000 --target stream"})
-    static final class Tail extends Timed {
+    static final class Tail extends TimedBenchmark {
         @Option(
                 names = "--rate",
                 paramLabel = "N",
@@ -147,7 +147,7 @@ public final class BenchCommand extends CommandGroup {
 
         @Override
         LoadPlan plan() {
-            return timed(null, rate, Long.MAX_VALUE);
+            return timedPlan(null, rate, Long.MAX_VALUE);
         }
 
         @Override
@@ -160,7 +160,7 @@ public final class BenchCommand extends CommandGroup {
             name = "mixed",
             description = "Measures appends to some ledgers while readers catch up on others.",
             footer = {"", "Example: daybook bench mixed --rate 20000 --ledgers 4 --volume 1GiB"})
-    static final class Mixed extends Timed {
+    static final class Mixed extends TimedBenchmark {
         @ArgGroup
         private Pace pace = new Pace();
 
@@ -174,7 +174,7 @@ public final class BenchCommand extends CommandGroup {
 
         @Override
         LoadPlan plan() {
-            return timed(pace.window, pace.rate, volume.bytes());
+            return timedPlan(pace.window, pace.rate, volume.bytes());
         }
 
         @Override

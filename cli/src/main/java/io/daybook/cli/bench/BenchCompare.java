@@ -116,9 +116,9 @@ final class BenchCompare implements Callable<Integer> {
             ComparisonRunner runner = new ComparisonRunner(
                     plan, isHalfRate(), load, client, release, stockSettings, stockClientSettings, shutdown);
             for (int rep = 1; rep <= reps; rep++) {
-                Map<String, Object> ours = reportRun(rep, runner.runDaybook(rep));
-                Map<String, Object> theirs = reportRun(rep, runner.runBookKeeper(rep));
-                comparison.add(ours, theirs);
+                Map<String, Object> daybookFigures = reportRun(rep, runner.runDaybook(rep));
+                Map<String, Object> bookKeeperFigures = reportRun(rep, runner.runBookKeeper(rep));
+                comparison.add(daybookFigures, bookKeeperFigures);
             }
         }
         print(comparison, plan, release);

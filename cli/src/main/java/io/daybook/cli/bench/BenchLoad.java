@@ -189,8 +189,8 @@ abstract class BenchLoad implements Callable<Integer> {
                 return call(plan, shutdown);
             } catch (IOException | RuntimeException failure) {
                 if (shutdown.received()) {
-                    // The signal has also stopped the servers, so the failure is only a consequence of it.
-                    // Print the message here, because the process exits as soon as the shutdown signal is closed.
+                    // The signal has also stopped the servers, which caused this failure. Print the message here,
+                    // because the process exits as soon as the ShutdownSignal is closed.
                     System.err.println("daybook: interrupted; there is no result");
                     throw CommandFailure.quiet(ExitCode.INTERRUPTED, String.valueOf(failure.getMessage()));
                 }
@@ -216,11 +216,11 @@ abstract class BenchLoad implements Callable<Integer> {
             // Remove the progress bar before the result is printed.
             progress.close();
             report.print(output);
-            List<String> ended = cluster.servers().exitedServers();
-            if (!ended.isEmpty()) {
+            List<String> exitedServers = cluster.servers().exitedServers();
+            if (!exitedServers.isEmpty()) {
                 System.err.printf(
                         "daybook: %s exited during the benchmark, which affects these results; the logs are deleted with the cluster%n",
-                        String.join(" and ", ended));
+                        String.join(" and ", exitedServers));
             }
             if (html != null) {
                 Files.writeString(html, report.html().text(), StandardCharsets.UTF_8);
@@ -324,8 +324,8 @@ abstract class BenchLoad implements Callable<Integer> {
         return new StreamLoad(namespace, otherNamespace, ledgers, loop, config, prefix, numbered, targetName);
     }
 
-    private BenchReport run(LoadTarget loaded, LoadPlan plan, BenchCluster cluster, BenchProgress progress) {
-        LoadRun run = new LoadRun(loaded, cluster.servers(), plan, progress, SystemClock.INSTANCE, SEED);
+    private BenchReport run(LoadTarget loadTarget, LoadPlan plan, BenchCluster cluster, BenchProgress progress) {
+        LoadRun run = new LoadRun(loadTarget, cluster.servers(), plan, progress, SystemClock.INSTANCE, SEED);
         try {
             LoadResult result = workload().run(run);
             return new BenchReport(
@@ -333,7 +333,7 @@ abstract class BenchLoad implements Callable<Integer> {
                     plan,
                     load.replication(),
                     cluster,
-                    loaded.recordsNoun(),
+                    loadTarget.recordsNoun(),
                     spec.root().commandLine().getParseResult());
         } catch (VerificationException mismatch) {
             throw new CommandFailure(ExitCode.PROBLEMS, String.valueOf(mismatch.getMessage()), mismatch);

@@ -97,10 +97,10 @@ final class BenchReport {
         if (has("recoverSerialPerS")) {
             summary.put("takeovers", "%s per second, sequentially".formatted(text("recoverSerialPerS")));
         }
-        latency(plan.rate() > 0 ? "append, from scheduled time" : "append", "");
-        latency("delivery, from scheduled time", "e2e");
-        latency("last append of a burst", "last");
-        latency("takeover", "recover");
+        addLatency(plan.rate() > 0 ? "append, from scheduled time" : "append", "");
+        addLatency("delivery, from scheduled time", "e2e");
+        addLatency("last append of a burst", "last");
+        addLatency("takeover", "recover");
         if (has("cache")) {
             summary.put("servers", text("cache").equals("cold") ? "restarted before reading" : "not restarted");
         }
@@ -130,7 +130,7 @@ final class BenchReport {
                         : result.problem());
     }
 
-    private void latency(String label, String prefix) {
+    private void addLatency(String label, String prefix) {
         if (has(prefix + "P50us")) {
             summary.put(
                     label,
@@ -187,8 +187,8 @@ final class BenchReport {
             Process git = new ProcessBuilder("git", "-C", home, "describe", "--always", "--dirty")
                     .redirectError(ProcessBuilder.Redirect.DISCARD)
                     .start();
-            String argument = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-            return git.waitFor() == 0 && !argument.isEmpty() ? argument : UNKNOWN;
+            String commit = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+            return git.waitFor() == 0 && !commit.isEmpty() ? commit : UNKNOWN;
         } catch (IOException noGit) {
             return UNKNOWN;
         } catch (InterruptedException e) {

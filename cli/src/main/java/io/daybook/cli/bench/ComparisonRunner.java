@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs a workload on Daybook or on BookKeeper for {@code bench compare}.
  *
- * <p>Each run starts its own cluster in a temporary directory. Both systems use Daybook's embedded ZooKeeper and the
- * same memory limits, so that neither affects the result. Other JVM options are those of each system's own launcher.
+ * <p>Each run starts its own cluster in a temporary directory. For a fair comparison, both systems use Daybook's
+ * embedded ZooKeeper and the same memory limits. Other JVM options are those of each system's own launcher.
  */
 final class ComparisonRunner {
     // The same limits as in BookKeeper's launcher.
@@ -133,17 +133,17 @@ final class ComparisonRunner {
 
     /** A benchmark run that keeps its files in the given directory. */
     private interface Run {
-        Map<String, Object> runInDirectory(Path directory) throws IOException;
+        Map<String, Object> run(Path directory) throws IOException;
     }
 
-    private Map<String, Object> runInDirectory(String side, int rep, Run run) throws IOException {
+    private Map<String, Object> runInDirectory(String systemName, int rep, Run run) throws IOException {
         checkNotInterrupted();
-        System.err.printf("run %d of %s …%n", rep, side);
+        System.err.printf("run %d of %s …%n", rep, systemName);
         Path directory = parent == null
                 ? Files.createTempDirectory("daybook-compare-")
                 : Files.createTempDirectory(parent, "daybook-compare-");
         try {
-            return run.runInDirectory(directory);
+            return run.run(directory);
         } catch (IOException | RuntimeException failed) {
             // A shutdown signal also stops the child processes. In that case, report the signal and not this failure.
             checkNotInterrupted();
@@ -162,7 +162,7 @@ final class ComparisonRunner {
     private void checkNotInterrupted() {
         if (shutdown.received() || shutdownActions.shuttingDown()) {
             String message = "interrupted; there is no result";
-            // Print the message here, because the process exits as soon as the shutdown signal is closed.
+            // Print the message here, because the process exits as soon as the ShutdownSignal is closed.
             System.err.println("daybook: " + message);
             throw CommandFailure.quiet(ExitCode.INTERRUPTED, message);
         }

@@ -86,6 +86,8 @@ public final class BookieCommand extends CommandGroup {
                 }
                 printReady(bookie, admin == null ? null : admin.address().toString());
                 shutdown.await(host.survivingDirectories());
+                // Without a signal, the wait ends only if a storage directory has failed. Restart on the remaining
+                // ones.
                 while (!shutdown.received()) {
                     config = config.goingOn(
                             bookie.address(), host.survivingDirectories().join());

@@ -48,22 +48,22 @@ abstract class BookieControlCommand extends SingleBookieCommand {
                         "the cluster has no bookie %s; see 'daybook bookie list'".formatted(bookie));
             }
             prepare(connection);
-            OperatorCommandStore orders = new OperatorCommandStore(connection.store(), connection.layout());
-            OperatorCommands now =
-                    orders.update(bookie, this::change, connection.loop()).join();
+            OperatorCommandStore commandStore = new OperatorCommandStore(connection.store(), connection.layout());
+            OperatorCommands commands =
+                    commandStore.update(bookie, this::change, connection.loop()).join();
             String when = bookKeeperAdvice == null
                     ? ""
-                    : !up ? " once it is up" : awaitApplied(registry, bookie, now, connection.loop()) ? "" : " soon";
+                    : !up ? " once it is up" : awaitApplied(registry, bookie, commands, connection.loop()) ? "" : " soon";
             System.err.printf("bookie %s %s%s%n", bookie, describeResult(), when);
         }
         return ExitCode.OK;
     }
 
     /** Waits briefly until the bookie registry shows a requested read-only state. Returns false after a timeout. */
-    private static boolean awaitApplied(BookieRegistry registry, BookieId bookie, OperatorCommands now, Loop loop) {
+    private static boolean awaitApplied(BookieRegistry registry, BookieId bookie, OperatorCommands commands, Loop loop) {
         Promise<Boolean> applied = loop.promise();
         Runnable checkRegistry = () -> {
-            if (!now.readOnly() || registry.members().readOnly().containsKey(bookie)) {
+            if (!commands.readOnly() || registry.members().readOnly().containsKey(bookie)) {
                 applied.complete(true);
             }
         };
@@ -81,12 +81,12 @@ abstract class BookieControlCommand extends SingleBookieCommand {
     abstract OperatorCommands change(OperatorCommands before);
 
     /**
-     * Returns how an operator gets the same effect on a BookKeeper bookie, which ignores these commands. Returns null
-     * if the command affects the other bookies rather than this one.
+     * Returns advice on how to get the same effect on a BookKeeper bookie, which ignores these commands. Returns null
+     * if the command is carried out by the other bookies, and therefore also works for a BookKeeper bookie.
      */
     abstract @Nullable String bookKeeperAdvice();
 
-    /** Describes the bookie's new state, as the predicate of a sentence. */
+    /** Describes the bookie's new state. The text follows "bookie ID" in a message, as in "accepts new entries". */
     abstract String describeResult();
 
     @Command(

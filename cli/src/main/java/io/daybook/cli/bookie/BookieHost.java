@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The {@link Host} of a bookie that runs as its own process.
  *
- * <p>A fatal storage failure normally halts the process. The exception is a failure of the first of several storage
- * directories. That directory holds the index, so the running bookie cannot continue, but it can be restarted in the
- * same process on the directories that {@link #survivingDirectories} returns.
+ * <p>A fatal storage failure normally halts the process. There is one exception: the bookie has several storage
+ * directories, and the first one fails. That directory holds the index, so the running bookie cannot continue. Instead,
+ * the bookie is restarted in the same process, on the directories that {@link #survivingDirectories} returns.
  */
 final class BookieHost implements Host {
     private static final Logger LOG = LoggerFactory.getLogger(BookieHost.class);

@@ -19,7 +19,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletionException;
 
 /**
- * Reports the damage that {@code bookie inspect} has found to the cluster, as a scrub request. At its next start, the
+ * Sends a scrub request to the cluster for the damage that {@code bookie inspect} has found. At its next start, the
  * bookie marks the damaged ledgers as suspect and requests their repair. The bookie's files are not changed.
  */
 final class DamageReport {

@@ -55,7 +55,7 @@ final class DecommissionCommand extends SingleBookieCommand {
     static void decommission(
             RepairAccess access, BookieId bookie, boolean verify, DryRunOptions dryRun, OutputOptions output) {
         Loop loop = access.clientLoop().loop();
-        Versioned<Cookie> cookie = cookie(access, bookie);
+        Versioned<Cookie> cookie = requireDownAndReadCookie(access, bookie);
         Drain drain = new Drain(access, bookie);
         Drain.Remaining left = drain.step(true).join();
         if (left.ledgers() > 0) {
@@ -76,7 +76,7 @@ final class DecommissionCommand extends SingleBookieCommand {
             OtherCopiesCheck.verifyCluster(access, bookie, output);
         }
         // Check again that the bookie is down, since it may have been started during the verification.
-        cookie(access, bookie);
+        requireDownAndReadCookie(access, bookie);
         if (dryRun.proceed("decommission bookie " + bookie)) {
             WriteOutcome outcome = new CookieStore(
                             access.store(), access.store().cluster())
@@ -95,7 +95,7 @@ final class DecommissionCommand extends SingleBookieCommand {
     }
 
     /** Returns the bookie's cookie. Fails the command if the bookie is up or unknown. */
-    static Versioned<Cookie> cookie(RepairAccess access, BookieId bookie) {
+    static Versioned<Cookie> requireDownAndReadCookie(RepairAccess access, BookieId bookie) {
         if (access.registry().members().find(bookie) != null) {
             throw new CommandFailure(
                     ExitCode.REFUSED,

@@ -59,7 +59,7 @@ final class DrainCommand extends SingleBookieCommand {
                 checkRepairIsOn(access);
             }
             Drain drain = new Drain(access, bookie);
-            Drain.Remaining all = survey(drain, bookie, access);
+            Drain.Remaining initial = survey(drain, bookie, access);
             if (!dryRun) {
                 if (registered.takesOrders()) {
                     new OperatorCommandStore(access.store(), access.store().cluster())
@@ -69,7 +69,7 @@ final class DrainCommand extends SingleBookieCommand {
                                     access.clientLoop().loop())
                             .join();
                 }
-                follow(drain, all, access);
+                follow(drain, initial, access);
                 System.out.println("bookie %s is empty: stop it, then run 'daybook bookie decommission %s'"
                         .formatted(bookie, bookie));
             }
@@ -90,25 +90,25 @@ final class DrainCommand extends SingleBookieCommand {
 
     /** Prints and returns how much data has to move. Fails the command if there are too few other writable bookies. */
     static Drain.Remaining survey(Drain drain, BookieId bookie, RepairAccess access) {
-        Drain.Remaining all = drain.step(true).join();
+        Drain.Remaining initial = drain.step(true).join();
         long others = access.registry().members().writable().keySet().stream()
                 .filter(other -> !other.equals(bookie))
                 .count();
-        if (all.bookiesNeeded() > others) {
+        if (initial.bookiesNeeded() > others) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
                     "ledgers of bookie %s have ensembles of %d bookies, but only %d other bookies are writable; start more bookies first"
-                            .formatted(bookie, all.bookiesNeeded(), others));
+                            .formatted(bookie, initial.bookiesNeeded(), others));
         }
         System.out.printf(
                 "%d ledgers with up to %s are on bookie %s, %d of them still open%n",
-                all.ledgers(), DataSize.bytes(all.bytes()), bookie, all.open());
-        return all;
+                initial.ledgers(), DataSize.bytes(initial.bytes()), bookie, initial.open());
+        return initial;
     }
 
     /** Marks the bookie's ledgers for repair and waits until all have moved. Fails if repair is switched off. */
-    static void follow(Drain drain, Drain.Remaining all, RepairAccess access) {
-        int left = all.ledgers();
+    static void follow(Drain drain, Drain.Remaining initial, RepairAccess access) {
+        int left = initial.ledgers();
         do {
             left = followProgress(drain, left, access);
             if (left > 0) {
@@ -118,8 +118,8 @@ final class DrainCommand extends SingleBookieCommand {
     }
 
     /**
-     * Shows a progress bar until the drain ends or stalls, and returns the number of ledgers left. During a stall, the
-     * bar's estimate would only grow.
+     * Shows a progress bar until the drain ends or stalls, and returns the number of ledgers left. The bar is closed
+     * during a stall, because its estimate of the remaining time would keep growing.
      */
     private static int followProgress(Drain drain, int total, RepairAccess access) {
         try (Progress progress = new Progress("moving", "ledgers", total, SystemClock.INSTANCE)) {
@@ -144,8 +144,8 @@ final class DrainCommand extends SingleBookieCommand {
     }
 
     /**
-     * Returns whether the drain has stalled. Copying a large ledger may take several polls, but if only open ledgers
-     * are left, their live writers replace the bookie within one poll.
+     * Returns whether the drain has stalled. Copying a large ledger may take several polls. If only open ledgers are
+     * left, one poll without progress is a stall, because a live writer replaces the bookie within one poll.
      */
     private static boolean isStalled(Drain.Remaining left, int pollsWithoutProgress) {
         return pollsWithoutProgress >= (left.open() == left.ledgers() ? 1 : STALLED_POLLS);
@@ -181,13 +181,13 @@ final class DrainCommand extends SingleBookieCommand {
     }
 
     /** Describes why a ledger has not moved yet, and what an operator can do about it. */
-    static String explain(Drain.Pending pending, LedgerOwners.Usage use) {
+    static String explain(Drain.Pending pending, LedgerOwners.Usage usage) {
         String reason;
         if (!pending.obstacle().isEmpty()) {
             reason = pending.obstacle();
         } else if (!pending.needsWriter()) {
             reason = "its entries are being copied";
-        } else if (use.hasLiveWriter()) {
+        } else if (usage.hasLiveWriter()) {
             reason =
                     "its writer has not replaced the bookie yet; if it does not, 'daybook ledger recover %s' makes it continue in a new segment"
                             .formatted(pending.ledger());
@@ -196,7 +196,7 @@ final class DrainCommand extends SingleBookieCommand {
                     "it is open, and no writer has replaced the bookie; if its writer has stopped, close it with 'daybook ledger recover %s', which fences a writer that is still running"
                             .formatted(pending.ledger());
         }
-        return use.describe(pending.ledger()) + ": " + reason;
+        return usage.describe(pending.ledger()) + ": " + reason;
     }
 
     private static Drain.Remaining poll(Drain drain, RepairAccess access) {

@@ -115,25 +115,25 @@ final class InspectIdentity implements Callable<Integer> {
 
     private Verdict compare(StoppedBookie bookie, Connection connection) {
         BookieConfig config = bookie.config();
-        Identity.Context places = places(bookie, connection);
+        Identity.Context context = trialContext(bookie, connection);
         BookieId id = config.id() != null
                 ? config.id()
-                : bookie.<@Nullable BookieId>await(() -> Identity.find(bookie.layout(), places));
+                : bookie.<@Nullable BookieId>await(() -> Identity.find(bookie.layout(), context));
         if (id == null) {
-            claims.add(IdentityClaim.ofMetadata(null, null, places.cluster().instanceId()));
+            claims.add(IdentityClaim.ofMetadata(null, null, context.cluster().instanceId()));
         } else {
             Versioned<Cookie> cookie = bookie.<@Nullable Versioned<Cookie>>await(
-                    () -> new CookieStore(places.store(), places.cluster()).read(id, bookie.loop()));
+                    () -> new CookieStore(context.store(), context.cluster()).read(id, bookie.loop()));
             claims.add(IdentityClaim.ofMetadata(
                     cookie == null ? null : cookie.value(),
-                    identity(id, places.store(), places.cluster(), bookie.loop()),
-                    places.cluster().instanceId()));
+                    identity(id, context.store(), context.cluster(), bookie.loop()),
+                    context.cluster().instanceId()));
         }
-        return tryStart(id == null ? NEW_BOOKIE_ID : config.id(), bookie, places);
+        return tryStart(id == null ? NEW_BOOKIE_ID : config.id(), bookie, context);
     }
 
     /** Returns the environment for a trial of the startup check, in which the metadata store is read-only. */
-    static Identity.Context places(StoppedBookie bookie, Connection connection) {
+    static Identity.Context trialContext(StoppedBookie bookie, Connection connection) {
         BookieConfig config = bookie.config();
         ReadOnlyStore store = new ReadOnlyStore(connection.store());
         ClusterLayout cluster = bookie.await(() -> ClusterLayout.open(store, config.metadata(), bookie.loop()));
@@ -150,9 +150,9 @@ final class InspectIdentity implements Callable<Integer> {
         return node == null ? null : BookieIdentity.decode(node.data());
     }
 
-    private Verdict tryStart(@Nullable BookieId configured, StoppedBookie bookie, Identity.Context places) {
+    private Verdict tryStart(@Nullable BookieId configured, StoppedBookie bookie, Identity.Context context) {
         try {
-            Identity identity = bookie.await(() -> Identity.establish(configured, bookie.layout(), false, places));
+            Identity identity = bookie.await(() -> Identity.establish(configured, bookie.layout(), false, context));
             return new Verdict(
                     true, identity.loss() ? "the bookie will start without the data that it lost" : "all agree");
         } catch (CompletionException failure) {

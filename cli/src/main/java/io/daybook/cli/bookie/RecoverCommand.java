@@ -43,10 +43,10 @@ final class RecoverCommand extends SingleBookieCommand {
      */
     static boolean reReplicate(
             RepairAccess access, BookieId bookie, boolean permanent, DryRunOptions dryRun, OutputOptions output) {
-        DecommissionCommand.cookie(access, bookie);
+        DecommissionCommand.requireDownAndReadCookie(access, bookie);
         OtherCopiesCheck.verifyBookie(access, bookie, output, "delete these ledgers");
         Drain drain = Drain.ofLost(access, bookie);
-        Drain.Remaining all = DrainCommand.survey(drain, bookie, access);
+        Drain.Remaining initial = DrainCommand.survey(drain, bookie, access);
         if (!dryRun.proceed(permanent ? "re-replicate them, and decommission bookie " + bookie : "re-replicate them")) {
             return false;
         }
@@ -59,7 +59,7 @@ final class RecoverCommand extends SingleBookieCommand {
                                 .withMaintenance(0),
                         access.clientLoop().loop())
                 .join();
-        DrainCommand.follow(drain, all, access);
+        DrainCommand.follow(drain, initial, access);
         return true;
     }
 }

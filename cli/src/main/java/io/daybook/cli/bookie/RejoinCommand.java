@@ -75,26 +75,26 @@ final class RejoinCommand implements Callable<Integer> {
                 if (access.registry().members().find(bookie) != null) {
                     throw new CommandFailure(ExitCode.CONFLICT, "bookie %s is up; stop it first".formatted(bookie));
                 }
-                Identity.Context places = InspectIdentity.places(stopped, connection);
-                BookieIdentity known =
-                        InspectIdentity.identity(bookie, connection.store(), places.cluster(), connection.loop());
-                if (known == null) {
+                Identity.Context context = InspectIdentity.trialContext(stopped, connection);
+                BookieIdentity storedIdentity =
+                        InspectIdentity.identity(bookie, connection.store(), context.cluster(), connection.loop());
+                if (storedIdentity == null) {
                     throw new CommandFailure(
                             ExitCode.NOT_FOUND,
                             "the cluster has no Daybook bookie %s; see 'daybook bookie list'".formatted(bookie));
                 }
-                if (!lacksData(bookie, stopped, places)) {
+                if (!lacksData(bookie, stopped, context)) {
                     System.err.printf("bookie %s has all its directories; start it%n", bookie);
                     return ExitCode.OK;
                 }
                 OtherCopiesCheck.verifyBookie(
                         access, bookie, output, "start it with --set bookie.accept-data-loss=true");
                 if (dryRun.proceed("let bookie %s start without the data that it lost".formatted(bookie))) {
-                    storePermission(bookie, known.revision(), connection);
+                    storePermission(bookie, storedIdentity.revision(), connection);
                     System.err.printf(
                             "bookie %s may start without the data that it lost%s%n",
                             bookie,
-                            startsAs(bookie, stopped, places) ? "" : "; start it with --set bookie.id=" + bookie);
+                            startsAs(bookie, stopped, context) ? "" : "; start it with --set bookie.id=" + bookie);
                 }
             }
             return ExitCode.OK;
@@ -108,14 +108,14 @@ final class RejoinCommand implements Callable<Integer> {
     }
 
     /**
-     * Returns whether the bookie would refuse to start because of lost data. Fails the command if there is another
-     * reason.
+     * Returns whether the bookie would refuse to start because of lost data. Fails the command if the bookie would
+     * refuse to start for another reason.
      */
-    private static boolean lacksData(BookieId bookie, StoppedBookie stopped, Identity.Context places) {
-        if (refusal(bookie, false, stopped, places) == null) {
+    private static boolean lacksData(BookieId bookie, StoppedBookie stopped, Identity.Context context) {
+        if (refusal(bookie, false, stopped, context) == null) {
             return false;
         }
-        BookieException.Refused other = refusal(bookie, true, stopped, places);
+        BookieException.Refused other = refusal(bookie, true, stopped, context);
         if (other != null) {
             throw new CommandFailure(ExitCode.REFUSED, String.valueOf(other.getMessage()), other);
         }
@@ -124,9 +124,9 @@ final class RejoinCommand implements Callable<Integer> {
 
     /** Returns the reason why the bookie would refuse to start, or null if it would start. */
     private static BookieException.@Nullable Refused refusal(
-            BookieId bookie, boolean lossAccepted, StoppedBookie stopped, Identity.Context places) {
+            BookieId bookie, boolean lossAccepted, StoppedBookie stopped, Identity.Context context) {
         try {
-            stopped.await(() -> Identity.establish(bookie, stopped.layout(), lossAccepted, places));
+            stopped.await(() -> Identity.establish(bookie, stopped.layout(), lossAccepted, context));
             return null;
         } catch (CompletionException failure) {
             Throwable cause = Futures.cause(failure);
@@ -142,14 +142,14 @@ final class RejoinCommand implements Callable<Integer> {
     }
 
     /**
-     * Returns whether this configuration would start as {@code bookie}. After a disk loss, neither the configuration
-     * nor the directories may contain its id.
+     * Returns whether a bookie with this configuration would start with the id {@code bookie}. After a disk loss, the
+     * id may be missing from both the configuration and the directories.
      */
-    private static boolean startsAs(BookieId bookie, StoppedBookie stopped, Identity.Context places) {
+    private static boolean startsAs(BookieId bookie, StoppedBookie stopped, Identity.Context context) {
         BookieConfig config = stopped.config();
         return bookie.equals(
                 config.id() != null
                         ? config.id()
-                        : stopped.<@Nullable BookieId>await(() -> Identity.find(stopped.layout(), places)));
+                        : stopped.<@Nullable BookieId>await(() -> Identity.find(stopped.layout(), context)));
     }
 }

@@ -7,8 +7,8 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * Builds a {@code daybook bookie …} command line to suggest to the user. It reuses the options of the running command,
- * so that it refers to the same bookie.
+ * Builds a {@code daybook bookie …} command line to suggest to the user. The suggestion repeats the options of the
+ * running command, so that both commands refer to the same bookie.
  */
 final class SuggestedCommand {
     private static final Set<String> OMITTED_OPTIONS = Set.of("-o", "--output", "--ledger", "--into");
@@ -21,8 +21,8 @@ final class SuggestedCommand {
      *
      * @param invoked the running command
      * @param command the arguments after {@code daybook bookie}: the subcommand, its parameters and its own options
-     * @param replaced the options of the running command to omit because {@code command} replaces them; each takes a
-     *     value
+     * @param replaced options that {@code command} sets itself, and that are therefore not copied from the running
+     *     command; each of them must take a value
      */
     static String of(CommandSpec invoked, List<String> command, Set<String> replaced) {
         List<String> given = invoked.root().commandLine().getParseResult().originalArgs();

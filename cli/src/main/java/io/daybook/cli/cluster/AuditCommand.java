@@ -61,7 +61,7 @@ public final class AuditCommand extends ConnectedCommand {
 
     record RiskRow(String bookie, String state, String problem) {}
 
-    /** A ledger that is marked for repair, and one bookie whose copies it lacks. */
+    /** A ledger that is marked for repair, and one bookie whose copies of that ledger are missing. */
     record MarkRow(
             String ledger, String bookie, String reason, String since, String obstacle, String stream, String owner) {}
 
@@ -93,8 +93,8 @@ public final class AuditCommand extends ConnectedCommand {
 
     /** Returns whether no copy is known to be missing or at risk. */
     private boolean printStatus(RepairAccess access) {
-        // Read the risks before the repair marks. The auditor turns a risk into a mark, so in the opposite order a
-        // problem could be missed by both reads.
+        // Read the bookies at risk before the ledgers that are marked for repair. The auditor may meanwhile resolve a
+        // risk by marking the affected ledgers. In the opposite order, both reads could then miss the problem.
         CopyRisks risks = risks(access);
         RepairStatus status = status(access, MARKS_MAX);
         output.printFields(

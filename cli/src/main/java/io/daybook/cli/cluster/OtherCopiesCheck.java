@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Verifies that other bookies have readable copies before a bookie's data is discarded, and prints the entries that
- * have none.
+ * Verifies, before a bookie's data is discarded, that other bookies have readable copies. Prints the entries that have
+ * no such copy.
  */
 public final class OtherCopiesCheck {
     private OtherCopiesCheck() {}
@@ -34,20 +34,20 @@ public final class OtherCopiesCheck {
      */
     public static void verifyBookie(RepairAccess access, BookieId bookie, OutputOptions output, String lossAdvice) {
         CopyAudit audit = new CopyAudit(access);
-        CopyAudit.BookieLedgers named = audit.ledgersOn(bookie).join();
-        int failed = search(access, named.ledgers(), ledger -> audit.onlyOn(bookie, ledger), output);
+        CopyAudit.BookieLedgers bookieLedgers = audit.ledgersOn(bookie).join();
+        int failed = search(access, bookieLedgers.ledgers(), ledger -> audit.onlyOn(bookie, ledger), output);
         if (failed > 0) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
                     "%d ledgers may have entries that only bookie %s has intact; start the bookies that do not respond, close open ledgers, and run this command again, or, if the entries are permanently lost, %s"
                             .formatted(failed, bookie, lossAdvice));
         }
-        if (!named.certain()) {
+        if (!bookieLedgers.certain()) {
             throw unreadableMetadata(bookie);
         }
         System.err.printf(
                 "other bookies have every entry of the %d ledgers of bookie %s, with correct checksums%n",
-                named.ledgers().size(), bookie);
+                bookieLedgers.ledgers().size(), bookie);
     }
 
     /**
@@ -70,7 +70,10 @@ public final class OtherCopiesCheck {
         }
     }
 
-    /** Returns the failure for a cluster in which it is unknown whether ledgers need {@code bookie}. */
+    /**
+     * Returns the failure to report if some ledger metadata is unreadable, so that ledgers may still need
+     * {@code bookie}.
+     */
     public static CommandFailure unreadableMetadata(BookieId bookie) {
         return new CommandFailure(
                 ExitCode.REFUSED,

@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code daybook cluster restore-report}: lists the ledgers that restored metadata does not account for. */
+/**
+ * {@code daybook cluster restore-report}: after a metadata restore, lists the ledgers that bookies store but the
+ * metadata does not account for.
+ */
 @Command(
         name = "restore-report",
         description = {

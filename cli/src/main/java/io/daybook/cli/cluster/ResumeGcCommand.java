@@ -71,7 +71,10 @@ final class ResumeGcCommand extends ConnectedCommand {
         }
     }
 
-    /** Lists the entries that only unassigned copies have, and fails unless their loss is accepted. */
+    /**
+     * Lists the entries whose last copies are on bookies outside the ledger's ensemble (unassigned copies), which
+     * garbage collection would delete. Fails if there are such entries, unless {@code --accept-data-loss} is given.
+     */
     private void verifyUnassigned(Connection connection, List<Versioned<RestoreReport>> reports) {
         int failed;
         try (RepairAccess access = connection.repairs()) {

@@ -69,7 +69,7 @@ public final class ClientOptions {
         WriterConfig streams = WriterConfig.from(tree.section("client").section("stream"));
         ProxyClientConfig proxies = ProxyClientConfig.from(tree.section("client"));
         if (file != null) {
-            // The file may also hold bookie and proxy settings. Parsing them keeps their keys from being reported as
+            // The file may also hold bookie and proxy settings. Parse them too, so that their keys are not reported as
             // unknown.
             BookieConfig.from(tree);
             ProxyConfig.from(tree.section("proxy"));

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param tree the settings, which have not been parsed or validated yet
  * @param stock whether the file is a BookKeeper configuration file
- * @param notes warnings about the keys of a BookKeeper file that have no effect, or a different one
+ * @param notes warnings about keys of a BookKeeper file that are ignored or work differently in Daybook
  */
 public record ConfigFile(ConfigTree tree, boolean stock, List<String> notes) {
     private static final String BIND = "bookie.bind";

@@ -73,8 +73,8 @@ final class TextFile {
     }
 
     /**
-     * Detects the encoding from the byte-order mark. Without one, it uses the zero bytes that UTF-16 and UTF-32 add to
-     * a leading ASCII character.
+     * Detects the encoding from the byte-order mark. If there is no mark, the first character is assumed to be ASCII,
+     * and the zero bytes around it identify UTF-16 and UTF-32.
      */
     private static Charset charset(byte[] bytes) {
         int first = 0;

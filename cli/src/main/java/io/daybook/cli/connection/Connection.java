@@ -164,7 +164,10 @@ public final class Connection implements AutoCloseable {
         return ClusterLayout.open(cluster.store(), cluster.uri(), loop()).join();
     }
 
-    /** Returns the local clock, checked once against the cluster. If that fails, warns and returns it unchecked. */
+    /**
+     * Returns the local clock after one comparison with the cluster's clock. If the comparison fails, prints a warning
+     * and returns an unchecked clock.
+     */
     public CheckedClock checkedClock() {
         ClusterLayout layout = layout();
         return ClusterClock.checkOnce(store(), layout, loop())
@@ -205,7 +208,7 @@ public final class Connection implements AutoCloseable {
         return new AccessStore(cluster.store(), binding(root, name).resolve().join(), loop());
     }
 
-    /** Returns the binding that resolves where this cluster's namespace of that name is stored. */
+    /** Returns the binding that resolves the ZooKeeper path of this cluster's namespace {@code name}. */
     public ClusterBinding binding(String root, String name) {
         return new ClusterBinding(cluster.store(), layout(), ledgers(), root, name, loop());
     }

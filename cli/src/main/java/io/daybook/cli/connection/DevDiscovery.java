@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets other commands find the running {@code dev} cluster. The cluster writes {@code endpoints.json} into its data
- * directory, and the path of that directory into a pointer file in the user's runtime directory.
+ * directory. It also writes a pointer file, which holds the path of the data directory, into the user's runtime
+ * directory.
  */
 public final class DevDiscovery {
 

@@ -43,7 +43,10 @@ public final class NamespaceOptions {
         checkVariables(System.getenv());
     }
 
-    /** Rejects environment variables that appear to select another namespace, because only options can do that. */
+    /**
+     * Rejects environment variables that name another namespace. Only options can select a namespace, so such a
+     * variable would otherwise be ignored silently.
+     */
     public void checkVariables(Map<String, String> environment) {
         checkVariable(environment, "DAYBOOK_NAMESPACE", "--namespace", name);
         checkVariable(environment, "DAYBOOK_STREAM_ROOT", "--stream-root", root);

@@ -4,7 +4,10 @@ import io.daybook.base.seam.HostPort;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Checks a {@code --proxy} option that becomes part of a client's URI, so that errors quote what the user wrote. */
+/**
+ * Validates the value of {@code --proxy} before it becomes part of a URI, so that an error message quotes the value as
+ * the user wrote it.
+ */
 public final class ProxyAddressConverter implements ITypeConverter<String> {
 
     @Override

@@ -67,7 +67,7 @@ public final class DemoCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         ClientConfig config = client.read().client();
         DemoRecords input = DemoRecords.find();
-        // The shutdown signal is closed last, so that the cluster's files are deleted before the process exits.
+        // The ShutdownSignal is closed last, so that the cluster's files are deleted before the process exits.
         try (ShutdownSignal shutdown = new ShutdownSignal();
                 EmbeddedBookies cluster = EmbeddedBookies.start(BOOKIES);
                 Connection connection = Connection.open(cluster.uri().toString(), config);
@@ -106,15 +106,15 @@ public final class DemoCommand implements Callable<Integer> {
         StreamWriter writer =
                 namespace.openWriter(STREAM, WriterOptions.DEFAULT).join();
         StreamReader reader = namespace.openReader(STREAM, StartPosition.head()).join();
-        RecordDigest out = new RecordDigest();
+        RecordDigest readDigest = new RecordDigest();
         CompletableFuture<Long> readNanos = new CompletableFuture<>();
         long start = SystemClock.INSTANCE.nanos();
-        follow(reader, out, start, readNanos);
+        follow(reader, readDigest, start, readNanos);
 
-        RecordDigest in = new RecordDigest();
+        RecordDigest writtenDigest = new RecordDigest();
         InFlightAppends inFlight = new InFlightAppends();
         List<byte[]> lines = input.lines();
-        String stopped = "";
+        String crashedBookie = "";
         try (Progress progress = new Progress("writing", "records", RECORDS, SystemClock.INSTANCE)) {
             for (int i = 0; i < RECORDS; i++) {
                 if (shutdown.received()) {
@@ -122,11 +122,11 @@ public final class DemoCommand implements Callable<Integer> {
                 }
                 byte[] line = lines.get(i % lines.size());
                 inFlight.awaitCapacity(line.length);
-                in.add(line);
+                writtenDigest.add(line);
                 inFlight.add(line.length, writer.append(LogRecord.of(line)));
                 progress.step(1);
                 if (i == RECORDS / 2) {
-                    stopped = crashOneBookie(cluster, connection, namespace);
+                    crashedBookie = crashOneBookie(cluster, connection, namespace);
                 }
             }
             inFlight.drain();
@@ -137,15 +137,15 @@ public final class DemoCommand implements Callable<Integer> {
         reader.close();
         StreamInfo info = namespace.describe(STREAM).join();
 
-        String digestIn = in.finish();
-        String digestOut = out.finish();
+        String digestIn = writtenDigest.finish();
+        String digestOut = readDigest.finish();
         return new Result(
-                in.records() == out.records() && digestIn.equals(digestOut),
-                in.records(),
-                out.records(),
-                in.bytes(),
+                writtenDigest.records() == readDigest.records() && digestIn.equals(digestOut),
+                writtenDigest.records(),
+                readDigest.records(),
+                writtenDigest.bytes(),
                 info.segments().size(),
-                stopped,
+                crashedBookie,
                 writeSeconds,
                 readSeconds,
                 digestIn,
@@ -185,19 +185,19 @@ public final class DemoCommand implements Callable<Integer> {
      * Reads records on the stream's loop until all have arrived, then completes {@code done} with the elapsed
      * nanoseconds.
      */
-    private static void follow(StreamReader reader, RecordDigest out, long start, CompletableFuture<Long> done) {
+    private static void follow(StreamReader reader, RecordDigest readDigest, long start, CompletableFuture<Long> done) {
         reader.next(10_000, 1 << 20, Duration.ofMinutes(1)).whenComplete((records, failure) -> {
             if (failure != null) {
                 done.completeExceptionally(failure);
                 return;
             }
             for (ReadRecord record : records) {
-                out.add(record.value());
+                readDigest.add(record.value());
             }
-            if (out.records() >= RECORDS) {
+            if (readDigest.records() >= RECORDS) {
                 done.complete(SystemClock.INSTANCE.nanos() - start);
             } else {
-                follow(reader, out, start, done);
+                follow(reader, readDigest, start, done);
             }
         });
     }

@@ -44,7 +44,10 @@ import picocli.CommandLine.Option;
                 "Runs a local development cluster until it is interrupted. ZooKeeper, the bookies and a proxy share one process, and other commands find the cluster automatically.",
         footer = {"", "Example: daybook dev --data data --bookies 4"})
 public final class DevCommand implements Callable<Integer> {
-    /** Short, so that commands that write directly do not wait long for a stream that the proxy owns. */
+    /**
+     * How long the proxy keeps ownership of an idle stream. The time is short, so that a command that writes without
+     * the proxy does not wait long for the stream.
+     */
     private static final String IDLE_RELEASE = "1s";
 
     // The standard ports, which the examples in the documentation use.
@@ -141,9 +144,9 @@ public final class DevCommand implements Callable<Integer> {
         ClientConfig client = certificates == null
                 ? clientSettings.client()
                 : clientSettings.client().withTls(DevCertificates.clientSettings(certificates.directory()));
-        LastAddress last = new LastAddress(directory.resolve("proxy-endpoint"));
+        LastAddress lastAddress = new LastAddress(directory.resolve("proxy-endpoint"));
         ProxyConfig proxyConfig =
-                proxyConfig(directory, proxyChoice.port() != 0 ? proxyChoice.port() : last.freePort());
+                proxyConfig(directory, proxyChoice.port() != 0 ? proxyChoice.port() : lastAddress.freePort());
         try (AdminServers admins = new AdminServers();
                 EmbeddedBookies cluster = EmbeddedBookies.start(options.tuned(admins::listen));
                 ProxyProcess proxy = Connection.startProxy(
@@ -152,7 +155,7 @@ public final class DevCommand implements Callable<Integer> {
                         NamespaceConfig.DEFAULT.withWriter(clientSettings.streams()),
                         proxyConfig)) {
             admins.serve(cluster);
-            last.save(proxy.address());
+            lastAddress.save(proxy.address());
             List<String> addresses =
                     cluster.addresses().stream().map(HostPort::toString).toList();
             String uri = cluster.uri().toString();
@@ -175,7 +178,10 @@ public final class DevCommand implements Callable<Integer> {
         }
     }
 
-    /** Returns the proxy's configuration: the {@code proxy.*} settings of the command line over this command's defaults. */
+    /**
+     * Returns the proxy's configuration. The {@code proxy.*} settings of the command line override this command's
+     * defaults.
+     */
     private ProxyConfig proxyConfig(Path directory, int port) {
         Map<String, String> flags = new LinkedHashMap<>();
         flags.put("proxy.port", Integer.toString(port));
@@ -198,15 +204,16 @@ public final class DevCommand implements Callable<Integer> {
 
         /**
          * Starts the admin server of the next bookie and returns the bookie's configuration with that address. The
-         * servers use consecutive ports from the configured one, or any free ports if that is 0.
+         * servers use consecutive ports, starting at the configured port. If the configured port is 0, they use any
+         * free ports.
          */
         BookieConfig listen(BookieConfig bookie) {
             if (!bookie.admin().on()) {
                 return bookie;
             }
-            int first = bookie.admin().bind().port();
-            AdminConfig own = bookie.admin().listening(first == 0 ? 0 : first + all.size());
-            BookieAdmin admin = BookieAdmin.listen(bookie.withAdmin(own));
+            int firstPort = bookie.admin().bind().port();
+            AdminConfig adminConfig = bookie.admin().listening(firstPort == 0 ? 0 : firstPort + all.size());
+            BookieAdmin admin = BookieAdmin.listen(bookie.withAdmin(adminConfig));
             all.add(admin);
             return admin.published();
         }
@@ -257,7 +264,10 @@ public final class DevCommand implements Callable<Integer> {
         }
     }
 
-    /** Returns a bookie's configuration: the command line's settings over those that the embedded cluster chose. */
+    /**
+     * Returns a bookie's configuration. The settings of the command line override those that the embedded cluster
+     * chose.
+     */
     private BookieConfig bookieConfig(BookieConfig chosen, @Nullable DevCertificates certificates) {
         Map<String, String> flags = new LinkedHashMap<>();
         flags.put("bookie.port", Integer.toString(chosen.bind().port()));

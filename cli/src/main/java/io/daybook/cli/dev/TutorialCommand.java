@@ -61,16 +61,15 @@ public final class TutorialCommand implements Callable<Integer> {
             throw new CommandFailure(
                     ExitCode.USAGE, "there is no lesson %d; choose 1 to %d".formatted(chosen, LESSONS.size()));
         }
-        // The shutdown signal is closed last, so that the cluster's files are deleted before the process exits. After
-        // Ctrl-C the lesson, which takes only seconds, runs to its end.
+        // The ShutdownSignal is closed last, so that the cluster's files are deleted before the process exits. Ctrl-C
+        // does not stop the lesson, which takes only seconds.
         try (ShutdownSignal shutdown = new ShutdownSignal();
                 EmbeddedBookies cluster = EmbeddedBookies.start(3)) {
             try {
                 LESSONS.get(chosen - 1).program().run(cluster.uri().toString());
             } catch (Exception failure) {
                 if (shutdown.received()) {
-                    // The signal has also stopped the lesson's child process, so the failure is only a consequence of
-                    // it.
+                    // The signal has also stopped the lesson's child process, which caused this failure.
                     throw CommandFailure.quiet(ExitCode.INTERRUPTED, String.valueOf(failure.getMessage()));
                 }
                 throw failure;

@@ -19,9 +19,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One run of {@code stream append} or {@code ledger append}. It stops the input when an append fails or the process
- * receives a signal, and counts the outcomes, so that a failure can say what was stored and where to resume.
+ * receives a signal. It also counts the outcomes, so that an error message can say what was stored and where to resume.
  *
- * <p>Thread safety: one thread reads and appends. Outcomes, {@link #fail} and {@link #interrupt} come from any thread.
+ * <p>Thread safety: one thread reads and appends. Appends may complete on any thread, and any thread may call
+ * {@link #fail} and {@link #interrupt}.
  */
 public final class ImportJob implements AutoCloseable {
     private static final long SHUTDOWN_TIMEOUT_SECONDS = 60;
@@ -35,8 +36,8 @@ public final class ImportJob implements AutoCloseable {
 
     // Guarded by this.
     private long stored;
-    private long uncertain;
-    private boolean acknowledgedLost;
+    private long unknownOutcomes;
+    private boolean acknowledgedRecordsLost;
     private boolean streamDeleted;
     private long lastStoredLine;
     private long firstFailedLine = Long.MAX_VALUE;
@@ -81,12 +82,15 @@ public final class ImportJob implements AutoCloseable {
      */
     public synchronized void recordLoss(@Nullable Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            acknowledgedLost |= cause instanceof StreamException.DataLost;
+            acknowledgedRecordsLost |= cause instanceof StreamException.DataLost;
             streamDeleted |= cause instanceof StreamException.Deleted;
         }
     }
 
-    /** Waits for space, then starts the append of input line {@code line}. Throws if an earlier append has failed. */
+    /**
+     * Waits until the in-flight limit permits another append, then starts the append of input line {@code line}. Throws
+     * if an earlier append has failed.
+     */
     public void append(long line, int bytes, Supplier<CompletableFuture<?>> start) throws InterruptedException {
         inFlight.awaitCapacity(bytes);
         inFlight.add(bytes, start.get().whenComplete((result, failure) -> onOutcome(line, failure)));
@@ -100,7 +104,7 @@ public final class ImportJob implements AutoCloseable {
             return;
         }
         if (!wasRejected(Futures.cause(failure))) {
-            uncertain++;
+            unknownOutcomes++;
         }
         if (line < firstFailedLine) {
             firstFailedLine = line;
@@ -132,11 +136,11 @@ public final class ImportJob implements AutoCloseable {
 
     /** Describes what was stored, for example "stored 50 records in stream orders". */
     public synchronized String describeStored(String unit, String destination) {
-        if (acknowledgedLost) {
+        if (acknowledgedRecordsLost) {
             return "%d %s were acknowledged, but %s has lost %s".formatted(stored, unit, destination, unit);
         }
         String text = "stored %d %s in %s".formatted(stored, unit, destination);
-        return uncertain == 0 ? text : "%s, and %d more may have been stored".formatted(text, uncertain);
+        return unknownOutcomes == 0 ? text : "%s, and %d more may have been stored".formatted(text, unknownOutcomes);
     }
 
     /** Describes at which line of the input to resume. */
@@ -144,28 +148,28 @@ public final class ImportJob implements AutoCloseable {
         if (streamDeleted) {
             return "they were deleted with the stream, so an import into a new stream starts at line 1";
         }
-        if (acknowledgedLost) {
+        if (acknowledgedRecordsLost) {
             return "read the stream to find the last record that remains, and resume after its line";
         }
         long line = Math.min(firstFailedLine, nextLine);
         if (lastStoredLine > line) {
             return "line %d was not stored, but later lines up to line %d were".formatted(line, lastStoredLine);
         }
-        return uncertain == 0
+        return unknownOutcomes == 0
                 ? "resume at line %d".formatted(line)
                 : "check which of them were, then resume at line %d or later".formatted(line);
     }
 
     /**
-     * Returns the exception that ends the command. A failed append takes precedence over {@code thrown}, because it
-     * concerns an earlier line.
+     * Returns the exception that ends the command. A failed append takes precedence over {@code thrown}, because the
+     * append belongs to an earlier line.
      *
      * @param summary text to add to the message
      */
     public synchronized RuntimeException failure(Exception thrown, String summary) {
         Throwable cause = Futures.cause(firstFailure != null ? firstFailure : thrown);
         if (cause instanceof CommandFailure failure && failure.exitCode() == ExitCode.INTERRUPTED) {
-            // The process exits as soon as this import is closed, so the message cannot wait for the usual report.
+            // Print the message here, because the process exits as soon as this import is closed.
             System.err.printf("daybook: interrupted; %s%n", summary);
             return CommandFailure.quiet(ExitCode.INTERRUPTED, "interrupted");
         }

@@ -19,7 +19,7 @@ public final class InFlightAppends {
 
     private static final long STALL_WARNING_SECONDS = 5;
 
-    private final Semaphore free = new Semaphore(BYTES_MAX);
+    private final Semaphore freeBytes = new Semaphore(BYTES_MAX);
     private final int weightMin;
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
     // Accessed only by the appending thread.
@@ -42,7 +42,7 @@ public final class InFlightAppends {
     public void awaitCapacity(int bytes) throws InterruptedException {
         acquire(weight(bytes));
         if (failure.get() != null) {
-            free.release(weight(bytes));
+            freeBytes.release(weight(bytes));
             throwFailure();
         }
     }
@@ -53,7 +53,7 @@ public final class InFlightAppends {
             if (problem != null) {
                 failure.compareAndSet(null, Futures.cause(problem));
             }
-            free.release(weight(bytes));
+            freeBytes.release(weight(bytes));
         });
     }
 
@@ -66,14 +66,14 @@ public final class InFlightAppends {
     /** Waits until all appends have completed, successfully or not. */
     void awaitAll() throws InterruptedException {
         acquire(BYTES_MAX);
-        free.release(BYTES_MAX);
+        freeBytes.release(BYTES_MAX);
     }
 
     /** Acquires permits. Prints a warning, once, if no append completes for several seconds. */
     private void acquire(int permits) throws InterruptedException {
-        int before = free.availablePermits();
-        while (!free.tryAcquire(permits, STALL_WARNING_SECONDS, TimeUnit.SECONDS)) {
-            int now = free.availablePermits();
+        int before = freeBytes.availablePermits();
+        while (!freeBytes.tryAcquire(permits, STALL_WARNING_SECONDS, TimeUnit.SECONDS)) {
+            int now = freeBytes.availablePermits();
             if (now == before && !stallReported) {
                 stallReported = true;
                 System.err.printf(

@@ -57,7 +57,8 @@ public final class StandardInput extends FilterInputStream {
     }
 
     /**
-     * Returns whether the bytes start with a UTF-32 byte-order mark, or with a UTF-16 one and a single-byte character.
+     * Returns whether the bytes start with a UTF-32 byte-order mark, or with a UTF-16 byte-order mark that is followed
+     * by a character below U+0100.
      */
     private static boolean hasWideByteOrderMark(byte[] bytes, int at) {
         int first = ByteBuffer.wrap(bytes, at, 4).getInt();

@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
  * An input stream whose blocked read can be ended from another thread. A read of standard input cannot be interrupted,
  * so it runs on a daemon thread. Nothing is read ahead.
  *
- * <p>A stopped input throws instead of reporting the end of input, so that a partial line is never taken for the last
- * line.
+ * <p>After a stop, reads throw instead of reporting the end of input. Otherwise the caller would treat a partial line
+ * as the last line.
  *
  * <p>Thread safety: {@link #stop} may be called from any thread; one thread reads.
  */

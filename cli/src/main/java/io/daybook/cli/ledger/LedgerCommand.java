@@ -149,7 +149,7 @@ public final class LedgerCommand extends CommandGroup {
 
         @Override
         protected int run(Connection connection) throws Exception {
-            // The writer refuses appends beyond its window.
+            // Limit the appends in flight, because the writer rejects appends that exceed its window.
             try (ImportJob job = new ImportJob(System.in, new InFlightAppends(connection.windowEntries()))) {
                 LineReader lines =
                         new LineReader(job.input(), connection.ledgers().payloadBytesMax());
@@ -360,7 +360,8 @@ public final class LedgerCommand extends CommandGroup {
             }
             try (LedgerReader reader =
                     connection.ledgers().openAndRecover(ledger(), open()).join()) {
-                // Wait until the recovery's decisions are stored for 'ledger trace', before this process exits.
+                // Before this process exits, wait until the recovery has stored its decisions, which 'ledger trace'
+                // prints.
                 connection.ledgers().decisions(ledger()).join();
                 LedgerDetails.read(connection, ledger(), reader.metadata(), null)
                         .print(output);

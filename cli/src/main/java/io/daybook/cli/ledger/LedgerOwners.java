@@ -41,7 +41,7 @@ public final class LedgerOwners {
      * @param owner the stream's owner, or an empty string if it has none
      * @param ownerLive whether the owner's process is still registered
      * @param segment the ledger's segment, or null if the stream does not list it
-     * @param unlisted whether the stream has scheduled the ledger for deletion
+     * @param pendingDeletion whether the stream has scheduled the ledger for deletion
      */
     public record Usage(
             String stream,
@@ -49,7 +49,7 @@ public final class LedgerOwners {
             String owner,
             boolean ownerLive,
             @Nullable SegmentInfo segment,
-            boolean unlisted) {
+            boolean pendingDeletion) {
         static final Usage NONE = new Usage("", "", "", false, null, false);
 
         /** Whether a live owner writes to the ledger, or has created it for its next segment. */
@@ -67,7 +67,7 @@ public final class LedgerOwners {
          */
         @Nullable
         String deletionAdvice(LedgerId ledger) {
-            if (unlisted) {
+            if (pendingDeletion) {
                 return "stream %s no longer lists ledger %s; a janitor deletes it after client.stream.read-grace or client.stream.fenced-delete-delay, or run 'daybook ledger delete %s'"
                         .formatted(stream, ledger, ledger);
             }
@@ -161,7 +161,8 @@ public final class LedgerOwners {
     }
 
     /**
-     * Describes a failed lookup instead of throwing, because ledger commands are needed most when metadata is damaged.
+     * Describes a failed lookup. The failure is not thrown, because ledger commands must also work when stream metadata
+     * is damaged.
      */
     private static String unknown(CompletionException failure) {
         if (Futures.cause(failure) instanceof DaybookException known) {

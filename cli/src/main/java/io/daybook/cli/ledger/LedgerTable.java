@@ -25,7 +25,10 @@ public final class LedgerTable<R extends Record> {
         this.table = new Table<>(rowType);
     }
 
-    /** Adds the row that {@code row} builds from the ledger's stream and owner, which are empty if there are none. */
+    /**
+     * Adds a row for {@code ledger}. {@code row} builds it from the names of the ledger's stream and of the stream's
+     * owner. A name is empty if there is no stream or no owner.
+     */
     public void add(LedgerId ledger, BiFunction<String, String, R> row) {
         LedgerOwners.Usage usage = owners.find(ledger, access.clientLoop().metadata());
         String deletionAdvice = usage.deletionAdvice(ledger);
@@ -35,7 +38,10 @@ public final class LedgerTable<R extends Record> {
         table.add(row.apply(usage.stream(), usage.owner()));
     }
 
-    /** Prints the rows. Advice on ledgers that their streams no longer need goes to standard error. */
+    /**
+     * Prints the rows. For ledgers that their stream no longer needs, also prints advice on deleting them to standard
+     * error.
+     */
     public void print(OutputOptions output) {
         output.print(table);
         advice.forEach(System.err::println);

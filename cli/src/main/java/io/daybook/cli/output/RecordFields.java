@@ -7,7 +7,10 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the components of a result record for text output, under the same names as in JSON but without databind. */
+/**
+ * Reads the components of a result record for text output. It uses the same field names as the JSON output, but does
+ * not load jackson-databind.
+ */
 final class RecordFields {
     private final List<Method> accessors;
 

@@ -102,7 +102,7 @@ public final class StockConfig {
     private static final Entry FIRST_LINE = new Entry("advertisedAddress", "", 1, true);
 
     private final Map<String, Entry> entriesByKey = new LinkedHashMap<>();
-    private final Map<String, ConfigSetting> known = new HashMap<>();
+    private final Map<String, ConfigSetting> knownSettings = new HashMap<>();
     private final Map<String, Setting> settings = new LinkedHashMap<>();
     private final List<Remark> notes = new ArrayList<>();
     // The keys that have no effect, grouped by the reason.
@@ -115,8 +115,8 @@ public final class StockConfig {
     /** A message about a key, or about a comma-separated list of keys, with the line of the first one. */
     public record Remark(String key, String message, int line) {}
 
-    private StockConfig(List<ConfigSetting> known) {
-        known.forEach(setting -> this.known.put(setting.path(), setting));
+    private StockConfig(List<ConfigSetting> knownSettings) {
+        knownSettings.forEach(setting -> this.knownSettings.put(setting.path(), setting));
     }
 
     /**
@@ -139,22 +139,22 @@ public final class StockConfig {
     /**
      * Translates {@code text}.
      *
-     * @param known all Daybook settings, which provide the valid ranges
+     * @param knownSettings all Daybook settings, which provide the valid ranges
      * @param bindIsGiven whether the bind address is set outside the file; the advertised address then defaults to it
      */
-    public static StockConfig of(String text, List<ConfigSetting> known, boolean bindIsGiven) {
-        StockConfig config = new StockConfig(known);
+    public static StockConfig of(String text, List<ConfigSetting> knownSettings, boolean bindIsGiven) {
+        StockConfig config = new StockConfig(knownSettings);
         List<Entry> entries = PropertiesText.read(text);
         config.collect(entries);
         for (Entry entry : config.entriesByKey.values()) {
             config.translate(entry);
         }
-        config.metadata();
-        config.address(bindIsGiven);
-        config.tls();
-        config.directories(entries);
-        config.memory();
-        config.client();
+        config.translateMetadata();
+        config.translateAddress(bindIsGiven);
+        config.translateTls();
+        config.translateDirectories(entries);
+        config.raiseMemoryForCaches();
+        config.translateClientSettings();
         return config;
     }
 
@@ -167,7 +167,7 @@ public final class StockConfig {
      * ignored for the same reason share one note.
      */
     public List<Remark> notes() {
-        Stream<Remark> without = ignoredKeys.entrySet().stream().map(each -> {
+        Stream<Remark> ignoredKeyNotes = ignoredKeys.entrySet().stream().map(each -> {
             List<Entry> entries = each.getValue();
             String keys = entries.stream().limit(REMARKS_MAX).map(Entry::key).collect(Collectors.joining(", "));
             String verb = entries.size() == 1 ? "has" : "have";
@@ -176,7 +176,7 @@ public final class StockConfig {
                     "%s no effect: %s".formatted(verb, each.getKey()),
                     entries.get(0).line());
         });
-        return Stream.concat(notes.stream(), without)
+        return Stream.concat(notes.stream(), ignoredKeyNotes)
                 .sorted(Comparator.comparingInt(Remark::line))
                 .toList();
     }
@@ -236,7 +236,7 @@ public final class StockConfig {
         String reason = StockKeys.reason(key);
         if (enablesTls()
                 && (key.equals(TLS_PROVIDER_KEY) || CERTIFICATES.containsKey(key) || STORE_TYPE_KEYS.contains(key))) {
-            // These keys are translated together in tls().
+            // These keys are translated together in translateTls().
             return;
         }
         if (counterpart != null) {
@@ -253,7 +253,7 @@ public final class StockConfig {
         } else if (reason != null) {
             if (has("metadataServiceUri") || !LEGACY_METADATA_KEYS.contains(key)) {
                 ignoredKeys
-                        .computeIfAbsent(reason, entriesByKey -> new ArrayList<>())
+                        .computeIfAbsent(reason, unused -> new ArrayList<>())
                         .add(entry);
             }
         } else if (!DEPENDENT_KEYS.contains(key)) {
@@ -263,7 +263,7 @@ public final class StockConfig {
 
     /** Sets {@code path} to {@code number} with its unit, clamped to the setting's range. */
     private void put(Entry entry, String path, String number, String unit) {
-        ConfigSetting setting = known.get(path);
+        ConfigSetting setting = knownSettings.get(path);
         String kind = setting == null ? "" : setting.kind();
         Function<String, ? extends Comparable<?>> parse = switch (kind) {
             case "size" -> DataSize::parse;
@@ -310,7 +310,7 @@ public final class StockConfig {
 
     // ---- keys that depend on each other
 
-    private void metadata() {
+    private void translateMetadata() {
         Entry uri = entriesByKey.get("metadataServiceUri");
         Entry servers = entriesByKey.get("zkServers");
         if (uri != null) {
@@ -336,27 +336,27 @@ public final class StockConfig {
      * Translates the TLS settings. As in BookKeeper, a connection starts in plaintext and the client upgrades it to
      * TLS.
      */
-    private void tls() {
+    private void translateTls() {
         if (!enablesTls()) {
             return;
         }
-        Entry asked = Objects.requireNonNull(entriesByKey.get(TLS_PROVIDER_KEY));
+        Entry providerEntry = Objects.requireNonNull(entriesByKey.get(TLS_PROVIDER_KEY));
         boolean pem =
                 STORE_TYPE_KEYS.stream().allMatch(form -> value(form, "JKS").equalsIgnoreCase("PEM"));
         if (!pem || !entriesByKey.keySet().containsAll(CERTIFICATES.keySet())) {
             problem(
-                    asked,
+                    providerEntry,
                     "enables TLS, for which Daybook needs PEM files; convert the files, set tlsKeyStoreType and tlsTrustStoreType to PEM, and set tlsKeyStore, tlsCertificatePath and tlsTrustStore to their paths");
             return;
         }
-        set("bookie.tls.mode", asked, List.of("compatible"));
+        set("bookie.tls.mode", providerEntry, List.of("compatible"));
         CERTIFICATES.forEach((key, path) -> {
             Entry entry = Objects.requireNonNull(entriesByKey.get(key));
             set(path, entry, List.of(entry.value()));
         });
     }
 
-    private void address(boolean bindIsGiven) {
+    private void translateAddress(boolean bindIsGiven) {
         String advertised = value("advertisedAddress", "");
         Entry source = entriesByKey.getOrDefault(
                 "advertisedAddress",
@@ -386,19 +386,19 @@ public final class StockConfig {
         }
     }
 
-    private void directories(List<Entry> entries) {
+    private void translateDirectories(List<Entry> entries) {
         String key = has("journalDirectories") ? "journalDirectories" : "journalDirectory";
-        List<String> journals = all(entries, key);
+        List<String> journals = listValues(entries, key);
         if (!journals.isEmpty()) {
             set("bookie.journal.directory", Objects.requireNonNull(entriesByKey.get(key)), journals);
         }
-        List<String> data = all(entries, "ledgerDirectories");
+        List<String> data = listValues(entries, "ledgerDirectories");
         if (!data.isEmpty()) {
             set("bookie.storage.directories", Objects.requireNonNull(entriesByKey.get("ledgerDirectories")), data);
         }
     }
 
-    private List<String> all(List<Entry> entries, String key) {
+    private List<String> listValues(List<Entry> entries, String key) {
         return entries.stream()
                 .filter(entry -> entry.readable() && entry.key().equals(key))
                 .flatMap(entry ->
@@ -410,18 +410,19 @@ public final class StockConfig {
     }
 
     /**
-     * Raises {@code memory}, which includes the caches, by the amount by which the caches exceed their default sizes.
+     * Raises the {@code raiseMemoryForCaches} setting if the configured caches exceed their default sizes. The caches are part of
+     * {@code raiseMemoryForCaches}, so the excess is added to it.
      */
-    private void memory() {
+    private void raiseMemoryForCaches() {
         long extraBytes = 0;
         int line = 0;
         for (String cache : List.of("bookie.storage.write-cache", "bookie.storage.read-cache")) {
             Setting setting = settings.get(cache);
-            ConfigSetting ours = known.get(cache);
-            if (setting != null && ours != null && ours.byDefault() != null) {
+            ConfigSetting daybookSetting = knownSettings.get(cache);
+            if (setting != null && daybookSetting != null && daybookSetting.byDefault() != null) {
                 long wanted = DataSize.parse(setting.values().get(0)).bytes();
                 extraBytes +=
-                        Math.max(0, wanted - DataSize.parse(ours.byDefault()).bytes());
+                        Math.max(0, wanted - DataSize.parse(daybookSetting.byDefault()).bytes());
                 line = setting.line();
             }
         }
@@ -433,7 +434,7 @@ public final class StockConfig {
         }
     }
 
-    private void client() {
+    private void translateClientSettings() {
         Entry timeout = entriesByKey.get("readTimeout");
         if (timeout != null) {
             for (String path : List.of("client.add-timeout", "client.read-timeout")) {
@@ -442,21 +443,21 @@ public final class StockConfig {
                 }
             }
         }
-        forClients("useV2WireProtocol", "client.wire", isTrue("useV2WireProtocol") ? "v2" : "v3");
+        putClientSetting("useV2WireProtocol", "client.wire", isTrue("useV2WireProtocol") ? "v2" : "v3");
         String policy = value("ensemblePlacementPolicy", "");
-        forClients(
+        putClientSetting(
                 "ensemblePlacementPolicy",
                 "client.placement.policy",
                 policy.contains("Rackaware")
                         ? "rack-aware"
                         : policy.contains("Zoneaware") || policy.contains("RegionAware") ? "zone-aware" : "random");
-        forClients(
+        putClientSetting(
                 "enforceMinNumRacksPerWriteQuorum",
                 "client.placement.strictness",
                 isTrue("enforceMinNumRacksPerWriteQuorum") ? "require" : "prefer");
     }
 
-    private void forClients(String key, String path, String value) {
+    private void putClientSetting(String key, String path, String value) {
         Entry entry = entriesByKey.get(key);
         if (entry != null) {
             put(entry, path, value, "");

@@ -87,8 +87,8 @@ final class ConsumedCursor implements AutoCloseable {
         try {
             cursorClosed.getNow(null);
         } catch (CompletionException lost) {
-            // Rethrow as a CommandFailure, which ends the command. After some stream exceptions, the reader would
-            // reconnect instead.
+            // Rethrow as a CommandFailure, which ends the command. If the original exception were thrown, the caller
+            // might treat it as transient and reconnect.
             if (Futures.cause(lost) instanceof DaybookException known) {
                 throw new CommandFailure(FailureCodes.exitCode(known), String.valueOf(known.getMessage()), known);
             }
@@ -96,7 +96,7 @@ final class ConsumedCursor implements AutoCloseable {
         }
     }
 
-    /** Prevents further output and releases the cursor, from another thread. */
+    /** Prevents further output and releases the cursor. The shutdown hook calls this method on its own thread. */
     void stop() {
         if (closed) {
             return;
@@ -120,7 +120,8 @@ final class ConsumedCursor implements AutoCloseable {
     @Override
     public void close() {
         if (exiting) {
-            // The hook releases the cursor, and needs the connection until it has done so.
+            // The shutdown hook releases the cursor. Wait for it, so that the connection stays open until the release
+            // is done.
             cursorClosed.handle((released, failure) -> true).join();
             return;
         }

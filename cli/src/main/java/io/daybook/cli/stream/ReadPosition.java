@@ -16,7 +16,8 @@ import java.util.function.LongSupplier;
 public record ReadPosition(StartPosition start, boolean relative) {
 
     /**
-     * Moves a relative time to the cluster's clock, with a warning if the clocks disagree.
+     * Corrects a relative time for the difference between the local clock and the cluster's clock, and warns if they
+     * differ.
      *
      * @param localAheadMillis measures how far the local clock is ahead; called only for a relative time
      */

@@ -83,13 +83,13 @@ enum RecordEncoding {
     }
 
     private static LogRecord readAll(InputStream in, int valueBytesMax) throws IOException {
-        byte[] readAll = in.readNBytes(valueBytesMax + 1);
-        if (readAll.length > valueBytesMax) {
+        byte[] value = in.readNBytes(valueBytesMax + 1);
+        if (value.length > valueBytesMax) {
             throw new CommandFailure(
                     ExitCode.REFUSED,
                     "the input is longer than %d bytes, the maximum size of a record".formatted(valueBytesMax));
         }
-        return LogRecord.of(readAll);
+        return LogRecord.of(value);
     }
 
     /** Only the JSON formats skip blank lines. In text and base64, an empty line is a record with an empty value. */
@@ -114,7 +114,7 @@ enum RecordEncoding {
                 .allMatch(c -> Character.isWhitespace(c) || Character.isSpaceChar(c) || c == '\uFEFF');
     }
 
-    /** Returns the length of the longest line that is needed for a value of {@code valueBytesMax}. */
+    /** Returns the maximum length of an input line that encodes a value of {@code valueBytesMax} bytes. */
     int lineBytesMax(int valueBytesMax) {
         // JSON escapes a byte with up to six characters, and NDJSON repeats the value in base64.
         return this == TEXT ? valueBytesMax : (isJson() ? 8 : 2) * valueBytesMax + (1 << 16);

@@ -22,10 +22,10 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Skips the part of an input that a producer has already stored, and checks that it is the same input.
+ * Skips the part of an input that a producer has already stored, and checks that the input has not changed.
  *
  * <p>The stream remembers the offsets of a producer's last appends and returns them when an append is repeated. The
- * records at those offsets are compared with the input, whatever other writers have appended since.
+ * records at those offsets are compared with the input. This works even if other writers have appended since.
  */
 final class ResumeCheck {
     /** A stream remembers the offsets of this many recent appends per producer. */
@@ -48,9 +48,9 @@ final class ResumeCheck {
     }
 
     /**
-     * Reads the first {@code stored} records of {@code source}.
+     * Skips the first {@code stored} records of {@code source}.
      *
-     * @throws CommandFailure if the input has fewer records, or contradicts the last stored ones
+     * @throws CommandFailure if the input has fewer records, or if it differs from the last stored records
      */
     void skip(RecordEncoding.Source source, long stored) throws IOException {
         ArrayDeque<Skipped> latest = new ArrayDeque<>();
@@ -68,11 +68,11 @@ final class ResumeCheck {
             latest.addLast(new Skipped(sequence, source.line(), record));
         }
         for (Skipped skipped : latest) {
-            String obstacle = compare(skipped);
-            if (obstacle != null && skipped.sequence() == stored - 1) {
+            String skipReason = compare(skipped);
+            if (skipReason != null && skipped.sequence() == stored - 1) {
                 System.err.printf(
                         "warning: cannot compare line %d with the last record of producer '%s' (%s); assuming that the input is the same%n",
-                        skipped.line(), producer, obstacle);
+                        skipped.line(), producer, skipReason);
             }
         }
     }
@@ -102,7 +102,7 @@ final class ResumeCheck {
                 skipped.record().key(),
                 skipped.record().headers(),
                 skipped.record().value()))) {
-            throw contradiction(skipped, stored, offset);
+            throw mismatch(skipped, stored, offset);
         }
         return null;
     }
@@ -132,7 +132,7 @@ final class ResumeCheck {
                 "timed out reading offset %d to compare it with the input; run the command again".formatted(offset));
     }
 
-    private CommandFailure contradiction(Skipped skipped, LogRecord stored, long offset) {
+    private CommandFailure mismatch(Skipped skipped, LogRecord stored, long offset) {
         String advice = isPrefix(stored.value(), skipped.record().value())
                 ? "that record is only the beginning of the line, so the earlier input was probably cut off; append the input from line %d on under another --producer name"
                         .formatted(skipped.line())

@@ -125,8 +125,8 @@ final class StreamAppend extends StreamCommand.SingleStreamCommand {
                 writer.close().join();
             } catch (IOException | RuntimeException failure) {
                 job.awaitOutcomes();
-                // A failure of close() would only repeat or hide the first failure, but it can reveal that records were
-                // lost.
+                // Do not report a failure of close(), which would repeat or hide the first failure. Only check whether
+                // it shows that records were lost.
                 writer.close()
                         .exceptionally(alsoFailed -> {
                             job.recordLoss(alsoFailed);
@@ -195,11 +195,11 @@ final class StreamAppend extends StreamCommand.SingleStreamCommand {
     }
 
     private LogRecord withKeyAndHeaders(LogRecord record) {
-        LogRecord withKeyAndHeaders = key == null ? record : record.withKey(key.getBytes(StandardCharsets.UTF_8));
+        LogRecord result = key == null ? record : record.withKey(key.getBytes(StandardCharsets.UTF_8));
         for (RecordHeader header : headers) {
-            withKeyAndHeaders = withKeyAndHeaders.withHeader(header);
+            result = result.withHeader(header);
         }
-        return withKeyAndHeaders;
+        return result;
     }
 
     /** The JSON result. {@code known} counts the records that were already stored, and is null without a producer. */

@@ -117,7 +117,8 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
     }
 
     /**
-     * Returns the stream, resolving its name only once. An offset would be meaningless in a later stream of that name.
+     * Returns the stream. Its name is resolved only once, because the offsets would not apply to a new stream that
+     * reuses the name.
      */
     final LogStream stream(Namespace namespace) {
         if (stream == null) {

@@ -52,7 +52,8 @@ final class StreamTruncate extends StreamCommand.SingleStreamCommand {
                     .join()
                     .close();
         } else {
-            // An older proxy would treat this request as a real truncation, so send a proxy a time before all records.
+            // An older proxy would treat this request as a real truncation. Through a proxy, therefore, send the time
+            // 0, which deletes no records.
             stream.truncationOffset(throughProxy ? 0 : before.value(), OptionalLong.of(localMillis))
                     .join();
         }

@@ -141,7 +141,7 @@ final class CertificateAuthority {
                     Extension.subjectKeyIdentifier,
                     false,
                     new JcaX509ExtensionUtils().createSubjectKeyIdentifier(pair.getPublic()));
-            X509Certificate certificate = signed(builder, pair.getPrivate());
+            X509Certificate certificate = sign(builder, pair.getPrivate());
             write(keyOf(directory), pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
             write(certificateOf(directory), pem("CERTIFICATE", certificate.getEncoded()));
             return new CertificateAuthority(directory, cluster, pair.getPrivate(), certificate);
@@ -217,10 +217,10 @@ final class CertificateAuthority {
                 Extension.subjectAlternativeName, false, new GeneralNames(names.toArray(GeneralName[]::new)));
         builder.addExtension(Extension.subjectKeyIdentifier, false, keys.createSubjectKeyIdentifier(pair.getPublic()));
         builder.addExtension(Extension.authorityKeyIdentifier, false, keys.createAuthorityKeyIdentifier(certificate));
-        return signed(builder, key);
+        return sign(builder, key);
     }
 
-    private static X509Certificate signed(JcaX509v3CertificateBuilder builder, PrivateKey signingKey)
+    private static X509Certificate sign(JcaX509v3CertificateBuilder builder, PrivateKey signingKey)
             throws GeneralSecurityException {
         try {
             return new JcaX509CertificateConverter()

@@ -63,7 +63,7 @@ public final class TlsCommand extends CommandGroup {
 
         record CertificateRow(String peer, String file, String until) {}
 
-        /** A peer argument, parsed. */
+        /** A parsed PEER argument. */
         private record PeerRequest(String kind, String name, List<String> hosts) {}
 
         @Override
