@@ -268,8 +268,8 @@ final class ArchitectureTest {
     // ---- threads and time
 
     /**
-     * The benchmarks' child processes are exempt: their watchdog for the parent process runs alongside third-party
-     * programs, without the rest of Daybook.
+     * The benchmarks' child processes are exempt. Their watchdog thread, which detects the parent's exit, runs inside
+     * third-party programs that do not have Daybook on their class path.
      */
     @ArchTest
     static final ArchRule onlyBaseExecCreatesThreads = in("io.daybook..")
@@ -284,8 +284,8 @@ final class ArchitectureTest {
                     target -> isMethodOf(target, "java.lang.System", "nanoTime", "currentTimeMillis"));
 
     /**
-     * Each exempt class name belongs to two public classes, and applications may depend on either. Generated classes
-     * take their names from the protocol definition.
+     * The exempt names each belong to two public classes. Neither class can be renamed, because applications may depend
+     * on it. Generated classes take their names from the protocol definition.
      */
     @ArchTest
     static void eachClassNameIsUsedOnce(JavaClasses all) {

@@ -51,8 +51,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests the builders of all modules. The samples use the canonical constructors, so a new component does not compile
- * until it has a sample value, and then fails until it has a setter.
+ * Tests the configuration builders of all modules. The samples use the canonical constructors. After a component is
+ * added to a configuration, this test therefore does not compile until the samples have a value for it, and then fails
+ * until the builder has a setter for it.
  */
 final class ConfigBuildersTest {
     private static final Path DIRECTORY = Path.of("bookie");
@@ -158,7 +159,7 @@ final class ConfigBuildersTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("configurations")
-    void aConfigurationSurvivesTheRoundTrip(Record base, Record other) throws ReflectiveOperationException {
+    void toBuilderAndBuildReturnAnEqualConfiguration(Record base, Record other) throws ReflectiveOperationException {
         assertThat(call(call(base, "toBuilder"), "build")).isEqualTo(base);
         assertThat(call(call(other, "toBuilder"), "build")).isEqualTo(other);
     }
@@ -231,7 +232,7 @@ final class ConfigBuildersTest {
     }
 
     @Test
-    void valuesThatDependOnEachOtherMayBeSetInAnyOrder() {
+    void acceptsDependentValuesInAnyOrder() {
         StreamConfig config = StreamConfig.builder()
                 .batchSizeMax(DataSize.kibibytes(128))
                 .recordSizeMax(DataSize.kibibytes(1))
@@ -241,7 +242,7 @@ final class ConfigBuildersTest {
     }
 
     @Test
-    void aNewBookieBuilderDerivesTheValuesThatAreNotSet() {
+    void derivesUnsetBookieValues() {
         List<Path> journals = Stream.iterate(0, n -> n + 1)
                 .limit(20)
                 .map(n -> Path.of("journal-" + n))
@@ -260,7 +261,7 @@ final class ConfigBuildersTest {
     }
 
     @Test
-    void theOwnerLeaseFollowsTheFencedDeleteDelayUnlessItIsSet() {
+    void derivesUnsetOwnerLeaseFromFencedDeleteDelay() {
         WriterConfig explicit = WriterConfig.builder()
                 .ownerLease(seconds(5))
                 .fencedDeleteDelay(seconds(60))

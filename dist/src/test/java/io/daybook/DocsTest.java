@@ -45,7 +45,7 @@ final class DocsTest {
     // ---- class names
 
     @Test
-    void everyClassThatTheArchitecturePageNamesExists() throws IOException {
+    void architecturePageNamesOnlyExistingClasses() throws IOException {
         Map<String, TreeSet<String>> classes = mainClasses();
         List<String> missing = new ArrayList<>();
 

@@ -53,7 +53,7 @@ final class UnsupportedDefaultsTest {
     }
 
     @Test
-    void aMissingOverrideIsFound() throws NoSuchMethodException {
+    void detectsMissingOverride() throws NoSuchMethodException {
         JavaClasses classes = new ClassFileImporter().importClasses(Sample.class, Incomplete.class);
 
         assertThat(notOverridden(classes)).containsExactlyInAnyOrder("Incomplete.direct", "Incomplete.indirect");

@@ -24,21 +24,22 @@ import org.junit.jupiter.api.io.TempDir;
 class AccessCommandsTest {
 
     @Test
-    void aTokenAndARuleGrantAccessUntilTheyAreRevoked(@TempDir Path directory) throws IOException {
+    void grantsAccessWithTokenAndRuleUntilRevoked(@TempDir Path directory) throws IOException {
         String key = directory.resolve("tokens.key").toString();
-        Ran.daybook("access", "key", key).fine(0);
-        Ran.daybook("access", "key", key).refused(ExitCode.CONFLICT, "exists");
+        CommandOutcome.daybook("access", "key", key).assertSucceeded(0);
+        CommandOutcome.daybook("access", "key", key).assertFailed(ExitCode.CONFLICT, "exists");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(Path.of(key))))
                 .isEqualTo("rw-------");
         Path old = Files.writeString(directory.resolve("next.key.pub"), "the one that proxies still have");
         String next = directory.resolve("next.key").toString();
-        Ran.daybook("access", "key", next).refused(ExitCode.CONFLICT, old + " already exists");
+        CommandOutcome.daybook("access", "key", next).assertFailed(ExitCode.CONFLICT, old + " already exists");
         assertThat(Path.of(next)).doesNotExist();
-        Ran issued = Ran.daybook("access", "token", "alice", "--key", key, "--for", "10min")
-                .fine(1);
+        CommandOutcome issued = CommandOutcome.daybook("access", "token", "alice", "--key", key, "--for", "10min")
+                .assertSucceeded(1);
         String token =
                 Files.writeString(directory.resolve("token"), issued.text()).toString();
-        Ran.daybook("access", "token", "alice", "--key", key + ".pub").refused(ExitCode.USAGE, "private one");
+        CommandOutcome.daybook("access", "token", "alice", "--key", key + ".pub")
+                .assertFailed(ExitCode.USAGE, "private one");
 
         AccessConfig access = new AccessConfig(List.of(Path.of(key + ".pub")), "daybook", Duration.ofHours(1));
         try (EmbeddedBookies cluster = EmbeddedBookies.start(3);
@@ -57,7 +58,7 @@ class AccessCommandsTest {
             };
 
             denied(
-                    Ran.daybook(
+                    CommandOutcome.daybook(
                             new byte[] {'x'},
                             "stream",
                             "append",
@@ -65,33 +66,34 @@ class AccessCommandsTest {
                             "--proxy",
                             proxy.address().toString()),
                     "authentication is required");
-            denied(Ran.daybook(new byte[] {'x'}, append), "alice may not");
-            assertThat(Ran.daybook("access", "allow", "alice", "--streams", "orders", "--metadata", uri)
-                            .fine(0)
+            denied(CommandOutcome.daybook(new byte[] {'x'}, append), "alice may not");
+            assertThat(CommandOutcome.daybook("access", "allow", "alice", "--streams", "orders", "--metadata", uri)
+                            .assertSucceeded(0)
                             .text())
                     .contains("append,read,truncate,create,delete,own,describe,cursor");
             Awaiting.value(
                             "the proxy applies the rule",
-                            () -> Ran.daybook(new byte[] {'x'}, append),
+                            () -> CommandOutcome.daybook(new byte[] {'x'}, append),
                             ran -> ran.code() == ExitCode.OK)
-                    .fine(1);
+                    .assertSucceeded(1);
 
-            Ran.daybook("access", "deny", "alice", "--streams", "orders", "--to", "append", "--metadata", uri)
-                    .fine(0);
-            assertThat(Ran.daybook("access", "list", "--metadata", uri, "-o", "json")
-                            .fine(0)
+            CommandOutcome.daybook(
+                            "access", "deny", "alice", "--streams", "orders", "--to", "append", "--metadata", uri)
+                    .assertSucceeded(0);
+            assertThat(CommandOutcome.daybook("access", "list", "--metadata", uri, "-o", "json")
+                            .assertSucceeded(0)
                             .lines())
                     .containsExactly(
                             "{\"principal\":\"alice\",\"streams\":\"orders\",\"permissions\":\"read,truncate,create,delete,own,describe,cursor\"}");
-            Ran.daybook("access", "deny", "alice", "--metadata", uri)
-                    .refused(ExitCode.NOT_FOUND, "alice", "all streams");
-            Ran.daybook("access", "revoke", "--token", "", "--metadata", uri)
-                    .refused(ExitCode.USAGE, "--token is empty");
-            Ran.daybook("access", "revoke", "--principal", "alice", "--metadata", uri)
-                    .fine(0);
-            Ran refused = Awaiting.value(
+            CommandOutcome.daybook("access", "deny", "alice", "--metadata", uri)
+                    .assertFailed(ExitCode.NOT_FOUND, "alice", "all streams");
+            CommandOutcome.daybook("access", "revoke", "--token", "", "--metadata", uri)
+                    .assertFailed(ExitCode.USAGE, "--token is empty");
+            CommandOutcome.daybook("access", "revoke", "--principal", "alice", "--metadata", uri)
+                    .assertSucceeded(0);
+            CommandOutcome refused = Awaiting.value(
                     "the proxy applies the revocation",
-                    () -> Ran.daybook(new byte[] {'x'}, append),
+                    () -> CommandOutcome.daybook(new byte[] {'x'}, append),
                     ran -> ran.err().contains("revoked"));
             denied(refused, "was revoked");
         }
@@ -100,7 +102,7 @@ class AccessCommandsTest {
     /**
      * Asserts that a command was denied. The proxy runs in this JVM, so standard error also contains its log message.
      */
-    private static void denied(Ran ran, String why) {
+    private static void denied(CommandOutcome ran, String why) {
         assertThat(ran.code()).as(ran.err()).isEqualTo(ExitCode.REFUSED);
         assertThat(ran.err().lines()).anyMatch(line -> line.startsWith("daybook: ") && line.contains(why));
     }

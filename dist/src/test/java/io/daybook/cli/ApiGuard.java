@@ -12,7 +12,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** Compares Java types with the lists of API and frozen types, by the rules of docs/compatibility.md. */
+/**
+ * Compares Java types with two lists, by the rules of docs/compatibility.md: the API types, and the frozen types, which
+ * are internal but must keep working.
+ */
 final class ApiGuard {
     private static final Pattern CONFIGURATION = Pattern.compile(".*(Config|Options|Settings|Limits|Retention)");
 
@@ -145,7 +148,10 @@ final class ApiGuard {
         return all;
     }
 
-    /** Returns nothing for a type that is gone or no longer public, which {@link #available} then lacks. */
+    /**
+     * Loads the type that a heading names. Returns empty if the type was removed or is no longer public, so that it is
+     * missing from {@link #available}.
+     */
     private static Optional<Class<?>> load(String heading) {
         try {
             return Optional.<Class<?>>of(Class.forName(heading, false, ApiGuard.class.getClassLoader()))

@@ -22,14 +22,14 @@ final class ApiGuardTest {
     private static final PromiseList NONE = new PromiseList();
 
     @Test
-    void apiTypesAreTheCandidatesAndTheirNestedTypesUnlessMarked() {
+    void treatsCandidatesAndNestedTypesAsApiUnlessInternal() {
         ApiGuard guard = new ApiGuard(List.of(Value.class, Engine.class, Engine.Part.class), NONE, NONE);
 
         assertThat(guard.expectedApi().headings()).containsExactly(Value.class.getName(), Value.Nested.class.getName());
     }
 
     @Test
-    void aHeadingMakesATypeOutsideTheApiPackagesApi() {
+    void treatsListedTypeOutsideApiPackagesAsApi() {
         assertThat(new ApiGuard(List.of(Clean.class), NONE, NONE).leaks().lineCount())
                 .isOne();
 
@@ -40,7 +40,7 @@ final class ApiGuardTest {
     }
 
     @Test
-    void aMarkedMemberIsNeitherPromisedNorALeak() {
+    void ignoresMemberMarkedInternal() {
         ApiGuard guard = new ApiGuard(List.of(Clean.class, Value.class), NONE, NONE);
 
         assertThat(guard.leaks().lineCount()).isZero();
@@ -48,7 +48,7 @@ final class ApiGuardTest {
     }
 
     @Test
-    void anInternalTypeIsFoundAnywhereInASignature() {
+    void findsInternalTypeAnywhereInSignature() {
         ApiGuard guard = new ApiGuard(List.of(Leaky.class, Value.class), NONE, list(Engine.class));
 
         assertThat(guard.leaks().lines(Leaky.class.getName()))
@@ -66,7 +66,7 @@ final class ApiGuardTest {
     }
 
     @Test
-    void aLeakIsNotOfferedAsANewPromise() {
+    void omitsLeakingMemberFromExpectedApi() {
         PromiseList expected = new ApiGuard(List.of(Leaky.class, Value.class), NONE, NONE).expectedApi();
 
         assertThat(expected.lines(Leaky.class.getName())).containsExactly("class", "harmless() ApiSamples$Value");
@@ -74,7 +74,7 @@ final class ApiGuardTest {
     }
 
     @Test
-    void aFrozenTypeMayGainMembersWithoutAnEntry() {
+    void allowsUnlistedNewMembersInFrozenType() {
         PromiseList frozen = list(Engine.class, "interface", "start() void");
         ApiGuard guard = new ApiGuard(List.of(), NONE, frozen);
 
@@ -84,7 +84,7 @@ final class ApiGuardTest {
     }
 
     @Test
-    void aCovariantOverrideKeepsThePromise() {
+    void acceptsCovariantOverride() {
         PromiseList frozen = list(Covariant.class, "copy() " + PublicType.name(Base.class));
 
         assertThat(frozen.missingFrom(new ApiGuard(List.of(), NONE, frozen).available()))
@@ -92,7 +92,7 @@ final class ApiGuardTest {
     }
 
     @Test
-    void aRemovedTypeOrMemberOrAChangedReturnTypeBreaksThePromise() {
+    void detectsRemovedTypeRemovedMemberAndChangedReturnType() {
         PromiseList api = list(Value.class, "text() String", "text() Object");
         PromiseList frozen = list(Engine.class, "stop() void").plus(PromiseList.parse("io.daybook.Gone\n  class\n"));
 
@@ -102,12 +102,12 @@ final class ApiGuardTest {
     }
 
     @Test
-    void aRemovedCommandWithoutOptionsBreaksThePromise() {
+    void detectsRemovalOfCommandWithoutOptions() {
         assertThat(PromiseList.parse("daybook version\n").missingFrom(NONE)).containsExactly("daybook version");
     }
 
     @Test
-    void aListedInterfaceMayNotGainAnAbstractMethod() {
+    void rejectsNewAbstractMethodInListedInterface() {
         ApiGuard guard = new ApiGuard(List.of(), list(Value.class, "interface"), list(Engine.class, "interface"));
 
         assertThat(guard.newAbstractMethods())
@@ -116,7 +116,7 @@ final class ApiGuardTest {
     }
 
     @Test
-    void marksMustAgreeWithTheLists() {
+    void rejectsAnnotationsThatContradictTheLists() {
         PromiseList frozen = list(Unlisted.class).plus(list(Engine.class)).plus(list(Engine.Part.class));
 
         assertThat(new ApiGuard(List.of(), list(Covariant.class), frozen).wrongMarks())
@@ -126,7 +126,7 @@ final class ApiGuardTest {
     }
 
     @Test
-    void aConfigurationMayOnlyGainAnInternalCanonicalConstructor() {
+    void allowsNewConfigConstructorOnlyIfInternalAndCanonical() {
         assertThat(extraConstructors(OldConfig.class, "new(int)")).isEmpty();
         assertThat(extraConstructors(GrownConfig.class, "new(int)")).isEmpty();
         assertThat(extraConstructors(OverloadedConfig.class, "new(int)")).hasSize(1);
@@ -136,14 +136,14 @@ final class ApiGuardTest {
     }
 
     @Test
-    void listingOrMarkingAConstructorDoesNotAllowAnother() {
+    void rejectsExtraConstructorEvenIfListedOrInternal() {
         assertThat(extraConstructors(OvergrownConfig.class, "new(int)", "new(int, boolean)"))
                 .hasSize(1);
         assertThat(extraConstructors(GrownConfig.class, "new(int, boolean)")).hasSize(1);
     }
 
     @Test
-    void aNewConfigurationPromisesNoConstructor() {
+    void rejectsPublicConstructorOfNewConfiguration() {
         assertThat(new ApiGuard(List.of(OldConfig.class), NONE, NONE).extraConstructors(Map.of()))
                 .hasSize(1);
     }

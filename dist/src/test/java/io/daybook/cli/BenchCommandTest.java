@@ -49,10 +49,10 @@ class BenchCommandTest {
         cluster.close();
     }
 
-    private static Ran run(String... words) {
+    private static CommandOutcome run(String... words) {
         List<String> all = new ArrayList<>(Arrays.asList(words));
         all.addAll(List.of("--metadata", uri));
-        return Ran.daybook(all.toArray(String[]::new));
+        return CommandOutcome.daybook(all.toArray(String[]::new));
     }
 
     /** Returns the top-level numeric fields of a line of JSON. */
@@ -87,13 +87,12 @@ class BenchCommandTest {
         "ledger, recovery, --ledgers 4",
         "stream, recovery, --streams 2"
     })
-    void everyLoadReadsBackWhatWasAcknowledgedAndLeavesNothingBehind(String target, String work, String options)
-            throws IOException {
+    void verifiesAndDeletesDataOfEveryWorkload(String target, String work, String options) throws IOException {
         List<String> before = run("ledger", "list").lines();
         List<String> words = new ArrayList<>(List.of("bench", work, "--target", target, "-o", "json"));
         words.addAll(List.of(options.split(" ")));
 
-        Ran ran = run(words.toArray(String[]::new)).fine(PROGRESS_LINES);
+        CommandOutcome ran = run(words.toArray(String[]::new)).assertSucceeded(PROGRESS_LINES);
 
         assertThat(ran.lines()).hasSize(1);
         Map<String, Double> figures = numbers(ran.lines().get(0));
@@ -114,7 +113,7 @@ class BenchCommandTest {
         List<String> before = run("ledger", "list").lines();
 
         run("bench", "write", "--duration", "100ms", "--warmup", "0s", "--ledgers", "3", "--keep")
-                .fine(PROGRESS_LINES);
+                .assertSucceeded(PROGRESS_LINES);
 
         assertThat(run("ledger", "list").lines()).hasSize(before.size() + 3);
     }
@@ -123,8 +122,8 @@ class BenchCommandTest {
     void printsATableAndWritesAPageWithTheCommandLine() throws IOException {
         Path page = directory.resolve("my page.html");
 
-        Ran ran = run("bench", "write", "--duration", "200ms", "--warmup", "0s", "--html", page.toString())
-                .fine(PROGRESS_LINES);
+        CommandOutcome ran = run("bench", "write", "--duration", "200ms", "--warmup", "0s", "--html", page.toString())
+                .assertSucceeded(PROGRESS_LINES);
 
         assertThat(ran.text()).contains("throughput", "p99.9", "servers unknown", "read back; content and order match");
         assertThat(Files.readString(page))
@@ -159,16 +158,18 @@ class BenchCommandTest {
                 "recovery --ledgers -5"
             })
     void rejectsInvalidOptionsWithOneLine(String words) {
-        run(("bench " + words).split(" ")).refused(ExitCode.USAGE);
+        run(("bench " + words).split(" ")).assertFailed(ExitCode.USAGE);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"write", "read", "tail", "mixed", "recovery"})
     void rejectsATemporaryClusterCombinedWithMetadata(String work) {
         run("bench", work, "--data", directory.toString())
-                .refused(ExitCode.USAGE, "--data starts a temporary cluster, but --metadata selects an existing one");
+                .assertFailed(
+                        ExitCode.USAGE, "--data starts a temporary cluster, but --metadata selects an existing one");
         run("bench", work, "--data", directory.toString(), "--local")
-                .refused(ExitCode.USAGE, "--local starts a temporary cluster, but --metadata selects an existing one");
+                .assertFailed(
+                        ExitCode.USAGE, "--local starts a temporary cluster, but --metadata selects an existing one");
 
         assertThat(directory).isEmptyDirectory();
     }
@@ -186,7 +187,7 @@ class BenchCommandTest {
         List<String> all = new ArrayList<>(List.of(("bench " + words).split(" ")));
         all.addAll(List.of("--data", directory.toString()));
 
-        Ran.daybook(all.toArray(String[]::new)).refused(ExitCode.USAGE, what, more);
+        CommandOutcome.daybook(all.toArray(String[]::new)).assertFailed(ExitCode.USAGE, what, more);
 
         assertThat(directory).isEmptyDirectory();
     }
@@ -197,8 +198,8 @@ class BenchCommandTest {
         List<String> words = new ArrayList<>(List.of("bench", "write", "--data", directory.toString()));
         words.addAll(List.of(option.split(" ")));
 
-        Ran.daybook(words.toArray(String[]::new))
-                .refused(
+        CommandOutcome.daybook(words.toArray(String[]::new))
+                .assertFailed(
                         ExitCode.USAGE,
                         option.split(" ")[0] + " applies only to an existing cluster",
                         "select a cluster with --metadata");
@@ -209,18 +210,18 @@ class BenchCommandTest {
     @Test
     void serverPidsMustBeLocalProcesses() {
         run("bench", "write", "--server-pids", "1,4194999")
-                .refused(ExitCode.USAGE, "--server-pids contains 4194999, which is not a process on this machine");
+                .assertFailed(ExitCode.USAGE, "--server-pids contains 4194999, which is not a process on this machine");
     }
 
     @Test
     void reportsAnUnreachableCluster() {
-        Ran.daybook("bench", "write", "--metadata", "zk+hierarchical://127.0.0.1:1/ledgers")
-                .refused(ExitCode.UNAVAILABLE, "127.0.0.1:1");
+        CommandOutcome.daybook("bench", "write", "--metadata", "zk+hierarchical://127.0.0.1:1/ledgers")
+                .assertFailed(ExitCode.UNAVAILABLE, "127.0.0.1:1");
     }
 
     @Test
     void reportsThatThereAreNotEnoughBookies() {
-        Ran ran = run("bench", "write", "--replication", "5/3/2", "--duration", "100ms", "--warmup", "0s");
+        CommandOutcome ran = run("bench", "write", "--replication", "5/3/2", "--duration", "100ms", "--warmup", "0s");
 
         assertThat(ran.code()).isEqualTo(ExitCode.UNAVAILABLE);
         assertThat(ran.text()).isEmpty();

@@ -47,7 +47,7 @@ class BookieFilesTest {
     private static String flushed;
     // The id of a ledger whose entries are only in the journal.
     private static String journalled;
-    private static Ran running;
+    private static CommandOutcome running;
 
     @BeforeAll
     static void crash() {
@@ -66,7 +66,7 @@ class BookieFilesTest {
     }
 
     private static String append() {
-        return Ran.daybook(
+        return CommandOutcome.daybook(
                         LINES.getBytes(StandardCharsets.UTF_8),
                         "ledger",
                         "append",
@@ -81,34 +81,37 @@ class BookieFilesTest {
                 .strip();
     }
 
-    private static Ran inspect(String what, String... more) {
+    private static CommandOutcome inspect(String what, String... more) {
         return run(List.of("bookie", "inspect", what), more);
     }
 
-    private static Ran run(List<String> command, String... more) {
+    private static CommandOutcome run(List<String> command, String... more) {
         List<String> words = new ArrayList<>(command);
         Path home = directory.resolve("bookie-0");
         words.addAll(List.of("--journal", home.resolve("journal").toString()));
         words.addAll(List.of("--data", home.resolve("data").toString()));
         words.addAll(List.of("--metadata", cluster.uri().toString()));
         words.addAll(Arrays.asList(more));
-        return Ran.daybook(words.toArray(String[]::new));
+        return CommandOutcome.daybook(words.toArray(String[]::new));
     }
 
     @Test
     @Order(1)
     void reportsTheContentsOfAnIntactBookie() throws IOException {
-        running.refused(ExitCode.CONFLICT, "running");
+        running.assertFailed(ExitCode.CONFLICT, "running");
         TreeMap<String, Long> before = files();
 
-        Ran journal = inspect("journal").fine(0);
+        CommandOutcome journal = inspect("journal").assertSucceeded(0);
         assertThat(journal.text()).contains("IN_USE").containsPattern("CLEAN +\\d+ +\\d+ +3\\d\\d");
-        assertThat(inspect("journal", "--ledger", journalled).fine(0).text()).containsPattern("ENTRY +0 +299");
-        assertThat(inspect("entrylog").fine(0).text()).containsPattern("1 +\\d+ +WHOLE +300 +1 +\\d+ +0");
-        assertThat(inspect("entrylog", "--ledger", flushed).fine(0).text()).containsPattern("1 +0 +299 +WHOLE");
-        assertThat(inspect("index").fine(0).text()).containsPattern("EQUAL +1 +1 +1 +300");
+        assertThat(inspect("journal", "--ledger", journalled).assertSucceeded(0).text())
+                .containsPattern("ENTRY +0 +299");
+        assertThat(inspect("entrylog").assertSucceeded(0).text()).containsPattern("1 +\\d+ +WHOLE +300 +1 +\\d+ +0");
+        assertThat(inspect("entrylog", "--ledger", flushed).assertSucceeded(0).text())
+                .containsPattern("1 +0 +299 +WHOLE");
+        assertThat(inspect("index").assertSucceeded(0).text()).containsPattern("EQUAL +1 +1 +1 +300");
         String port = Integer.toString(cluster.address(0).port());
-        assertThat(inspect("identity", "--port", port).fine(0).text()).contains("all agree");
+        assertThat(inspect("identity", "--port", port).assertSucceeded(0).text())
+                .contains("all agree");
         assertThat(inspect("identity", "--port", port, "-o", "json").jsonLines())
                 .isEqualTo(5);
 
@@ -118,8 +121,8 @@ class BookieFilesTest {
     @Test
     @Order(2)
     void suggestsTheCommandThatStartsABookieWithItsOldId() {
-        assertThat(inspect("identity", "--port", "1").fine(0).text()).contains("all agree");
-        Ran renamed = inspect("identity", "--set", "bookie.id=other");
+        assertThat(inspect("identity", "--port", "1").assertSucceeded(0).text()).contains("all agree");
+        CommandOutcome renamed = inspect("identity", "--set", "bookie.id=other");
 
         assertThat(renamed.code()).isEqualTo(ExitCode.PROBLEMS);
         assertThat(renamed.text())
@@ -127,7 +130,7 @@ class BookieFilesTest {
                 .contains("start the bookie that it belongs to: daybook bookie start --journal ")
                 .endsWith(" --set bookie.id=\n")
                 .doesNotContain("bookie.id=other");
-        Ran fresh = Ran.daybook(
+        CommandOutcome fresh = CommandOutcome.daybook(
                 "bookie",
                 "inspect",
                 "identity",
@@ -135,19 +138,21 @@ class BookieFilesTest {
                 "bookie.folder=" + directory.resolve("nothing"),
                 "--metadata",
                 cluster.uri().toString());
-        assertThat(fresh.fine(0).text()).contains("no such directory").contains("a new bookie will be created");
+        assertThat(fresh.assertSucceeded(0).text())
+                .contains("no such directory")
+                .contains("a new bookie will be created");
     }
 
     @Test
     @Order(3)
     void distinguishesATornWriteFromDataLoss() throws IOException {
-        List<String> lines = inspect("journal").fine(0).lines();
+        List<String> lines = inspect("journal").assertSucceeded(0).lines();
         String[] end = lines.get(lines.size() - 1).split(" +");
         Path journal = directory.resolve("bookie-0/journal/journal-000000000%s.log".formatted(end[1]));
 
         // Corrupt the checksum of the last group, which has no records.
         flip(journal, Long.parseLong(end[2]) - 4096 + 5);
-        assertThat(inspect("journal").fine(0).text()).contains("TORN");
+        assertThat(inspect("journal").assertSucceeded(0).text()).contains("TORN");
     }
 
     private static void flip(Path path, long offset) throws IOException {
@@ -167,11 +172,11 @@ class BookieFilesTest {
         TreeMap<String, Long> before = files();
         Path into = directory.resolve("saved");
 
-        Ran found = inspect("entrylog");
+        CommandOutcome found = inspect("entrylog");
         assertThat(found.code()).isEqualTo(ExitCode.PROBLEMS);
         assertThat(found.text()).containsPattern("DAMAGED +300 +1 +\\d+ +1\n");
         assertThat(found.err()).contains("the damage is reported to the cluster");
-        Ran salvaged = run(List.of("bookie", "salvage", "--into", into.toString()));
+        CommandOutcome salvaged = run(List.of("bookie", "salvage", "--into", into.toString()));
         assertThat(salvaged.code()).as(salvaged.err()).isEqualTo(ExitCode.PROBLEMS);
         assertThat(salvaged.lines().get(1)).matches(flushed + " +\\d+ +\\d+ +true");
         assertThat(salvaged.err()).contains("daybook bookie start").contains("--data " + into.resolve("data"));
@@ -184,7 +189,7 @@ class BookieFilesTest {
                         config, JvmHost.calling(new SecureEntropy(), 1000, status -> {}), "saved")
                 .join();
         try {
-            assertThat(read(journalled).fine(0).text()).isEqualTo(LINES);
+            assertThat(read(journalled).assertSucceeded(0).text()).isEqualTo(LINES);
             String kept = LINES.lines().skip(Long.parseLong(range[2]) + 1).collect(Collectors.joining("\n", "", "\n"));
             assertThat(read(flushed, "--from", "" + (Long.parseLong(range[2]) + 1))
                             .text())
@@ -193,16 +198,17 @@ class BookieFilesTest {
         } finally {
             bookie.stop().join();
         }
-        Ran old = inspect("identity", "--port", "" + cluster.address(0).port());
+        CommandOutcome old =
+                inspect("identity", "--port", "" + cluster.address(0).port());
         assertThat(old.code()).isEqualTo(ExitCode.PROBLEMS);
         assertThat(old.text()).contains("old copy");
     }
 
-    private static Ran read(String ledger, String... more) {
+    private static CommandOutcome read(String ledger, String... more) {
         List<String> words = new ArrayList<>(
                 List.of("ledger", "read", ledger, "--metadata", cluster.uri().toString()));
         words.addAll(Arrays.asList(more));
-        return Ran.daybook(words.toArray(String[]::new));
+        return CommandOutcome.daybook(words.toArray(String[]::new));
     }
 
     /** Returns the modification time of each of the bookie's files. */

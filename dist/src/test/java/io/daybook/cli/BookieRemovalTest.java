@@ -22,37 +22,41 @@ import org.junit.jupiter.api.Timeout;
 class BookieRemovalTest {
 
     @Test
-    void aBookieIsDrainedStoppedAndDecommissioned() {
+    void drainsAndDecommissionsBookie() {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(4)) {
             String uri = cluster.uri().toString();
             for (int i = 0; i < 4; i++) {
-                Ran.daybook("a\nb\n".getBytes(StandardCharsets.UTF_8), "ledger", "append", "--metadata", uri)
-                        .fine(0);
+                CommandOutcome.daybook("a\nb\n".getBytes(StandardCharsets.UTF_8), "ledger", "append", "--metadata", uri)
+                        .assertSucceeded(0);
             }
             String bookie = cluster.id(1).value();
 
-            decommission(uri, bookie).refused(ExitCode.REFUSED, bookie + " is up", "bookie drain");
-            Ran.daybook("cluster", "repair", "--off", "--metadata", uri).fine(1);
-            Ran.daybook("bookie", "drain", bookie, "--metadata", uri).refused(ExitCode.REFUSED, "cluster repair --on");
-            Ran.daybook("cluster", "repair", "--on", "--metadata", uri).fine(1);
-            assertThat(Ran.daybook("bookie", "drain", bookie, "--metadata", uri)
-                            .fine(50)
+            decommission(uri, bookie).assertFailed(ExitCode.REFUSED, bookie + " is up", "bookie drain");
+            CommandOutcome.daybook("cluster", "repair", "--off", "--metadata", uri)
+                    .assertSucceeded(1);
+            CommandOutcome.daybook("bookie", "drain", bookie, "--metadata", uri)
+                    .assertFailed(ExitCode.REFUSED, "cluster repair --on");
+            CommandOutcome.daybook("cluster", "repair", "--on", "--metadata", uri)
+                    .assertSucceeded(1);
+            assertThat(CommandOutcome.daybook("bookie", "drain", bookie, "--metadata", uri)
+                            .assertSucceeded(50)
                             .text())
                     .contains("is empty");
             cluster.stop(1);
 
-            decommission(uri, cluster.address(1).toString()).fine(1);
-            decommission(uri, bookie).refused(ExitCode.NOT_FOUND, "no bookie " + bookie);
-            Ran.daybook("cluster", "audit", "--copies", "--metadata", uri).fine(0);
+            decommission(uri, cluster.address(1).toString()).assertSucceeded(1);
+            decommission(uri, bookie).assertFailed(ExitCode.NOT_FOUND, "no bookie " + bookie);
+            CommandOutcome.daybook("cluster", "audit", "--copies", "--metadata", uri)
+                    .assertSucceeded(0);
 
             String needed = cluster.id(0).value();
             cluster.stop(0);
-            decommission(uri, needed).refused(ExitCode.REFUSED, "ledgers still need bookie " + needed);
+            decommission(uri, needed).assertFailed(ExitCode.REFUSED, "ledgers still need bookie " + needed);
         }
     }
 
     @Test
-    void aDrainReportsLedgersThatWaitForADeadWriter() throws Exception {
+    void drainReportsLedgersOfDeadWriter() throws Exception {
         PrintStream before = System.err;
         try (EmbeddedBookies cluster = EmbeddedBookies.start(4);
                 LedgerClient client =
@@ -98,7 +102,7 @@ class BookieRemovalTest {
         }
     }
 
-    private static Ran decommission(String uri, String bookie) {
-        return Ran.daybook("bookie", "decommission", bookie, "--metadata", uri);
+    private static CommandOutcome decommission(String uri, String bookie) {
+        return CommandOutcome.daybook("bookie", "decommission", bookie, "--metadata", uri);
     }
 }

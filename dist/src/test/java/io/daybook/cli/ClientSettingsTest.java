@@ -89,10 +89,10 @@ class ClientSettingsTest {
                         labels));
     }
 
-    private static Ran run(String... words) {
+    private static CommandOutcome run(String... words) {
         List<String> all = new ArrayList<>(Arrays.asList(words));
         all.addAll(List.of("--metadata", uri));
-        return Ran.daybook("a\n".getBytes(StandardCharsets.UTF_8), all.toArray(String[]::new));
+        return CommandOutcome.daybook("a\n".getBytes(StandardCharsets.UTF_8), all.toArray(String[]::new));
     }
 
     private static boolean onBothRacks(long ledger) {
@@ -105,7 +105,9 @@ class ClientSettingsTest {
     void placementIsRandomByDefault() {
         int spread = 0;
         for (int i = 0; i < LEDGERS; i++) {
-            String id = run("ledger", "create", "--replication", COPIES).fine(0).text();
+            String id = run("ledger", "create", "--replication", COPIES)
+                    .assertSucceeded(0)
+                    .text();
             spread += onBothRacks(Long.parseLong(id.strip())) ? 1 : 0;
         }
 
@@ -114,17 +116,17 @@ class ClientSettingsTest {
     }
 
     @Test
-    void theCommandLineSpreadsLedgersOverRacks() {
+    void appliesPlacementPolicyFromCommandLine() {
         for (int i = 0; i < LEDGERS; i++) {
             String id = run("ledger", "create", "--replication", COPIES, "--set", RACKS)
-                    .fine(0)
+                    .assertSucceeded(0)
                     .text();
             assertThat(onBothRacks(Long.parseLong(id.strip()))).isTrue();
         }
     }
 
     @Test
-    void aFileSpreadsStreamsOverRacksAndNamesTheCluster() throws IOException {
+    void readsPlacementPolicyAndClusterFromFile() throws IOException {
         // The same file holds bookie and client settings.
         String file = Files.writeString(directory.resolve("daybook.yaml"), """
                         memory: 64MiB
@@ -139,12 +141,12 @@ class ClientSettingsTest {
                 .toString();
 
         for (int i = 0; i < LEDGERS; i++) {
-            Ran.daybook("stream", "create", "file-" + i, "--replication", COPIES, "--config", file)
-                    .fine(0);
-            run("stream", "append", "file-" + i, "--config", file).fine(1);
+            CommandOutcome.daybook("stream", "create", "file-" + i, "--replication", COPIES, "--config", file)
+                    .assertSucceeded(0);
+            run("stream", "append", "file-" + i, "--config", file).assertSucceeded(1);
         }
 
-        Ran.daybook("config", "check", file).fine(0);
+        CommandOutcome.daybook("config", "check", file).assertSucceeded(0);
         try (Namespace namespace = Namespaces.connect(uri).join()) {
             for (int i = 0; i < LEDGERS; i++) {
                 assertSpread(namespace.describe("file-" + i).join());
@@ -153,7 +155,7 @@ class ClientSettingsTest {
     }
 
     @Test
-    void javaProgramsSpreadStreamsAndLedgersOverRacks() {
+    void appliesPlacementPolicyInJavaClients() {
         Properties settings = new Properties();
         settings.setProperty("client.placement.policy", "rack-aware");
 
@@ -198,9 +200,10 @@ class ClientSettingsTest {
                     List.of("bookie.port=1", "accepts only client settings"))) {
                 List<String> all = new ArrayList<>(words);
                 all.addAll(List.of("--metadata", nowhere, "--set", wrong.get(0)));
-                Ran.daybook(all.toArray(String[]::new)).refused(ExitCode.USAGE, wrong.get(1));
+                CommandOutcome.daybook(all.toArray(String[]::new)).assertFailed(ExitCode.USAGE, wrong.get(1));
             }
         }
-        Ran.daybook("bookie", "start", "--set", RACKS).refused(ExitCode.USAGE, "has no effect on a bookie");
+        CommandOutcome.daybook("bookie", "start", "--set", RACKS)
+                .assertFailed(ExitCode.USAGE, "has no effect on a bookie");
     }
 }

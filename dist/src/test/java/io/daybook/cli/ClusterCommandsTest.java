@@ -52,35 +52,37 @@ class ClusterCommandsTest {
         cluster.close();
     }
 
-    private static Ran run(String... words) {
+    private static CommandOutcome run(String... words) {
         return feed(new byte[0], words);
     }
 
-    private static Ran feed(String input, String... words) {
+    private static CommandOutcome feed(String input, String... words) {
         return feed(input.getBytes(StandardCharsets.UTF_8), words);
     }
 
-    private static Ran feed(byte[] input, String... words) {
+    private static CommandOutcome feed(byte[] input, String... words) {
         List<String> all = new ArrayList<>(Arrays.asList(words));
         all.addAll(List.of("--metadata", uri));
-        return Ran.daybook(input, all.toArray(String[]::new));
+        return CommandOutcome.daybook(input, all.toArray(String[]::new));
     }
 
     @Test
     void exitsWithNotFoundForMissingStreamsAndLedgers() {
         for (String command : List.of("info", "read", "tail", "append")) {
-            run("stream", command, "nosuch").refused(ExitCode.NOT_FOUND, "nosuch");
+            run("stream", command, "nosuch").assertFailed(ExitCode.NOT_FOUND, "nosuch");
         }
-        run("stream", "delete", "nosuch", "--yes").refused(ExitCode.NOT_FOUND, "nosuch");
+        run("stream", "delete", "nosuch", "--yes").assertFailed(ExitCode.NOT_FOUND, "nosuch");
         for (String command : List.of("info", "read", "recover", "trace")) {
-            run("ledger", command, "4711").refused(ExitCode.NOT_FOUND, "4711");
+            run("ledger", command, "4711").assertFailed(ExitCode.NOT_FOUND, "4711");
         }
-        run("ledger", "delete", "4711", "--yes").refused(ExitCode.NOT_FOUND, "4711");
+        run("ledger", "delete", "4711", "--yes").assertFailed(ExitCode.NOT_FOUND, "4711");
     }
 
     @Test
     void listsLedgersMissingFromRestoredMetadataAndResumesCollection() {
-        assertThat(run("cluster", "restore-report", "-o", "json").fine(1).lines())
+        assertThat(run("cluster", "restore-report", "-o", "json")
+                        .assertSucceeded(1)
+                        .lines())
                 .isEmpty();
         try (Connection connection = Connection.open(uri, ClientConfig.DEFAULT)) {
             RestoreReports reports = new RestoreReports(connection.store(), connection.layout());
@@ -91,17 +93,17 @@ class ClusterCommandsTest {
             reports.publish(new RestoreReport(down, true, missing), connection.loop())
                     .join();
 
-            Ran report = run("cluster", "restore-report");
+            CommandOutcome report = run("cluster", "restore-report");
             assertThat(report.code()).isEqualTo(ExitCode.PROBLEMS);
             assertThat(report.text()).containsPattern("down +missing +4 +3-5,9");
             assertThat(run("cluster", "resume-gc").code()).isEqualTo(ExitCode.USAGE);
             assertThat(run("cluster", "resume-gc", "--dry-run", "-o", "json")
-                            .fine(1)
+                            .assertSucceeded(1)
                             .text())
                     .contains("\"3-5,9\"");
             assertThat(reports.collectionStopped(connection.loop()).join()).isTrue();
 
-            // The running bookies add their own reports, which makes an earlier attempt fail.
+            // Retry, because an attempt fails if a running bookie adds its own report at the same time.
             await().until(() -> run("cluster", "resume-gc", "--yes").code() == ExitCode.OK);
 
             assertThat(reports.collectionStopped(connection.loop()).join()).isFalse();
@@ -111,8 +113,10 @@ class ClusterCommandsTest {
     @Test
     void refusesToResumeCollectionWhileAnUnassignedCopyMayBeTheLastOne() {
         // The bookie that reports the open ledger is down, so it is unknown which of the ledger's entries it has.
-        String ledger =
-                feed("a\n", "ledger", "append", "--no-close").fine(0).text().strip();
+        String ledger = feed("a\n", "ledger", "append", "--no-close")
+                .assertSucceeded(0)
+                .text()
+                .strip();
         try (Connection connection = Connection.open(uri, ClientConfig.DEFAULT)) {
             RestoreReports reports = new RestoreReports(connection.store(), connection.layout());
             BookieId down = new BookieId("down");
@@ -123,7 +127,7 @@ class ClusterCommandsTest {
                     .join();
 
             for (String mode : List.of("--dry-run", "--yes")) {
-                Ran refused = run("cluster", "resume-gc", mode);
+                CommandOutcome refused = run("cluster", "resume-gc", mode);
                 assertThat(refused.code()).isEqualTo(ExitCode.REFUSED);
                 assertThat(refused.err()).contains("--accept-data-loss");
                 assertThat(refused.text()).containsPattern(ledger + " +0 .*the ledger is open");
@@ -140,57 +144,63 @@ class ClusterCommandsTest {
     void controlsReadOnlyModeAndMaintenance() {
         String bookie = cluster.id(0).value();
 
-        run("bookie", "readonly", bookie).fine(1);
+        run("bookie", "readonly", bookie).assertSucceeded(1);
         assertThat(run("bookie", "list").text()).containsPattern(bookie + " +READ_ONLY");
-        run("bookie", "gc", bookie).fine(1);
-        run("bookie", "readonly", bookie, "--off").fine(1);
+        run("bookie", "gc", bookie).assertSucceeded(1);
+        run("bookie", "readonly", bookie, "--off").assertSucceeded(1);
 
-        assertThat(run("bookie", "maintenance", bookie, "--for", "2h").fine(1).err())
+        assertThat(run("bookie", "maintenance", bookie, "--for", "2h")
+                        .assertSucceeded(1)
+                        .err())
                 .contains("may be down for 2h");
-        run("bookie", "gc", bookie, "--suspend").fine(1);
+        run("bookie", "gc", bookie, "--suspend").assertSucceeded(1);
         // The count includes the heading.
-        assertThat(run("cluster", "operations").fine(0).lines())
+        assertThat(run("cluster", "operations").assertSucceeded(0).lines())
                 .hasSize(3)
                 .anyMatch(line -> line.matches(bookie + " +maintenance .*bookie maintenance .* --end"))
                 .anyMatch(line -> line.matches(bookie + " +no garbage collection .*--resume"));
-        run("bookie", "gc", bookie, "--resume").fine(1);
-        run("bookie", "maintenance", bookie, "--end").fine(1);
-        assertThat(run("cluster", "operations", "-o", "json").fine(0).lines()).isEmpty();
+        run("bookie", "gc", bookie, "--resume").assertSucceeded(1);
+        run("bookie", "maintenance", bookie, "--end").assertSucceeded(1);
+        assertThat(run("cluster", "operations", "-o", "json").assertSucceeded(0).lines())
+                .isEmpty();
 
-        run("bookie", "gc", bookie, "--suspend", "--resume").refused(ExitCode.USAGE);
-        run("bookie", "maintenance", bookie, "--for", "0s").refused(ExitCode.USAGE, "between 1s and 30d");
-        run("bookie", "readonly", "nosuch").refused(ExitCode.NOT_FOUND, "nosuch");
-        run("bookie", "readonly", "a b").refused(ExitCode.USAGE, "a b");
+        run("bookie", "gc", bookie, "--suspend", "--resume").assertFailed(ExitCode.USAGE);
+        run("bookie", "maintenance", bookie, "--for", "0s").assertFailed(ExitCode.USAGE, "between 1s and 30d");
+        run("bookie", "readonly", "nosuch").assertFailed(ExitCode.NOT_FOUND, "nosuch");
+        run("bookie", "readonly", "a b").assertFailed(ExitCode.USAGE, "a b");
     }
 
     @Test
     void refusesToDrainABookieThatOthersCannotReplace() {
-        feed("a\n", "ledger", "append").fine(0);
+        feed("a\n", "ledger", "append").assertSucceeded(0);
         String bookie = cluster.id(0).value();
 
         run("bookie", "drain", bookie)
-                .refused(ExitCode.REFUSED, bookie, "3 bookies", "only 2 other bookies are writable");
-        run("bookie", "drain", "nosuch").refused(ExitCode.NOT_FOUND, "nosuch");
+                .assertFailed(ExitCode.REFUSED, bookie, "3 bookies", "only 2 other bookies are writable");
+        run("bookie", "drain", "nosuch").assertFailed(ExitCode.NOT_FOUND, "nosuch");
         assertThat(run("bookie", "list").text()).doesNotContain("READ_ONLY");
     }
 
     @Test
     void auditsThatEveryCopyExists() {
-        String ledger = feed("a\nb\n", "ledger", "append").fine(0).text().strip();
+        String ledger =
+                feed("a\nb\n", "ledger", "append").assertSucceeded(0).text().strip();
 
-        assertThat(run("cluster", "audit", "--copies").fine(0).text()).contains(" 0 lack copies");
-        run("cluster", "audit", "--repair").refused(ExitCode.USAGE, "--repair needs --copies");
-        run("bookie", "scrub", "unknown").refused(ExitCode.NOT_FOUND, "no bookie unknown");
-        assertThat(run("cluster", "audit", "-o", "json").fine(0).text()).contains("\"ledgersToRepair\":0");
+        assertThat(run("cluster", "audit", "--copies").assertSucceeded(0).text())
+                .contains(" 0 lack copies");
+        run("cluster", "audit", "--repair").assertFailed(ExitCode.USAGE, "--repair needs --copies");
+        run("bookie", "scrub", "unknown").assertFailed(ExitCode.NOT_FOUND, "no bookie unknown");
+        assertThat(run("cluster", "audit", "-o", "json").assertSucceeded(0).text())
+                .contains("\"ledgersToRepair\":0");
 
-        run("cluster", "repair", "--off").fine(1);
-        assertThat(run("cluster", "audit").fine(0).text()).containsPattern("repair +off");
-        run("cluster", "repair", "--on").fine(1);
-        run("cluster", "repair", "--lost-after", "10min").fine(1);
-        run("cluster", "repair", "--lost-after", "36500d").refused(ExitCode.USAGE, "must be between 0s and 30d");
-        run("cluster", "repair").refused(ExitCode.USAGE);
+        run("cluster", "repair", "--off").assertSucceeded(1);
+        assertThat(run("cluster", "audit").assertSucceeded(0).text()).containsPattern("repair +off");
+        run("cluster", "repair", "--on").assertSucceeded(1);
+        run("cluster", "repair", "--lost-after", "10min").assertSucceeded(1);
+        run("cluster", "repair", "--lost-after", "36500d").assertFailed(ExitCode.USAGE, "must be between 0s and 30d");
+        run("cluster", "repair").assertFailed(ExitCode.USAGE);
 
-        run("ledger", "delete", ledger, "--yes").fine(1);
+        run("ledger", "delete", ledger, "--yes").assertSucceeded(1);
     }
 
     @Test
@@ -206,7 +216,7 @@ class ClusterCommandsTest {
                 List.of("ledger", "read", "0", "--from", "3", "--to", "2"))) {
             List<String> all = new ArrayList<>(words);
             all.addAll(List.of("--metadata", nowhere));
-            Ran.daybook(all.toArray(String[]::new)).refused(ExitCode.USAGE);
+            CommandOutcome.daybook(all.toArray(String[]::new)).assertFailed(ExitCode.USAGE);
         }
     }
 
@@ -216,14 +226,14 @@ class ClusterCommandsTest {
         new Random(1).nextBytes(noise);
         noise[noise.length - 1] = '\n';
 
-        feed(noise, "stream", "append", "noise", "--create").fine(1);
+        feed(noise, "stream", "append", "noise", "--create").assertSucceeded(1);
         feed("\n\nlast without a line feed", "stream", "append", "gaps", "--create")
-                .fine(1);
-        feed("", "stream", "append", "empty", "--create").fine(1);
+                .assertSucceeded(1);
+        feed("", "stream", "append", "empty", "--create").assertSucceeded(1);
 
-        assertThat(run("stream", "read", "noise").fine(0).out()).isEqualTo(noise);
-        assertThat(run("stream", "read", "gaps").fine(0).text()).isEqualTo("\n\nlast without a line feed\n");
-        assertThat(run("stream", "read", "empty").fine(0).text()).isEmpty();
+        assertThat(run("stream", "read", "noise").assertSucceeded(0).out()).isEqualTo(noise);
+        assertThat(run("stream", "read", "gaps").assertSucceeded(0).text()).isEqualTo("\n\nlast without a line feed\n");
+        assertThat(run("stream", "read", "empty").assertSucceeded(0).text()).isEmpty();
     }
 
     @Test
@@ -238,47 +248,54 @@ class ClusterCommandsTest {
         input.writeBytes("y\nnever sent\n".getBytes(StandardCharsets.UTF_8));
 
         feed(input.toByteArray(), "stream", "append", "large", "--create")
-                .refused(ExitCode.REFUSED, "line 3", "1048576");
+                .assertFailed(ExitCode.REFUSED, "line 3", "1048576");
 
-        assertThat(run("stream", "read", "large").fine(0).lines())
+        assertThat(run("stream", "read", "large").assertSucceeded(0).lines())
                 .containsExactly("small", new String(large, StandardCharsets.US_ASCII));
     }
 
     @Test
-    void anotherProcessSeesTheDecisionsOfARecovery() {
-        String id =
-                feed("1\n2\n", "ledger", "append", "--no-close").fine(0).text().strip();
-        assertThat(run("ledger", "trace", id).fine(0).text())
+    void showsRecoveryDecisionsInAnotherProcess() {
+        String id = feed("1\n2\n", "ledger", "append", "--no-close")
+                .assertSucceeded(0)
+                .text()
+                .strip();
+        assertThat(run("ledger", "trace", id).assertSucceeded(0).text())
                 .contains("OPEN", "fragment", "no decisions were recorded");
 
-        run("ledger", "recover", id).fine(0);
+        run("ledger", "recover", id).assertSucceeded(0);
 
-        assertThat(run("ledger", "trace", id).fine(0).text())
+        assertThat(run("ledger", "trace", id).assertSucceeded(0).text())
                 .contains("CLOSED", "fragment", " recovery", "claiming version", "the end is 1", "closed at entry 1");
     }
 
     @Test
     void rejectsReadsBeyondTheEnd() {
-        String id = feed("1\n2\n3\n", "ledger", "append").fine(0).text().strip();
-        String none = run("ledger", "create").fine(0).text().strip();
-        feed("1\n2\n3\n", "stream", "append", "three", "--create").fine(1);
+        String id =
+                feed("1\n2\n3\n", "ledger", "append").assertSucceeded(0).text().strip();
+        String none = run("ledger", "create").assertSucceeded(0).text().strip();
+        feed("1\n2\n3\n", "stream", "append", "three", "--create").assertSucceeded(1);
 
-        assertThat(run("ledger", "read", id, "--from", "1").fine(0).lines()).containsExactly("2", "3");
-        run("ledger", "read", id, "--from", "3").refused(ExitCode.NOT_FOUND, "entry 3", "the last one is 2");
-        run("ledger", "read", id, "--to", "7").refused(ExitCode.NOT_FOUND, "entry 7");
-        assertThat(run("ledger", "read", none).fine(0).text()).isEmpty();
-        run("ledger", "read", none, "--from", "0").refused(ExitCode.NOT_FOUND, "it has none");
-        assertThat(run("stream", "read", "three", "--from", "3").fine(0).text()).isEmpty();
+        assertThat(run("ledger", "read", id, "--from", "1").assertSucceeded(0).lines())
+                .containsExactly("2", "3");
+        run("ledger", "read", id, "--from", "3").assertFailed(ExitCode.NOT_FOUND, "entry 3", "the last one is 2");
+        run("ledger", "read", id, "--to", "7").assertFailed(ExitCode.NOT_FOUND, "entry 7");
+        assertThat(run("ledger", "read", none).assertSucceeded(0).text()).isEmpty();
+        run("ledger", "read", none, "--from", "0").assertFailed(ExitCode.NOT_FOUND, "it has none");
+        assertThat(run("stream", "read", "three", "--from", "3")
+                        .assertSucceeded(0)
+                        .text())
+                .isEmpty();
         assertThat(run("stream", "read", "three", "--from", "1", "--count", "1")
-                        .fine(0)
+                        .assertSucceeded(0)
                         .lines())
                 .containsExactly("2");
         assertThat(run("stream", "read", "three", "--count", Long.toString(Long.MAX_VALUE), "--from", "1")
-                        .fine(0)
+                        .assertSucceeded(0)
                         .lines())
                 .containsExactly("2", "3");
-        run("stream", "read", "three", "--from", "4").refused(ExitCode.NOT_FOUND, "offset 4");
-        run("stream", "tail", "three", "--from", "4").refused(ExitCode.NOT_FOUND, "offset 4");
+        run("stream", "read", "three", "--from", "4").assertFailed(ExitCode.NOT_FOUND, "offset 4");
+        run("stream", "tail", "three", "--from", "4").assertFailed(ExitCode.NOT_FOUND, "offset 4");
     }
 
     @Test
@@ -288,47 +305,49 @@ class ClusterCommandsTest {
 
         for (String digest : List.of("CRC32C", "HMAC")) {
             String id = feed("a\n", "ledger", "append", "--no-close", "--digest", digest, "--password-file", right)
-                    .fine(0)
+                    .assertSucceeded(0)
                     .text()
                     .strip();
-            run("ledger", "read", id, "--password-file", wrong).refused(ExitCode.REFUSED, id);
-            run("ledger", "recover", id).refused(ExitCode.REFUSED, id);
-            run("ledger", "delete", id, "--yes").refused(ExitCode.REFUSED, id);
-            run("ledger", "recover", id, "--password-file", right).fine(0);
+            run("ledger", "read", id, "--password-file", wrong).assertFailed(ExitCode.REFUSED, id);
+            run("ledger", "recover", id).assertFailed(ExitCode.REFUSED, id);
+            run("ledger", "delete", id, "--yes").assertFailed(ExitCode.REFUSED, id);
+            run("ledger", "recover", id, "--password-file", right).assertSucceeded(0);
             assertThat(run("ledger", "read", id, "--password-file", right)
-                            .fine(0)
+                            .assertSucceeded(0)
                             .text())
                     .isEqualTo("a\n");
         }
         run("ledger", "read", "0", "--password-file", directory.resolve("none").toString())
-                .refused(ExitCode.USAGE, "password file");
+                .assertFailed(ExitCode.USAGE, "password file");
     }
 
     @Test
     void deletesOnlyWithConfirmation() throws Exception {
-        run("stream", "create", "doomed").fine(0);
-        run("stream", "create", "doomed").refused(ExitCode.CONFLICT, "doomed");
+        run("stream", "create", "doomed").assertSucceeded(0);
+        run("stream", "create", "doomed").assertFailed(ExitCode.CONFLICT, "doomed");
 
-        run("stream", "delete", "doomed").refused(ExitCode.USAGE, "--yes", "--dry-run");
-        run("stream", "delete", "doomed", "--dry-run").fine(1);
+        run("stream", "delete", "doomed").assertFailed(ExitCode.USAGE, "--yes", "--dry-run");
+        run("stream", "delete", "doomed", "--dry-run").assertSucceeded(1);
         assertThat(run("stream", "list").lines()).contains("doomed");
-        run("stream", "delete", "doomed", "--yes").fine(1);
+        run("stream", "delete", "doomed", "--yes").assertSucceeded(1);
         assertThat(run("stream", "list").lines()).doesNotContain("doomed");
     }
 
     @Test
     void printsJsonLinesAndNothingElse() throws Exception {
-        assertThat(run("stream", "create", "json-1", "-o", "json").fine(0).jsonLines())
+        assertThat(run("stream", "create", "json-1", "-o", "json")
+                        .assertSucceeded(0)
+                        .jsonLines())
                 .isEqualTo(1);
         assertThat(feed("a\n\"\\\u0001\nü\n", "stream", "append", "json-1", "-o", "json")
-                        .fine(0)
+                        .assertSucceeded(0)
                         .jsonLines())
                 .isEqualTo(1);
         assertThat(feed(new byte[] {(byte) 0xFF, '\n'}, "stream", "append", "json-1", "-o", "json")
-                        .fine(0)
+                        .assertSucceeded(0)
                         .jsonLines())
                 .isEqualTo(1);
-        Ran read = run("stream", "read", "json-1", "-o", "json").fine(0);
+        CommandOutcome read = run("stream", "read", "json-1", "-o", "json").assertSucceeded(0);
         assertThat(read.jsonLines()).isEqualTo(4);
         assertThat(read.text()).contains("\"value\":\"ü\"").contains("\"valueBase64\":\"/w==\"");
         for (List<String> words : List.of(
@@ -346,13 +365,17 @@ class ClusterCommandsTest {
                 List.of("cluster", "init"))) {
             List<String> all = new ArrayList<>(words);
             all.addAll(List.of("-o", "json"));
-            assertThat(run(all.toArray(String[]::new)).fine(1).jsonLines())
+            assertThat(run(all.toArray(String[]::new)).assertSucceeded(1).jsonLines())
                     .as(words.toString())
                     .isPositive();
         }
-        assertThat(Ran.daybook("config", "show", "-o", "json").fine(0).jsonLines())
+        assertThat(CommandOutcome.daybook("config", "show", "-o", "json")
+                        .assertSucceeded(0)
+                        .jsonLines())
                 .isGreaterThan(10);
-        assertThat(Ran.daybook("config", "check", "-o", "json").fine(0).jsonLines())
+        assertThat(CommandOutcome.daybook("config", "check", "-o", "json")
+                        .assertSucceeded(0)
+                        .jsonLines())
                 .isEqualTo(1);
     }
 }

@@ -38,7 +38,7 @@ final class CommandReferenceTest {
             "<!-- The rest of this page is generated from the --help texts. To regenerate it, run:\n     " + REGENERATE
                     + " -->\n";
 
-    /** The classes of options that many commands share, with the names under which the page lists them once. */
+    /** The classes of options that many commands share. The page lists each group once, under the name given here. */
     private static final Map<Class<?>, String> SHARED_OPTIONS = Map.of(
             MetadataOption.class, "Cluster",
             ClientOptions.class, "Client",

@@ -29,27 +29,28 @@ class DamagedCopiesTest {
     private String uri = "";
 
     @Test
-    void aDamagedCopyIsNeverCountedAndIsRepaired() throws IOException {
+    void repairsDamagedCopyAndNeverCountsItAsReplica() throws IOException {
         try (EmbeddedBookies cluster =
                 EmbeddedBookies.start(EmbeddedBookies.Options.of(2).in(directory))) {
             uri = cluster.uri().toString();
             String damaged = cluster.id(0).value();
             String intact = cluster.id(1).value();
             byte[] entries = "a\nb\n".getBytes(StandardCharsets.UTF_8);
-            String ledger = Ran.daybook(entries, "ledger", "append", "--replication", "2/2/2", "--metadata", uri)
-                    .fine(0)
+            String ledger = CommandOutcome.daybook(
+                            entries, "ledger", "append", "--replication", "2/2/2", "--metadata", uri)
+                    .assertSucceeded(0)
                     .text()
                     .strip();
             String empty = cluster.id(cluster.add()).value();
             cluster.stop(2);
-            run("cluster", "repair", "--off").fine(1);
-            run("cluster", "audit").fine(0);
-            run("cluster", "audit", "--repair").refused(ExitCode.USAGE, "--repair needs --copies");
+            run("cluster", "repair", "--off").assertSucceeded(1);
+            run("cluster", "audit").assertSucceeded(0);
+            run("cluster", "audit", "--repair").assertFailed(ExitCode.USAGE, "--repair needs --copies");
             assertThat(run("bookie", "scrub", damaged, "-o", "json").text())
                     .contains("\"entries\":2", "\"damagedLedgers\":0");
 
             cluster.stop(0);
-            run("bookie", "scrub", damaged).refused(ExitCode.UNAVAILABLE, "is down");
+            run("bookie", "scrub", damaged).assertFailed(ExitCode.UNAVAILABLE, "is down");
             assertThat(problems("cluster", "audit")).containsPattern(damaged + " +DOWN");
             try (RandomAccessFile log = new RandomAccessFile(
                     directory
@@ -69,30 +70,30 @@ class DamagedCopiesTest {
             cluster.stop(1);
             assertRefused(run("bookie", "replace", intact), damaged);
             assertRefused(run("bookie", "decommission", empty), damaged);
-            run("bookie", "decommission", empty, "--no-verify").fine(1);
+            run("bookie", "decommission", empty, "--no-verify").assertSucceeded(1);
 
             cluster.restart(1);
             assertThat(problems("cluster", "audit", "--copies", "--repair")).contains("1 are marked for repair");
-            run("cluster", "repair", "--on").fine(1);
+            run("cluster", "repair", "--on").assertSucceeded(1);
             await().atMost(Duration.ofMinutes(1))
                     .until(() -> run("bookie", "scrub", damaged).code() == ExitCode.OK);
             assertThat(run("cluster", "audit", "--copies").code()).isZero();
         }
     }
 
-    private static void assertRefused(Ran ran, String damaged) {
+    private static void assertRefused(CommandOutcome ran, String damaged) {
         assertThat(ran.code()).as(ran.err()).isEqualTo(ExitCode.REFUSED);
         assertThat(ran.text()).contains("bookie " + damaged + " cannot read its copy");
     }
 
     /** Returns the output of a command that must find problems. */
     private String problems(String... words) {
-        Ran ran = run(words);
+        CommandOutcome ran = run(words);
         assertThat(ran.code()).as(ran.text() + ran.err()).isEqualTo(ExitCode.PROBLEMS);
         return ran.text();
     }
 
-    private Ran onFiles(int bookie, String command, String argument) {
+    private CommandOutcome onFiles(int bookie, String command, String argument) {
         Path home = directory.resolve("bookie-" + bookie);
         String journal = home.resolve("journal").toString();
         return run(
@@ -105,9 +106,9 @@ class DamagedCopiesTest {
                 home.resolve("data").toString());
     }
 
-    private Ran run(String... words) {
+    private CommandOutcome run(String... words) {
         List<String> all = new ArrayList<>(List.of(words));
         all.addAll(List.of("--metadata", uri));
-        return Ran.daybook(all.toArray(String[]::new));
+        return CommandOutcome.daybook(all.toArray(String[]::new));
     }
 }

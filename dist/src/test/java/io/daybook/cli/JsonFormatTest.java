@@ -171,21 +171,21 @@ final class JsonFormatTest {
                 {"bookie.port":"1"}""");
         check(runLocally("tls init " + keys.resolve("tls")), """
                 {"peer":"client/admin","file":"*","until":"*"}""");
-        Ran.daybook("access", "key", keys.resolve("key").toString()).fine(0);
+        CommandOutcome.daybook("access", "key", keys.resolve("key").toString()).assertSucceeded(0);
         check(runLocally("access token alice --key " + keys.resolve("key")), """
                 {"token":"*","id":"*","principal":"alice","ends":"*"}""");
     }
 
-    private static Ran run(String command) {
+    private static CommandOutcome run(String command) {
         return run("", command);
     }
 
-    private static Ran run(String input, String command) {
-        return Ran.daybook(input.getBytes(UTF_8), arguments(command + " --metadata " + cluster.uri()));
+    private static CommandOutcome run(String input, String command) {
+        return CommandOutcome.daybook(input.getBytes(UTF_8), arguments(command + " --metadata " + cluster.uri()));
     }
 
-    private static Ran runLocally(String command) {
-        return Ran.daybook(arguments(command));
+    private static CommandOutcome runLocally(String command) {
+        return CommandOutcome.daybook(arguments(command));
     }
 
     private static String[] arguments(String command) {
@@ -194,11 +194,11 @@ final class JsonFormatTest {
         return arguments.toArray(String[]::new);
     }
 
-    private static void check(Ran ran, String expectedLines) {
+    private static void check(CommandOutcome ran, String expectedLines) {
         assertThat(ran.text()).as(ran.err()).matches(pattern(expectedLines + "\n"));
     }
 
-    private static void checkEachOccurs(Ran ran, String expectedLines) {
+    private static void checkEachOccurs(CommandOutcome ran, String expectedLines) {
         expectedLines
                 .lines()
                 .forEach(line ->

@@ -29,18 +29,21 @@ class LosingABookieTest {
     private Path directory;
 
     @Test
-    void aBookieThatLostADiskComesBackOnceOthersHaveItsEntries() throws IOException {
+    void allowsRejoinAfterDiskLossOnceOtherBookiesHaveAllEntries() throws IOException {
         try (EmbeddedBookies cluster =
                 EmbeddedBookies.start(EmbeddedBookies.Options.of(3).in(directory))) {
             String uri = cluster.uri().toString();
             append(uri, "3/3/2");
             String bookie = cluster.id(0).value();
-            onMachine(cluster, "rejoin", bookie).refused(ExitCode.CONFLICT, "a bookie is running");
+            runOnBookieMachine(cluster, "rejoin", bookie).assertFailed(ExitCode.CONFLICT, "a bookie is running");
             cluster.stop(0);
-            assertThat(onMachine(cluster, "rejoin", bookie).fine(1).err()).contains("has all its directories");
+            assertThat(runOnBookieMachine(cluster, "rejoin", bookie)
+                            .assertSucceeded(1)
+                            .err())
+                    .contains("has all its directories");
             FileTrees.delete(directory.resolve("bookie-0/data"));
 
-            Ran refused = onMachine(cluster, "start");
+            CommandOutcome refused = runOnBookieMachine(cluster, "start");
             assertThat(refused.code()).isEqualTo(ExitCode.FAILED);
             assertThat(refused.err())
                     .contains("has no cookie though bookie " + bookie + " keeps data there")
@@ -49,18 +52,18 @@ class LosingABookieTest {
                     .containsPattern("metadata +" + bookie);
             cluster.stop(1);
             // The third bookie has a copy of every entry.
-            onMachine(cluster, "rejoin", bookie).fine(2);
-            onMachine(cluster, "rejoin", bookie, "--off").fine(1);
+            runOnBookieMachine(cluster, "rejoin", bookie).assertSucceeded(2);
+            runOnBookieMachine(cluster, "rejoin", bookie, "--off").assertSucceeded(1);
             cluster.stop(2);
-            Ran unsure = onMachine(cluster, "rejoin", bookie);
+            CommandOutcome unsure = runOnBookieMachine(cluster, "rejoin", bookie);
             assertThat(unsure.code()).isEqualTo(ExitCode.REFUSED);
             assertThat(unsure.text()).containsPattern("0 +0 +1 +bookie b\\d does not respond, bookie b\\d does not");
             cluster.restart(1);
             cluster.restart(2);
 
-            onMachine(cluster, "rejoin", bookie, "--dry-run").fine(2);
+            runOnBookieMachine(cluster, "rejoin", bookie, "--dry-run").assertSucceeded(2);
             assertThatThrownBy(() -> cluster.restart(0)).isInstanceOf(BookieException.Refused.class);
-            onMachine(cluster, "rejoin", cluster.address(0).toString()).fine(2);
+            runOnBookieMachine(cluster, "rejoin", cluster.address(0).toString()).assertSucceeded(2);
             assertThat(operations(uri)).containsPattern(bookie + " +rejoins without lost data");
             cluster.restart(0);
 
@@ -112,7 +115,7 @@ class LosingABookieTest {
             List<String> words = new ArrayList<>(List.of(cluster.id(0).value()));
             secured.get(0).forEach((key, value) -> words.addAll(List.of("--set", key + "=" + value)));
 
-            Ran rejoin = onMachine(cluster, "rejoin", words.toArray(String[]::new));
+            CommandOutcome rejoin = runOnBookieMachine(cluster, "rejoin", words.toArray(String[]::new));
 
             assertThat(rejoin.code()).as(rejoin.err() + rejoin.text()).isZero();
             assertThat(rejoin.err()).contains("may start without the data that it lost");
@@ -120,37 +123,38 @@ class LosingABookieTest {
     }
 
     @Test
-    void aLostBookieIsReReplicatedAndDecommissioned() {
+    void reReplicatesAndDecommissionsLostBookie() {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(4)) {
             String uri = cluster.uri().toString();
             for (int i = 0; i < 4; i++) {
                 append(uri, "3/3/2");
             }
             String only = append(uri, "1/1/1");
-            String info = daybook(uri, "ledger", "info", only).fine(0).text();
+            String info =
+                    daybook(uri, "ledger", "info", only).assertSucceeded(0).text();
             int lost = 0;
             while (!info.contains(cluster.id(lost).value())) {
                 lost++;
             }
             String bookie = cluster.id(lost).value();
-            daybook(uri, "bookie", "replace", bookie).refused(ExitCode.REFUSED, bookie + " is up");
+            daybook(uri, "bookie", "replace", bookie).assertFailed(ExitCode.REFUSED, bookie + " is up");
             cluster.crash(lost);
 
-            Ran needed = daybook(uri, "bookie", "replace", bookie);
+            CommandOutcome needed = daybook(uri, "bookie", "replace", bookie);
             assertThat(needed.code()).isEqualTo(ExitCode.REFUSED);
             assertThat(needed.text()).containsPattern(only + " +0 +1 +no other bookie has them");
-            daybook(uri, "ledger", "delete", only, "--yes").fine(1);
-            daybook(uri, "bookie", "recover", bookie, "--dry-run").fine(2);
+            daybook(uri, "ledger", "delete", only, "--yes").assertSucceeded(1);
+            daybook(uri, "bookie", "recover", bookie, "--dry-run").assertSucceeded(2);
             assertThat(daybook(uri, "bookie", "recover", bookie).code()).isZero();
-            assertThat(daybook(uri, "bookie", "list").fine(0).text()).contains(bookie + " ");
-            daybook(uri, "bookie", "replace", bookie, "--dry-run").fine(2);
-            Ran replaced =
+            assertThat(daybook(uri, "bookie", "list").assertSucceeded(0).text()).contains(bookie + " ");
+            daybook(uri, "bookie", "replace", bookie, "--dry-run").assertSucceeded(2);
+            CommandOutcome replaced =
                     daybook(uri, "bookie", "replace", cluster.address(lost).toString());
 
             assertThat(replaced.code()).as(replaced.err()).isZero();
             assertThat(replaced.err()).contains("bookie " + bookie + " is decommissioned");
-            assertThat(daybook(uri, "bookie", "list").fine(0).text()).doesNotContain(bookie + " ");
-            daybook(uri, "cluster", "audit", "--copies").fine(0);
+            assertThat(daybook(uri, "bookie", "list").assertSucceeded(0).text()).doesNotContain(bookie + " ");
+            daybook(uri, "cluster", "audit", "--copies").assertSucceeded(0);
         }
     }
 
@@ -158,24 +162,24 @@ class LosingABookieTest {
         List<String> words =
                 new ArrayList<>(List.of("ledger", "append", "--replication", replication, "--metadata", uri));
         words.addAll(List.of(more));
-        return Ran.daybook("a\nb\n".getBytes(StandardCharsets.UTF_8), words.toArray(String[]::new))
-                .fine(0)
+        return CommandOutcome.daybook("a\nb\n".getBytes(StandardCharsets.UTF_8), words.toArray(String[]::new))
+                .assertSucceeded(0)
                 .text()
                 .strip();
     }
 
     private static String operations(String uri) {
-        return daybook(uri, "cluster", "operations").fine(0).text();
+        return daybook(uri, "cluster", "operations").assertSucceeded(0).text();
     }
 
-    private static Ran daybook(String uri, String... words) {
+    private static CommandOutcome daybook(String uri, String... words) {
         List<String> all = new ArrayList<>(List.of(words));
         all.addAll(List.of("--metadata", uri));
-        return Ran.daybook(all.toArray(String[]::new));
+        return CommandOutcome.daybook(all.toArray(String[]::new));
     }
 
     /** Runs a command for bookie 0, with that bookie's directories and port. */
-    private Ran onMachine(EmbeddedBookies cluster, String command, String... more) {
+    private CommandOutcome runOnBookieMachine(EmbeddedBookies cluster, String command, String... more) {
         List<String> words = new ArrayList<>(List.of("bookie", command));
         words.addAll(List.of(more));
         words.addAll(List.of("--journal", directory.resolve("bookie-0/journal").toString()));

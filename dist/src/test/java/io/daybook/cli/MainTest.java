@@ -120,13 +120,13 @@ class MainTest {
     }
 
     @Test
-    void helpsWithACommandByName() {
+    void printsHelpOfNamedCommand() {
         assertThat(Main.execute("help", "stream", "read")).isEqualTo(ExitCode.OK);
         assertThat(out.toString(StandardCharsets.UTF_8)).contains("Usage: daybook stream read");
     }
 
     @Test
-    void givesEveryCommandHelpWithAnExample() {
+    void everyCommandHasHelpWithExample() {
         List<CommandLine> commands = new ArrayList<>();
         collect(Main.commandLine(), commands);
 

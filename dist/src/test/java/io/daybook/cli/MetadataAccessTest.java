@@ -29,8 +29,9 @@ class MetadataAccessTest {
             String open = zooKeeper.uri().toString();
             String ours = open + "?credentials=" + credentials(directory, "ours", "cluster:canary-1");
             String wrong = open + "?credentials=" + credentials(directory, "wrong", "cluster:canary-2");
-            Ran.daybook("cluster", "init", "--metadata", open).fine(0);
-            Ran.daybook("cluster", "init", "--acl", "--metadata", open).refused(ExitCode.FAILED, "credentials=FILE");
+            CommandOutcome.daybook("cluster", "init", "--metadata", open).assertSucceeded(0);
+            CommandOutcome.daybook("cluster", "init", "--acl", "--metadata", open)
+                    .assertFailed(ExitCode.FAILED, "credentials=FILE");
             BookieConfig config = BookieConfig.in(directory.resolve("bookie"), MetadataUri.parse(ours), 0);
             BookieProcess bookie = BookieProcess.start(config, JvmHost.calling(new SecureEntropy(), status -> {}), "db")
                     .join();
@@ -40,27 +41,28 @@ class MetadataAccessTest {
                         .as("until it is protected")
                         .isEqualTo("one\n");
 
-                Ran.daybook("cluster", "init", "--acl", "--metadata", ours).fine(1);
+                CommandOutcome.daybook("cluster", "init", "--acl", "--metadata", ours)
+                        .assertSucceeded(1);
 
                 append("after", ours);
                 assertThat(read("before", ours).text()).isEqualTo("one\n");
                 for (String stranger : new String[] {open, wrong}) {
-                    read("before", stranger).refused(ExitCode.FAILED, "access list", "credentials");
-                    read("after", stranger).refused(ExitCode.FAILED, "access list", "credentials");
+                    read("before", stranger).assertFailed(ExitCode.FAILED, "access list", "credentials");
+                    read("after", stranger).assertFailed(ExitCode.FAILED, "access list", "credentials");
                 }
             }
         }
     }
 
     private static void append(String stream, String uri) {
-        Ran.daybook("stream", "create", stream, "--replication", "1/1/1", "--metadata", uri)
-                .fine(1);
-        Ran.daybook("one\n".getBytes(StandardCharsets.UTF_8), "stream", "append", stream, "--metadata", uri)
-                .fine(1);
+        CommandOutcome.daybook("stream", "create", stream, "--replication", "1/1/1", "--metadata", uri)
+                .assertSucceeded(1);
+        CommandOutcome.daybook("one\n".getBytes(StandardCharsets.UTF_8), "stream", "append", stream, "--metadata", uri)
+                .assertSucceeded(1);
     }
 
-    private static Ran read(String stream, String uri) {
-        return Ran.daybook("stream", "read", stream, "--metadata", uri);
+    private static CommandOutcome read(String stream, String uri) {
+        return CommandOutcome.daybook("stream", "read", stream, "--metadata", uri);
     }
 
     @Test
@@ -69,11 +71,12 @@ class MetadataAccessTest {
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
         String uri = "zk://127.0.0.1:1/ledgers?credentials=";
 
-        Ran.daybook("bookie", "list", "--metadata", uri + file).refused(ExitCode.FAILED, "chmod 600 " + file);
-        Ran.daybook("bookie", "list", "--metadata", uri + credentials(directory, "short", "canary"))
-                .refused(ExitCode.FAILED, "a user, a colon and a password");
-        Ran.daybook("bookie", "list", "--metadata", uri + directory.resolve("none"))
-                .refused(ExitCode.FAILED, "no such file");
+        CommandOutcome.daybook("bookie", "list", "--metadata", uri + file)
+                .assertFailed(ExitCode.FAILED, "chmod 600 " + file);
+        CommandOutcome.daybook("bookie", "list", "--metadata", uri + credentials(directory, "short", "canary"))
+                .assertFailed(ExitCode.FAILED, "a user, a colon and a password");
+        CommandOutcome.daybook("bookie", "list", "--metadata", uri + directory.resolve("none"))
+                .assertFailed(ExitCode.FAILED, "no such file");
     }
 
     private static Path credentials(Path directory, String name, String text) throws IOException {

@@ -59,7 +59,7 @@ class MonitoringTest {
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         try (EmbeddedBookies cluster = EmbeddedBookies.start(1)) {
             new MetricsBinder(cluster.bookie(0).metrics()).bindTo(registry);
-            Ran stored = Ran.daybook(
+            CommandOutcome stored = CommandOutcome.daybook(
                     "one\n".getBytes(StandardCharsets.UTF_8),
                     "ledger",
                     "append",

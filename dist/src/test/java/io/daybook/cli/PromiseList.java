@@ -12,7 +12,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Sorted lines under sorted headings. In a file, a heading starts in the first column and its lines are indented. */
+/**
+ * A list of compatibility promises: sorted lines under sorted headings. In a file, a heading starts in the first column
+ * and its lines are indented.
+ */
 final class PromiseList {
     private final Map<String, Set<String>> sections = new TreeMap<>();
 
@@ -62,7 +65,10 @@ final class PromiseList {
         return sum;
     }
 
-    /** Returns what {@code other} lacks: each line as {@code heading: line}, and a heading without lines by itself. */
+    /**
+     * Returns the entries of this list that are not in {@code other}. A line is returned as {@code heading: line}. A
+     * heading that has no lines is returned alone.
+     */
     List<String> missingFrom(PromiseList other) {
         List<String> missing = new ArrayList<>();
         sections.forEach((heading, lines) -> {

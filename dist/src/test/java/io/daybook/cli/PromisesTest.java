@@ -49,7 +49,7 @@ import picocli.CommandLine.Model.OptionSpec;
 final class PromisesTest {
     private static final Path API_LIST = Path.of("src/test/resources/io/daybook/cli/promises.txt");
 
-    // The sizes of the closed lists. Lower them when a type becomes API; never raise them.
+    // The sizes of the two lists that must not grow. Lower them when a type becomes API; never raise them.
     private static final int FROZEN_LINES = 525;
     private static final int LEAKS = 70;
 
@@ -160,7 +160,7 @@ final class PromisesTest {
     }
 
     @Test
-    void theClosedListsDoNotGrow() {
+    void frozenAndLeakListsDoNotGrow() {
         assertThat(knownLeaks.missingFrom(guard.leaks()))
                 .as("no longer leaks: remove them from promises-leaks.txt")
                 .isEmpty();

@@ -58,34 +58,41 @@ class ProxyCommandsTest {
     }
 
     @Test
-    void streamsAreMovedAndProxiesDrained() {
+    void movesStreamsAndDrainsProxies() {
         String here = first.address().toString();
         String there = second.address().toString();
-        Ran.daybook(new byte[] {'x'}, "stream", "append", "s", "--create", "--proxy", here)
-                .fine(1);
+        CommandOutcome.daybook(new byte[] {'x'}, "stream", "append", "s", "--create", "--proxy", here)
+                .assertSucceeded(1);
 
-        assertThat(Ran.daybook("proxy", "move", "s", there).fine(0).lines())
+        assertThat(CommandOutcome.daybook("proxy", "move", "s", there)
+                        .assertSucceeded(0)
+                        .lines())
                 .last()
                 .asString()
                 .matches(there + " +UP +1 .*");
-        assertThat(Ran.daybook("proxy", "list", "--metadata", uri, "-o", "json")
-                        .fine(0)
+        assertThat(CommandOutcome.daybook("proxy", "list", "--metadata", uri, "-o", "json")
+                        .assertSucceeded(0)
                         .lines())
                 .containsExactlyInAnyOrder(line(here, "UP", 0), line(there, "UP", 1));
 
-        assertThat(Ran.daybook("proxy", "streams", there, "-o", "json").fine(0).lines())
+        assertThat(CommandOutcome.daybook("proxy", "streams", there, "-o", "json")
+                        .assertSucceeded(0)
+                        .lines())
                 .containsExactly("{\"stream\":\"s\"}");
-        assertThat(Ran.daybook("proxy", "streams", here, "-o", "json").fine(0).lines())
+        assertThat(CommandOutcome.daybook("proxy", "streams", here, "-o", "json")
+                        .assertSucceeded(0)
+                        .lines())
                 .isEmpty();
 
-        Ran.daybook("proxy", "drain", there).fine(0);
-        assertThat(Ran.daybook("proxy", "list", "--proxy", there, "-o", "json")
-                        .fine(0)
+        CommandOutcome.daybook("proxy", "drain", there).assertSucceeded(0);
+        assertThat(CommandOutcome.daybook("proxy", "list", "--proxy", there, "-o", "json")
+                        .assertSucceeded(0)
                         .lines())
                 .containsExactlyInAnyOrder(line(here, "UP", 1), line(there, "DRAINING", 0));
-        Ran.daybook("proxy", "move", "s", there).refused(ExitCode.UNAVAILABLE, "does not accept streams at the moment");
-        Ran.daybook("proxy", "drain", there, "--end").fine(0);
-        Ran.daybook("proxy", "move", "s", there).fine(0);
+        CommandOutcome.daybook("proxy", "move", "s", there)
+                .assertFailed(ExitCode.UNAVAILABLE, "does not accept streams at the moment");
+        CommandOutcome.daybook("proxy", "drain", there, "--end").assertSucceeded(0);
+        CommandOutcome.daybook("proxy", "move", "s", there).assertSucceeded(0);
     }
 
     private static String line(String proxy, String state, int streams) {
@@ -93,16 +100,16 @@ class ProxyCommandsTest {
     }
 
     @Test
-    void aProxyAddressWithASchemeIsRefusedInTheTermsOfTheOption() {
+    void rejectsProxyAddressWithScheme() {
         String url = "http://" + first.address();
         String message = "'%s' is not of the form HOST:PORT".formatted(url);
 
-        Ran.daybook("stream", "list", "--proxy", url).refused(ExitCode.USAGE, message);
-        Ran.daybook("bench", "commit", "--proxy", url).refused(ExitCode.USAGE, message);
+        CommandOutcome.daybook("stream", "list", "--proxy", url).assertFailed(ExitCode.USAGE, message);
+        CommandOutcome.daybook("bench", "commit", "--proxy", url).assertFailed(ExitCode.USAGE, message);
     }
 
     @Test
-    void anAppendThatWaitsForMoreBookiesLogsWhy() {
+    void logsReasonWhileAppendWaitsForBookies() {
         PrintStream log = System.err;
         ByteArrayOutputStream logged = new ByteArrayOutputStream();
         System.setErr(new PrintStream(logged, true, UTF_8));
@@ -119,21 +126,21 @@ class ProxyCommandsTest {
     }
 
     @Test
-    void optionsThatAProxyCannotHonourAreRefused() {
+    void rejectsOptionsThatDoNotApplyThroughProxy() {
         String proxy = first.address().toString();
         Map.of("--namespace", "default", "--stream-root", "/other", "--metadata", uri)
                 .forEach((option, value) -> {
-                    Ran.daybook("stream", "delete", "none", "--yes", "--proxy", proxy, option, value)
-                            .refused(ExitCode.USAGE, option + " cannot be combined with --proxy");
-                    Ran.daybook("proxy", "list", "--proxy", proxy, option, value)
-                            .refused(ExitCode.USAGE, option + " cannot be combined with --proxy");
+                    CommandOutcome.daybook("stream", "delete", "none", "--yes", "--proxy", proxy, option, value)
+                            .assertFailed(ExitCode.USAGE, option + " cannot be combined with --proxy");
+                    CommandOutcome.daybook("proxy", "list", "--proxy", proxy, option, value)
+                            .assertFailed(ExitCode.USAGE, option + " cannot be combined with --proxy");
                 });
-        Ran.daybook("cluster", "init", "--metadata", uri, "--stream-root", "/other")
-                .refused(ExitCode.USAGE, "only with --acl");
+        CommandOutcome.daybook("cluster", "init", "--metadata", uri, "--stream-root", "/other")
+                .assertFailed(ExitCode.USAGE, "only with --acl");
     }
 
     @Test
-    void aNamespaceInTheEnvironmentIsRefusedUnlessItIsTheOneInUse() {
+    void rejectsEnvironmentVariableThatNamesAnotherNamespace() {
         NamespaceOptions options = new NamespaceOptions();
         Map<String, String> environment = Map.of("DAYBOOK_NAMESPACE", "staging");
 
@@ -143,25 +150,26 @@ class ProxyCommandsTest {
     }
 
     @Test
-    void aNamespaceIsBoundToOneOfTwoClustersOnAZooKeeper() {
+    void bindsNamespaceToOneOfTwoClustersSharingZooKeeper() {
         String staging = uri + "-staging";
-        Ran.daybook("cluster", "init", "--metadata", staging).fine(0);
+        CommandOutcome.daybook("cluster", "init", "--metadata", staging).assertSucceeded(0);
         connection.store().ensure("/daybook/earlier/streams", connection.loop()).join();
 
-        Ran.daybook("stream", "list", "--namespace", "earlier", "--metadata", staging)
-                .refused(ExitCode.REFUSED, "daybook cluster bind");
-        Ran.daybook("cluster", "bind", "--namespace", "earlier", "--metadata", uri)
-                .fine(0);
-        Ran.daybook("cluster", "bind", "--namespace", "earlier", "--metadata", staging)
-                .refused(ExitCode.REFUSED, "another cluster");
+        CommandOutcome.daybook("stream", "list", "--namespace", "earlier", "--metadata", staging)
+                .assertFailed(ExitCode.REFUSED, "daybook cluster bind");
+        CommandOutcome.daybook("cluster", "bind", "--namespace", "earlier", "--metadata", uri)
+                .assertSucceeded(0);
+        CommandOutcome.daybook("cluster", "bind", "--namespace", "earlier", "--metadata", staging)
+                .assertFailed(ExitCode.REFUSED, "another cluster");
     }
 
     @Test
     void reportsInvalidAddressesAndUnknownStreams() {
-        Ran.daybook("proxy", "drain", "here").refused(ExitCode.USAGE, "'here' is not of the form host:port");
-        Ran.daybook("proxy", "move", "s", "127.0.0.1:1")
-                .refused(ExitCode.UNAVAILABLE, "no proxy responds at http://127.0.0.1:1");
-        Ran.daybook("proxy", "move", "none", first.address().toString())
-                .refused(ExitCode.NOT_FOUND, "there is no stream 'none'");
+        CommandOutcome.daybook("proxy", "drain", "here")
+                .assertFailed(ExitCode.USAGE, "'here' is not of the form host:port");
+        CommandOutcome.daybook("proxy", "move", "s", "127.0.0.1:1")
+                .assertFailed(ExitCode.UNAVAILABLE, "no proxy responds at http://127.0.0.1:1");
+        CommandOutcome.daybook("proxy", "move", "none", first.address().toString())
+                .assertFailed(ExitCode.NOT_FOUND, "there is no stream 'none'");
     }
 }

@@ -43,20 +43,23 @@ class ShippedFilesTest {
                         .matcher(Files.readString(example))
                         .replaceAll("$1"));
 
-        Ran.daybook("config", "check", example.toString()).fine(0);
-        assertThat(Ran.daybook("config", "show", all.toString()).fine(0).text().lines())
+        CommandOutcome.daybook("config", "check", example.toString()).assertSucceeded(0);
+        assertThat(CommandOutcome.daybook("config", "show", all.toString())
+                        .assertSucceeded(0)
+                        .text()
+                        .lines())
                 .filteredOn(line -> line.contains(name + ":"))
                 .hasSizeGreaterThan(5);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"test", "package", "bench micro", "bench compare"})
-    void commandsThatNeedTheSourceTreeSaySo(String command) {
-        Ran.daybook(command.split(" ")).refused(ExitCode.USAGE, "source tree");
+    void reportsWhenCommandNeedsSourceTree(String command) {
+        CommandOutcome.daybook(command.split(" ")).assertFailed(ExitCode.USAGE, "source tree");
     }
 
     @Test
-    void eachServiceStartsACommandWithAFileThatIsShipped() throws IOException {
+    void servicesUseExistingCommandsAndShippedFiles() throws IOException {
         int services = 0;
         try (Stream<Path> units = Files.list(DEPLOY.resolve("systemd"))) {
             for (Path unit : units.toList()) {
@@ -100,7 +103,7 @@ class ShippedFilesTest {
                     Path settings = Files.writeString(
                             directory.resolve(file.getKey().toString()),
                             file.getValue().toString());
-                    assertThat(Ran.daybook("config", "check", settings.toString())
+                    assertThat(CommandOutcome.daybook("config", "check", settings.toString())
                                     .text())
                             .isEqualTo("no problems\n");
                     assertThat(file.getValue().toString()).contains("port: 8080");

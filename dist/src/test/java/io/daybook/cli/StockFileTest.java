@@ -97,7 +97,7 @@ class StockFileTest {
     }
 
     @Test
-    void eachOtherKeyThatIsSetGetsOneLine() throws IOException {
+    void printsOneNotePerUnsupportedKey() throws IOException {
         List<String> notes = open(LOCAL + """
                         bookiePort=4000
                         bookiePort=4001
@@ -119,7 +119,7 @@ class StockFileTest {
     }
 
     @Test
-    void keysWithTheSameReasonShareALine() throws IOException {
+    void groupsKeysIgnoredForTheSameReason() throws IOException {
         List<String> notes = open(LOCAL + "httpServerPort=8080\ngcWaitTime=1000\nhttpServerHost=0.0.0.0\n")
                 .notes();
 
@@ -186,8 +186,8 @@ class StockFileTest {
                 "zkEnableSecurity=true")) {
             Files.writeString(file(), LOCAL + asked);
 
-            Ran.daybook("bookie", "start", "--config", file().toString())
-                    .refused(ExitCode.USAGE, asked.substring(0, asked.indexOf('=')), "line 2");
+            CommandOutcome.daybook("bookie", "start", "--config", file().toString())
+                    .assertFailed(ExitCode.USAGE, asked.substring(0, asked.indexOf('=')), "line 2");
         }
     }
 
@@ -209,7 +209,7 @@ class StockFileTest {
     }
 
     @Test
-    void aYamlFileIsDetectedRegardlessOfItsName() throws IOException {
+    void detectsYamlRegardlessOfFileName() throws IOException {
         assertThat(open("bookie:\n  port: 4000\nbookiePort: 4000\n").stock()).isFalse();
         assertThat(open("bookiePort: 4000\n").stock()).isTrue();
     }
@@ -218,10 +218,10 @@ class StockFileTest {
     void conversionToYamlPreservesTheSettings() throws IOException {
         String text = LOCAL
                 + "bookiePort=4000\njournalDirectories=/j: #1\nledgerDirectories=/a,/true\nuseV2WireProtocol=false\nreadTimeout=7\n";
-        Ran converted =
-                Ran.daybook("config", "convert", Files.writeString(file(), text).toString());
-        Path yaml =
-                Files.write(directory.resolve("bookie.yaml"), converted.fine(9).out());
+        CommandOutcome converted = CommandOutcome.daybook(
+                "config", "convert", Files.writeString(file(), text).toString());
+        Path yaml = Files.write(
+                directory.resolve("bookie.yaml"), converted.assertSucceeded(9).out());
 
         ConfigFile again = ConfigFile.open(yaml, Map.of());
         assertThat(again.stock()).isFalse();
@@ -232,17 +232,18 @@ class StockFileTest {
     }
 
     @Test
-    void theDataOfABookKeeperBookieIsLeftAlone() throws IOException {
+    void leavesBookKeeperDataUnchanged() throws IOException {
         Path data = directory.resolve("data");
         Files.createDirectories(data.resolve("current"));
         Files.writeString(data.resolve("current/VERSION"), "5\n");
         Files.writeString(
                 file(), LOCAL + "journalDirectories=" + directory.resolve("j") + "\nledgerDirectories=" + data);
 
-        Ran.daybook("bookie", "start", "--config", file().toString())
-                .refused(ExitCode.FAILED, data.toString(), "bookie by bookie");
+        CommandOutcome.daybook("bookie", "start", "--config", file().toString())
+                .assertFailed(ExitCode.FAILED, data.toString(), "bookie by bookie");
         Files.writeString(file(), "advertisedAddress=b1.example\nledgerDirectories=" + data);
-        assertThat(Ran.daybook("bookie", "start", "--config", file().toString()).err())
+        assertThat(CommandOutcome.daybook("bookie", "start", "--config", file().toString())
+                        .err())
                 .contains("listening on all addresses of this machine", "without authentication or TLS");
     }
 

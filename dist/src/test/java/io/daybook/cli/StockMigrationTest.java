@@ -27,7 +27,7 @@ final class StockMigrationTest {
     private Path directory;
 
     @Test
-    void everyBookieIsReplacedUnderLoadAndBackAgain() throws Exception {
+    void migratesAllBookiesToDaybookAndBackUnderLoad() throws Exception {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(0)) {
             String uri = cluster.uri().toString();
             List<String> old = addresses();
@@ -36,12 +36,12 @@ final class StockMigrationTest {
                 assertThat(client.line()).as(client.errors()).isEqualTo("READY");
                 for (int k = 0; k < BOOKIES; k++) {
                     cluster.add();
-                    drain(uri, old.get(k)).refused(ExitCode.REFUSED, "forceReadOnlyBookie=true");
-                    Ran.daybook("bookie", "readonly", old.get(k), "--metadata", uri)
-                            .refused(ExitCode.REFUSED, "forceReadOnlyBookie=true");
+                    drain(uri, old.get(k)).assertFailed(ExitCode.REFUSED, "forceReadOnlyBookie=true");
+                    CommandOutcome.daybook("bookie", "readonly", old.get(k), "--metadata", uri)
+                            .assertFailed(ExitCode.REFUSED, "forceReadOnlyBookie=true");
                     tell(before, "stop " + k, "STOPPED");
                     tell(before, "readonly " + k, "STARTED");
-                    drain(uri, old.get(k)).fine(50);
+                    drain(uri, old.get(k)).assertSucceeded(50);
                     tell(before, "stop " + k, "STOPPED");
                     decommission(uri, old.get(k));
                 }
@@ -51,7 +51,7 @@ final class StockMigrationTest {
                 List<String> back = addresses();
                 try (StockProcess after = stockBookies(uri, back)) {
                     for (int k = 0; k < BOOKIES; k++) {
-                        drain(uri, cluster.id(k).value()).fine(50);
+                        drain(uri, cluster.id(k).value()).assertSucceeded(50);
                         cluster.stop(k);
                         decommission(uri, cluster.id(k).value());
                     }
@@ -93,11 +93,12 @@ final class StockMigrationTest {
         return Integer.parseInt(line);
     }
 
-    private static Ran drain(String uri, String bookie) {
-        return Ran.daybook("bookie", "drain", bookie, "--metadata", uri);
+    private static CommandOutcome drain(String uri, String bookie) {
+        return CommandOutcome.daybook("bookie", "drain", bookie, "--metadata", uri);
     }
 
     private static void decommission(String uri, String bookie) {
-        Ran.daybook("bookie", "decommission", bookie, "--metadata", uri).fine(1);
+        CommandOutcome.daybook("bookie", "decommission", bookie, "--metadata", uri)
+                .assertSucceeded(1);
     }
 }

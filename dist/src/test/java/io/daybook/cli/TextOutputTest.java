@@ -69,7 +69,8 @@ final class TextOutputTest {
 
     @Test
     void tablesAlignTheirColumnsUnderTheJsonFieldNames() {
-        List<String> lines = Ran.daybook("config", "show").fine(0).lines();
+        List<String> lines =
+                CommandOutcome.daybook("config", "show").assertSucceeded(0).lines();
 
         assertThat(lines.get(0)).matches("key +value +from +default +bounds");
         assertThat(lines)
@@ -81,7 +82,9 @@ final class TextOutputTest {
 
     @Test
     void helpDoesNotWrapInsideUrisTimestampsOrExamples() {
-        assertThat(Ran.daybook("stream", "read", "--help").fine(0).text())
+        assertThat(CommandOutcome.daybook("stream", "read", "--help")
+                        .assertSucceeded(0)
+                        .text())
                 .contains("zk+hierarchical://127.0.0.1:2181/ledgers", "2026-12-18T02:37:00Z")
                 .contains("daybook stream read orders --cursor billing --count 100 --format ndjson");
     }

@@ -24,8 +24,8 @@ final class TlsCommandTest {
     @TempDir
     private Path directory;
 
-    private Ran init(String... words) {
-        return Ran.daybook(
+    private CommandOutcome init(String... words) {
+        return CommandOutcome.daybook(
                 Stream.concat(Stream.of("tls", "init", directory.resolve("c").toString()), Stream.of(words))
                         .toArray(String[]::new));
     }
@@ -38,7 +38,7 @@ final class TlsCommandTest {
     @Test
     void createsCertificatesThatOnlyTheirOwnerCanRead() throws Exception {
         init("bookie/b1@10.0.0.11,b1.example", "client/app", "--cluster", "prod", "--days", "30")
-                .fine(0);
+                .assertSucceeded(0);
 
         TlsCredentials bookie = load("bookie-b1.pem");
         X509Certificate own = bookie.chain().get(0);
@@ -70,13 +70,14 @@ final class TlsCommandTest {
 
     @Test
     void addsPeersLaterAndOverwritesNothing() throws Exception {
-        init().fine(0);
+        init().assertSucceeded(0);
         Path admin = directory.resolve("c/client-admin.pem");
         byte[] before = Files.readAllBytes(admin);
 
-        init("client/admin").refused(ExitCode.CONFLICT, "client-admin.pem", "overwritten");
-        init("client/x", "--cluster", "other").refused(ExitCode.CONFLICT, "--cluster daybook");
-        assertThat(init("client/report", "-o", "json").fine(0).jsonLines()).isOne();
+        init("client/admin").assertFailed(ExitCode.CONFLICT, "client-admin.pem", "overwritten");
+        init("client/x", "--cluster", "other").assertFailed(ExitCode.CONFLICT, "--cluster daybook");
+        assertThat(init("client/report", "-o", "json").assertSucceeded(0).jsonLines())
+                .isOne();
 
         assertThat(Files.readAllBytes(admin)).isEqualTo(before);
         assertThat(load("client-report.pem").authorities())
@@ -86,7 +87,7 @@ final class TlsCommandTest {
     @ParameterizedTest
     @ValueSource(strings = {"b1", "bookie/", "server/b1", "bookie/b 1", "bookie/b1@", "bookie/b1@a b", "bookie/../x"})
     void rejectsInvalidPeers(String peer) {
-        init(peer).refused(ExitCode.USAGE, "'" + peer.replaceAll("@.*", ""));
+        init(peer).assertFailed(ExitCode.USAGE, "'" + peer.replaceAll("@.*", ""));
         assertThat(directory.resolve("c")).doesNotExist();
     }
 }

@@ -25,7 +25,7 @@ final class BenchCompareProcessTest {
 
     @Test
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
-    void bothSidesRunTheSameLoadAndTheRatiosFollow() throws Exception {
+    void runsSameLoadOnBothSystemsAndPrintsRatios() throws Exception {
         List<String> lines = compare("--window", "20");
 
         assertThat(lines).hasSize(3);
@@ -40,7 +40,7 @@ final class BenchCompareProcessTest {
 
     @Test
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
-    void eachSideRunsAtHalfOfItsOwnRate() throws Exception {
+    void runsEachSystemAtHalfItsMaximumRate() throws Exception {
         List<String> lines = compare("--rate", "half");
 
         assertThat(lines).hasSize(3);

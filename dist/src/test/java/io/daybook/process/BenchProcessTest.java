@@ -57,7 +57,7 @@ class BenchProcessTest {
     }
 
     @Test
-    void readsBackFromRestartedServersAndLeavesNothing() throws Exception {
+    void readsFromRestartedServersAndCleansUp() throws Exception {
         try (DaybookProcess run = bench("read", "--volume", "2MiB", "--warmup", "0s", "-o", "json")) {
             String result = run.output();
 
@@ -89,12 +89,12 @@ class BenchProcessTest {
     }
 
     @Test
-    void aSignalDuringStartupLeavesNothing() throws Exception {
+    void cleansUpAfterSignalDuringStartup() throws Exception {
         signalDuringStartup("write", "--duration", "1h", "--warmup", "0s");
     }
 
     @Test
-    void aSignalDuringTheStartupOfAComparisonLeavesNothing() throws Exception {
+    void cleansUpAfterSignalDuringComparisonStartup() throws Exception {
         // An empty file is enough, because the command is stopped before it runs BookKeeper.
         Path release = Files.createFile(directory.resolve("bookkeeper-server-4.17.3.jar"));
 
@@ -121,7 +121,7 @@ class BenchProcessTest {
     }
 
     @Test
-    void aSignalDuringTheMeasurementClosesTheClientBeforeTheServers() throws Exception {
+    void closesClientBeforeServersOnSignalDuringMeasurement() throws Exception {
         try (DaybookProcess run = bench("write", "--duration", "1h", "--warmup", "0s")) {
             run.awaitError("writing: ");
 

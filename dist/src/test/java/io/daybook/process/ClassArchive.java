@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Starts the processes of tests from a class data sharing archive, as the launcher does. Creating the archive pays off
- * only with the many processes of the long tests, so the default run does without it.
+ * Starts the child processes of tests from a class data sharing archive, as the launcher does. Creating the archive is
+ * only worthwhile for the long tests, which start many processes, so the default run does not use it.
  */
 final class ClassArchive {
     private static final String JAVA =

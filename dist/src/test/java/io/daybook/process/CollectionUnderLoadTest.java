@@ -135,19 +135,19 @@ class CollectionUnderLoadTest {
         }
 
         private void fill(LedgerWriter writer) {
-            CompletableFuture<?>[] lanes = new CompletableFuture<?>[OUTSTANDING];
+            CompletableFuture<?>[] chains = new CompletableFuture<?>[OUTSTANDING];
             for (int i = 0; i < OUTSTANDING; i++) {
-                CompletableFuture<Boolean> lane = new CompletableFuture<>();
-                lanes[i] = lane;
-                append(writer, LEDGER_ENTRIES / OUTSTANDING, lane);
+                CompletableFuture<Boolean> chain = new CompletableFuture<>();
+                chains[i] = chain;
+                append(writer, LEDGER_ENTRIES / OUTSTANDING, chain);
             }
-            CompletableFuture.allOf(lanes)
+            CompletableFuture.allOf(chains)
                     .thenCompose(all -> writer.close())
                     .thenCompose(closed -> deletes
                             ? client.delete(writer.ledger(), OpenOptions.DEFAULT)
                             : CompletableFuture.<@Nullable Void>completedFuture(null))
                     .thenRun(() -> {
-                        if (Boolean.TRUE.equals(lanes[0].join())) {
+                        if (Boolean.TRUE.equals(chains[0].join())) {
                             begin();
                         } else {
                             ended.complete(null);
@@ -156,18 +156,18 @@ class CollectionUnderLoadTest {
                     .exceptionally(this::failed);
         }
 
-        private void append(LedgerWriter writer, int left, CompletableFuture<Boolean> lane) {
+        private void append(LedgerWriter writer, int left, CompletableFuture<Boolean> chain) {
             long began = System.nanoTime();
             writer.append(Unpooled.wrappedBuffer(new byte[ENTRY_BYTES])).whenComplete((entry, failure) -> {
                 if (failure != null) {
-                    lane.completeExceptionally(failure);
+                    chain.completeExceptionally(failure);
                     return;
                 }
                 boolean more = recordLatency(System.nanoTime() - began);
                 if (more && left > 1) {
-                    append(writer, left - 1, lane);
+                    append(writer, left - 1, chain);
                 } else {
-                    lane.complete(more);
+                    chain.complete(more);
                 }
             });
         }

@@ -55,7 +55,7 @@ class CommandProcessTest {
     }
 
     @Test
-    void anAppenderIsFencedByOneThatTakesOverAndNamesIt() throws Exception {
+    void fencedAppenderReportsNewOwner() throws Exception {
         create("fought");
         try (DaybookProcess first = daybook("first", "stream", "append", "fought");
                 DaybookProcess reader = daybook("reader", "stream", "tail", "fought", "--from", "head")) {
@@ -80,7 +80,7 @@ class CommandProcessTest {
     }
 
     @Test
-    void anAppenderWaitsUntilTheSessionOfAKilledOwnerExpires() throws Exception {
+    void appendWaitsForSessionExpiryOfKilledOwner() throws Exception {
         create("left");
         try (DaybookProcess owner = daybook("owner", "stream", "append", "left");
                 DaybookProcess reader = daybook("reader", "stream", "tail", "left", "--from", "head")) {
@@ -100,7 +100,7 @@ class CommandProcessTest {
     }
 
     @Test
-    void aDevClusterIsDiscoveredLocksItsDirectoryAndStopsGracefully() throws Exception {
+    void devClusterIsDiscoverableLocksDirectoryAndStopsGracefully() throws Exception {
         assumeFalse(interruptsAreIgnored(), "this test was started with SIGINT ignored, and so are its processes");
         Map<String, String> runtime = Map.of("XDG_RUNTIME_DIR", directory.toString(), "DAYBOOK_METADATA", "");
         Path data = directory.resolve("data");
@@ -139,16 +139,16 @@ class CommandProcessTest {
     }
 
     @Test
-    void aClosedStandardInputIsNotReplacedByAFileThatTheJvmOpens() throws Exception {
+    void doesNotReadJvmFileInPlaceOfClosedStandardInput() throws Exception {
         create("closed");
         LauncherTest.build(directory.resolve("checkout"));
 
-        LauncherTest.Ran stream =
+        LauncherTest.ScriptResult stream =
                 LauncherTest.run(directory, "checkout/daybook stream append closed --metadata '%s' <&-".formatted(uri));
-        LauncherTest.Ran ledger =
+        LauncherTest.ScriptResult ledger =
                 LauncherTest.run(directory, "checkout/daybook ledger append --metadata '%s' <&-".formatted(uri));
 
-        for (LauncherTest.Ran ran : List.of(stream, ledger)) {
+        for (LauncherTest.ScriptResult ran : List.of(stream, ledger)) {
             assertThat(ran.errors())
                     .contains("daybook: standard input is closed")
                     .endsWith("</dev/null for empty input\n");
@@ -160,7 +160,7 @@ class CommandProcessTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"demo", "tutorial 3"})
-    void aTemporaryClusterLeavesNoFilesWhenItIsInterrupted(String command) throws Exception {
+    void deletesTemporaryClusterOnInterrupt(String command) throws Exception {
         Path temporary = Files.createDirectory(directory.resolve("tmp"));
         Map<String, String> environment = Map.of("_JAVA_OPTIONS", "-Djava.io.tmpdir=" + temporary);
 

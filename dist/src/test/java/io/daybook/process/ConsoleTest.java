@@ -107,7 +107,7 @@ class ConsoleTest {
     }
 
     @Test
-    void everyPageCanBeReadInLightAndDarkAndOnAPhone() throws IOException {
+    void everyPageIsReadableInBothThemesAndOnPhone() throws IOException {
         for (String scheme : List.of("light", "dark")) {
             browser.executeCdpCommand(
                     "Emulation.setEmulatedMedia",

@@ -53,7 +53,7 @@ class DeadDiskProcessTest {
     }
 
     @Test
-    void theBookieKeepsRunningAndRestartsWithTheDocumentedCommand(@TempDir Path directory) throws Exception {
+    void survivesDiskFailureAndRestartsWithDocumentedCommand(@TempDir Path directory) throws Exception {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(0)) {
             String uri = cluster.uri().toString();
             Path lost = directory.resolve("disk2");
@@ -96,7 +96,7 @@ class DeadDiskProcessTest {
 
     /** The first storage directory holds the index, so the bookie must restart without it. */
     @Test
-    void withoutItsFirstDiskTheBookieStartsAgainByItself(@TempDir Path directory) throws Exception {
+    void restartsAutomaticallyAfterFirstDiskFails(@TempDir Path directory) throws Exception {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(0)) {
             String uri = cluster.uri().toString();
             Path lost = directory.resolve("disk1");
@@ -132,7 +132,7 @@ class DeadDiskProcessTest {
     }
 
     @Test
-    void aDiskThatCannotBeReadIsLeftOutWhenNothingIsLostWithIt(@TempDir Path directory) throws Exception {
+    void skipsUnreadableDiskIfNoDataIsLost(@TempDir Path directory) throws Exception {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(0)) {
             String file = config(directory, cluster.uri().toString()).toString();
             List<String> start = List.of("bookie", "start", "--config", file);

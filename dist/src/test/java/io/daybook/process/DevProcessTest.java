@@ -2,7 +2,7 @@ package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.daybook.cli.Ran;
+import io.daybook.cli.CommandOutcome;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -27,8 +27,9 @@ class DevProcessTest {
         try (DaybookProcess dev = startDev(directory, "--data", data.toString())) {
             String ready = dev.awaitReady();
             byte[] input = "one\n".getBytes(StandardCharsets.UTF_8);
-            Ran.daybook(input, "stream", "append", "orders", "--create", "--metadata", field(ready, "metadata"))
-                    .fine(1);
+            CommandOutcome.daybook(
+                            input, "stream", "append", "orders", "--create", "--metadata", field(ready, "metadata"))
+                    .assertSucceeded(1);
             HttpRequest append = HttpRequest.newBuilder(
                             URI.create("http://" + field(ready, "http") + "/v1/streams/orders/records"))
                     .header("Content-Type", "text/plain")

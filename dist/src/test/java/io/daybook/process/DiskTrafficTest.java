@@ -46,14 +46,15 @@ class DiskTrafficTest {
     /** Each byte is written once to the journal and once to an entry log. The rest is live data moved by compaction. */
     @Test
     void amplificationIsLowWhenNineOfTenLedgersAreDeleted() throws Exception {
-        assertThat(perByte(8, 10, (int) (RUN.dividedBy(12).toSeconds() / LEDGER_DURATION.toSeconds())))
+        assertThat(measureWriteAmplification(
+                        8, 10, (int) (RUN.dividedBy(12).toSeconds() / LEDGER_DURATION.toSeconds())))
                 .isLessThanOrEqualTo(2.3);
     }
 
     /** Entries that are deleted before the write cache is flushed are written only to the journal. */
     @Test
     void shortLivedLedgersAreWrittenOnlyToTheJournal() throws Exception {
-        assertThat(perByte(2, Integer.MAX_VALUE, 1)).isLessThanOrEqualTo(1.3);
+        assertThat(measureWriteAmplification(2, Integer.MAX_VALUE, 1)).isLessThanOrEqualTo(1.3);
     }
 
     /**
@@ -63,7 +64,7 @@ class DiskTrafficTest {
      * @param keepEvery one in this many ledgers is never deleted
      * @param deleteAfter the number of ledgers that are written before an earlier one is deleted
      */
-    private double perByte(int rate, int keepEvery, int deleteAfter) throws Exception {
+    private double measureWriteAmplification(int rate, int keepEvery, int deleteAfter) throws Exception {
         try (EmbeddedBookies zooKeeper = EmbeddedBookies.start(0);
                 DaybookProcess bookie = DaybookProcess.bookie(
                         directory.resolve("bookie"),
@@ -88,11 +89,11 @@ class DiskTrafficTest {
                     toDelete.add(writer.ledger());
                 }
             }
-            double perByte = (double) (written(bookie) - before) / appended;
+            double measureWriteAmplification = (double) (written(bookie) - before) / appended;
             System.out.printf(
                     "%,d MiB appended to %d ledgers, one of %d kept: %.2f bytes written for each%n",
-                    appended >> 20, ledgers, keepEvery, perByte);
-            return perByte;
+                    appended >> 20, ledgers, keepEvery, measureWriteAmplification);
+            return measureWriteAmplification;
         }
     }
 

@@ -1,6 +1,6 @@
 package io.daybook.process;
 
-import io.daybook.cli.Ran;
+import io.daybook.cli.CommandOutcome;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.client.LedgerClients;
 import io.daybook.namespace.Daybook;
@@ -26,8 +26,8 @@ class KillTest {
     private static final int ENTRIES = 400;
     // The maximum number of records that are read between two kills.
     private static final int RECORDS = 1_000;
-    // The number of kills before the test switches to new ledgers and a new stream. This limits the input, all of which
-    // each new owner has to read again.
+    // The number of kills before the test switches to new ledgers and a new stream. This limits the size of the input,
+    // which each new stream owner must read again from the start.
     private static final int KILLS_PER_ROUND = 25;
 
     @TempDir
@@ -65,7 +65,7 @@ class KillTest {
     }
 
     @Test
-    void killingTheOwnerABookieAndZooKeeperLosesAndDuplicatesNothing() throws Exception {
+    void survivesKillOfOwnerBookieAndZooKeeper() throws Exception {
         startCluster();
         try (LedgerClient client = LedgerClients.connect(metadata).join();
                 Daybook daybook = Daybook.connect(metadata);
@@ -86,14 +86,14 @@ class KillTest {
 
     @Test
     @Tag("long")
-    void thirtyKillsLoseAndDuplicateNothing() throws Exception {
+    void survivesThirtyKills() throws Exception {
         run(30);
     }
 
     @Test
     @Tag("long")
     @Timeout(value = 3, unit = TimeUnit.HOURS)
-    void aThousandKillsLoseAndDuplicateNothing() throws Exception {
+    void survivesThousandKills() throws Exception {
         run(1_000);
     }
 
@@ -114,7 +114,7 @@ class KillTest {
     private void startCluster() throws Exception {
         servers.add(startZooKeeper("0"));
         metadata = servers.get(0).awaitReady().replaceAll(".*metadata=(\\S+).*", "$1");
-        Ran.daybook("cluster", "init", "--metadata", metadata).fine(1);
+        CommandOutcome.daybook("cluster", "init", "--metadata", metadata).assertSucceeded(1);
         for (int i = 1; i <= BOOKIES; i++) {
             servers.add(startBookie(i));
         }

@@ -74,7 +74,7 @@ class LauncherTest {
 
     @Test
     void runsFromAnyPathAndInAnyShellEnvironment() throws Exception {
-        Ran ran = run("""
+        ScriptResult ran = run("""
                 name="-a 'b' \\"c\\" \\$d %20 #e $(printf '\\303\\251')"
                 mv ./checkout "./$name"
                 mkdir other && CDPATH=other:. && IFS=abcde && export CDPATH IFS
@@ -87,15 +87,16 @@ class LauncherTest {
 
     @Test
     void rejectsArgumentsThatAreNotUtf8() throws Exception {
-        Ran ran = run("LC_ALL=C exec checkout/daybook stream create \"$(printf 'caf\\351')\"");
+        ScriptResult ran = run("LC_ALL=C exec checkout/daybook stream create \"$(printf 'caf\\351')\"");
 
         assertThat(ran.errors()).contains("is not UTF-8 text").hasLineCount(1);
         assertThat(ran.code()).isEqualTo(2);
     }
 
     @Test
-    void writesIntoNoFileWhenItsOutputsAreClosed() throws Exception {
-        Ran ran = run("checkout/daybook config show <&- >&- 2>&-; echo $?; checkout/daybook nosuch <&- >&-; echo $?");
+    void doesNotWriteToFilesWhenStandardOutputsAreClosed() throws Exception {
+        ScriptResult ran =
+                run("checkout/daybook config show <&- >&- 2>&-; echo $?; checkout/daybook nosuch <&- >&-; echo $?");
 
         assertThat(ran.output()).isEqualTo("0\n2\n");
         assertThat(ran.errors()).contains("nosuch").hasLineCount(1);
@@ -103,7 +104,8 @@ class LauncherTest {
 
     @Test
     void ignoresAnInvalidClassArchive() throws Exception {
-        Ran ran = run("echo another >checkout/dist/target/app/lib.1/classes.jsa && checkout/daybook --version");
+        ScriptResult ran =
+                run("echo another >checkout/dist/target/app/lib.1/classes.jsa && checkout/daybook --version");
 
         assertThat(ran.errors()).isEmpty();
         assertThat(ran.output()).startsWith("daybook ").hasLineCount(1);
@@ -111,7 +113,7 @@ class LauncherTest {
 
     @Test
     void runsThePreviousBuildIfItCannotRebuild() throws Exception {
-        Ran ran = run("""
+        ScriptResult ran = run("""
                 touch checkout/pom.xml && touch -d 2001-01-01 checkout/dist/target/app/stamp
                 mkdir bin && printf '#!/bin/sh\\nexit 1\\n' >bin/mvn && chmod +x bin/mvn
                 PATH=$PWD/bin:$PATH exec checkout/daybook --version
@@ -122,8 +124,8 @@ class LauncherTest {
     }
 
     @Test
-    void asksNewerJavasForAConsoleOnlyOnATerminal() throws Exception {
-        Ran ran = run("""
+    void enablesConsoleOfNewerJdksOnlyOnTerminal() throws Exception {
+        ScriptResult ran = run("""
                 mkdir -p jdk/bin && echo 'JAVA_VERSION="22.0.1"' >jdk/release
                 printf '#!/bin/sh\\necho "$@"\\n' >jdk/bin/java && chmod +x jdk/bin/java
                 JAVA_HOME=$PWD/jdk exec checkout/daybook --version
@@ -134,7 +136,7 @@ class LauncherTest {
 
     @Test
     void appliesTheBookieOptionsUnlessTheUserChoosesAHeap() throws Exception {
-        Ran ran = run("""
+        ScriptResult ran = run("""
                 mkdir -p jdk/bin && echo 'JAVA_VERSION="17.0.1"' >jdk/release
                 printf '#!/bin/sh\\necho "$@"\\n' >jdk/bin/java && chmod +x jdk/bin/java
                 export JAVA_HOME=$PWD/jdk
@@ -153,7 +155,7 @@ class LauncherTest {
 
     @Test
     void namesAMissingOptionsFile() throws Exception {
-        Ran ran = run("rm checkout/deploy/conf/jvm.options && exec checkout/daybook --version");
+        ScriptResult ran = run("rm checkout/deploy/conf/jvm.options && exec checkout/daybook --version");
 
         assertThat(ran.errors()).contains("conf/jvm.options", "restore").hasLineCount(1);
         assertThat(ran.code()).isEqualTo(1);
@@ -161,20 +163,21 @@ class LauncherTest {
 
     @Test
     void lowersTheDefaultMemoryToTheJvmLimit() throws Exception {
-        Ran ran = run("DAYBOOK_JAVA_OPTS=-XX:MaxDirectMemorySize=100m exec checkout/daybook config show -o json");
+        ScriptResult ran =
+                run("DAYBOOK_JAVA_OPTS=-XX:MaxDirectMemorySize=100m exec checkout/daybook config show -o json");
 
         assertThat(ran.output()).contains("\"key\":\"memory\",\"value\":\"100MiB\"");
     }
 
     /** The exit code and the output of a script. */
-    record Ran(int code, String output, String errors) {}
+    record ScriptResult(int code, String output, String errors) {}
 
-    private Ran run(String script) throws IOException, InterruptedException {
+    private ScriptResult run(String script) throws IOException, InterruptedException {
         return run(directory, script);
     }
 
     /** Runs {@code script} in {@code directory}, with nothing on standard input. */
-    static Ran run(Path directory, String script) throws IOException, InterruptedException {
+    static ScriptResult run(Path directory, String script) throws IOException, InterruptedException {
         Path errors = directory.resolve("errors");
         ProcessBuilder builder = new ProcessBuilder("sh", "-c", script)
                 .directory(directory.toFile())
@@ -184,6 +187,6 @@ class LauncherTest {
         Process process = builder.start();
         process.getOutputStream().close();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        return new Ran(process.waitFor(), output, Files.readString(errors));
+        return new ScriptResult(process.waitFor(), output, Files.readString(errors));
     }
 }

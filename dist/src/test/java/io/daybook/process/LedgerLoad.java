@@ -28,7 +28,7 @@ final class LedgerLoad {
     private static final int OUTSTANDING = 64;
 
     /** The progress of the writes to one ledger. */
-    private static final class Written {
+    private static final class LedgerProgress {
         private final LedgerId ledger;
         private long submitted;
         // The highest acknowledged entry id.
@@ -36,13 +36,13 @@ final class LedgerLoad {
         // Whether an append has failed, and the load has moved to a new ledger.
         private boolean failed;
 
-        private Written(LedgerId ledger) {
+        private LedgerProgress(LedgerId ledger) {
             this.ledger = ledger;
         }
     }
 
     private final LedgerClient client;
-    private final List<Written> ledgers = new ArrayList<>(); // guarded by this
+    private final List<LedgerProgress> ledgers = new ArrayList<>(); // guarded by this
     private final CompletableFuture<@Nullable Void> stopped = new CompletableFuture<>();
 
     private long acknowledged; // guarded by this
@@ -61,7 +61,7 @@ final class LedgerLoad {
                 retryStart(failure);
                 return;
             }
-            Written written = new Written(writer.ledger());
+            LedgerProgress written = new LedgerProgress(writer.ledger());
             synchronized (this) {
                 ledgers.add(written);
             }
@@ -77,15 +77,15 @@ final class LedgerLoad {
             return;
         }
         // Too few bookies are registered at the moment, so retry after a short delay.
-        rest().thenRun(this::start);
+        pause().thenRun(this::start);
     }
 
     /** Completes after a short delay, which leaves CPU time for the processes that are starting. */
-    private static CompletableFuture<@Nullable Void> rest() {
+    private static CompletableFuture<@Nullable Void> pause() {
         return new CompletableFuture<@Nullable Void>().completeOnTimeout(null, 50, TimeUnit.MILLISECONDS);
     }
 
-    private void next(LedgerWriter writer, Written written) {
+    private void next(LedgerWriter writer, LedgerProgress written) {
         long id;
         synchronized (this) {
             if (stopping) {
@@ -99,7 +99,7 @@ final class LedgerLoad {
         }
     }
 
-    private void done(LedgerWriter writer, Written written, @Nullable Long entry, @Nullable Throwable failure) {
+    private void done(LedgerWriter writer, LedgerProgress written, @Nullable Long entry, @Nullable Throwable failure) {
         boolean again;
         boolean newLedger = false;
         synchronized (this) {
@@ -123,7 +123,7 @@ final class LedgerLoad {
             endIfIdle();
         }
         if (again) {
-            rest().thenRun(() -> next(writer, written));
+            pause().thenRun(() -> next(writer, written));
         } else if (newLedger) {
             start();
         }
@@ -156,7 +156,7 @@ final class LedgerLoad {
     /** Recovers every ledger, checks all its entries, and deletes it. */
     void verify() {
         long entries = 0;
-        for (Written written : ledgers) {
+        for (LedgerProgress written : ledgers) {
             try (LedgerReader reader =
                     client.openAndRecover(written.ledger, OpenOptions.DEFAULT).join()) {
                 long last = reader.metadata().lastEntry();

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * One of four bookies is lost under load. Checks that the others re-replicate its entries, copy few entries beyond
- * those, and have little effect on append latency.
+ * Removes one of four bookies under load. Checks that the other bookies re-replicate its entries, that they copy few
+ * unnecessary entries, and that the repair has little effect on append latency.
  */
 @Tag("benchmark")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
@@ -55,7 +55,7 @@ class LostDiskTest {
     private @Nullable Throwable failure; // guarded by this
 
     @Test
-    void aLostBookieIsReReplicatedWhileClientsWrite() throws Exception {
+    void reReplicatesLostBookieUnderLoad() throws Exception {
         // Use the cheap level of leak detection, because this test measures performance.
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
         try (EmbeddedBookies zooKeeper = EmbeddedBookies.start(0);
@@ -77,9 +77,9 @@ class LostDiskTest {
             writeUntil(client, passed(LOST_AFTER.dividedBy(2)));
             long lost = entriesOf(client);
             double copiedBefore = copied();
-            writeUntil(client, () -> marked() > 0);
+            writeUntil(client, () -> ledgersAwaitingRepair() > 0);
             long began = System.nanoTime();
-            long repairing = p99(writeUntil(client, () -> marked() == 0));
+            long repairing = p99(writeUntil(client, () -> ledgersAwaitingRepair() == 0));
 
             double copied = copied() - copiedBefore;
             System.out.printf(
@@ -140,7 +140,7 @@ class LostDiskTest {
         do {
             taken.addAll(write(client, Duration.ofSeconds(1)));
             // Reading the metrics has a cost, so do it in every phase to keep the phases comparable.
-            marked();
+            ledgersAwaitingRepair();
         } while (!end.holds());
         return taken;
     }
@@ -204,11 +204,12 @@ class LostDiskTest {
     }
 
     /** Returns the number of ledgers that wait for repair, according to the auditor's metric. */
-    private double marked() throws Exception {
-        double marked = 0;
+    private double ledgersAwaitingRepair() throws Exception {
+        double ledgersAwaitingRepair = 0;
         for (AdminPort admin : admins.subList(0, BOOKIES - 1)) {
-            marked = Math.max(marked, admin.metric("daybook_repair_marked_ledgers(?:\\{.*})?"));
+            ledgersAwaitingRepair =
+                    Math.max(ledgersAwaitingRepair, admin.metric("daybook_repair_marked_ledgers(?:\\{.*})?"));
         }
-        return marked;
+        return ledgersAwaitingRepair;
     }
 }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that a bookie with many ledgers ({@code -Ddaybook.ledgers}, default 100,000) starts quickly, and sends hardly
- * more requests to ZooKeeper than with a tenth of them.
+ * more requests to ZooKeeper than a bookie with a tenth as many ledgers.
  */
 @Tag("benchmark")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
@@ -71,9 +71,9 @@ class ManyLedgersTest {
             try (DaybookProcess bookie = startBookie();
                     LedgerClient client = LedgerClients.connect(metadata).join()) {
                 create(client, MANY / 10);
-                double few = callsWhileSomeChange(client);
+                double few = measureZooKeeperCallsPerHour(client);
                 create(client, MANY - MANY / 10);
-                double many = callsWhileSomeChange(client);
+                double many = measureZooKeeperCallsPerHour(client);
                 System.out.printf(
                         "calls to ZooKeeper per hour, without lists: %,.0f with %,d ledgers, %,.0f with %,d%n",
                         few, MANY / 10, many, MANY);
@@ -146,7 +146,7 @@ class ManyLedgersTest {
      * Returns the bookie's ZooKeeper reads and writes per hour, not counting listings, while garbage collection runs
      * and some ledgers are created and deleted.
      */
-    private double callsWhileSomeChange(LedgerClient client) throws Exception {
+    private double measureZooKeeperCallsPerHour(LedgerClient client) throws Exception {
         // Wait until garbage collection has seen all earlier ledgers.
         awaitRounds(2);
         long began = System.nanoTime();

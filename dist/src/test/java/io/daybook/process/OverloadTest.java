@@ -49,11 +49,11 @@ class OverloadTest {
     private static final int CLIENTS = 6;
     private static final int ENTRY_BYTES = 4 << 10;
     private static final int READ_BYTES = 1 << 20;
-    // An append rate that only the clients' windows limit.
+    // A rate so high that appends are limited only by the clients' windows.
     private static final long UNLIMITED = Integer.MAX_VALUE;
     // The memory limit of the whole bookie process.
     private static final long MEMORY_LIMIT_BYTES = 512L << 20;
-    // The JVM is sized as in a container of that size, but the bookie's caches are as large as in a bigger one.
+    // The JVM is sized as in a 512 MiB container, but the bookie's caches are as large as in a bigger container.
     private static final String JAVA_OPTIONS = "-XX:MaxRAM=512m -XX:MaxDirectMemorySize=256m";
 
     @TempDir
@@ -179,7 +179,7 @@ class OverloadTest {
         client.delete(ledger, OpenOptions.DEFAULT).whenComplete((deleted, failure) -> count(failure));
     }
 
-    /** Waits for {@code call} and returns its result. A failure is counted, and gives null. */
+    /** Waits for {@code call} and returns its result. If the call fails, counts the failure and returns null. */
     private <T extends @Nullable Object> @Nullable T outcome(CompletableFuture<T> call) {
         count(call.handle((value, failure) -> failure).join());
         return call.isCompletedExceptionally() ? null : call.join();

@@ -2,7 +2,7 @@ package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.daybook.process.LauncherTest.Ran;
+import io.daybook.process.LauncherTest.ScriptResult;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -36,7 +36,7 @@ class PackagedTest {
 
     @Test
     void startsThroughASymlinkDisablesAttachAndRejectsSourceTreeCommands() throws Exception {
-        Ran ran = LauncherTest.run(directory, """
+        ScriptResult ran = LauncherTest.run(directory, """
                 mkdir bin && ln -s '../opt/daybook 1.0/bin/daybook' bin/daybook
                 export DAYBOOK_JAVA_OPTS="$DAYBOOK_JAVA_OPTS -XX:+PrintFlagsFinal"
                 PATH=$PWD/bin:$PATH && cd / && exec daybook test
@@ -50,9 +50,9 @@ class PackagedTest {
     /** Runs the commands of docs/install.md, but on free ports, and waits for each server's ready line. */
     @Test
     @Tag("external")
-    void theManualLeadsFromTheArchiveToAClusterThatKeepsRecords() throws Exception {
+    void installGuideProducesWorkingCluster() throws Exception {
         // Build from a copy of the tree, because other tests are using the classes in the original.
-        Ran built = LauncherTest.run(
+        ScriptResult built = LauncherTest.run(
                 directory,
                 "mkdir tree && tar -C '%s' --exclude=target --exclude=.git -c . | tar -x -C tree && exec tree/daybook package"
                         .formatted(ROOT.toRealPath()));
@@ -65,7 +65,8 @@ class PackagedTest {
                 .replace("318", Integer.toString(freePort() / 10))
                 .replace("2181", Integer.toString(freePort()));
 
-        Ran ran = LauncherTest.run(directory, """
+        ScriptResult ran =
+                LauncherTest.run(directory, """
                 export DAYBOOK_JAVA_OPTS="$DAYBOOK_JAVA_OPTS -XX:MaxDirectMemorySize=300m"
                 servers=
                 start() {
@@ -86,7 +87,8 @@ class PackagedTest {
                 .endsWith("1000");
         assertThat(ran.output()).contains("<title>");
 
-        Ran protos = LauncherTest.run(directory, """
+        ScriptResult protos =
+                LauncherTest.run(directory, """
                 dpkg-deb -x '%s'/daybook_*.deb installed &&
                 cmp tree/proxy/protocol/src/main/protobuf/daybook.proto empty/daybook-*/proto/daybook.proto &&
                 cmp tree/proxy/protocol/src/main/protobuf/daybook.proto installed/usr/share/daybook/proto/daybook.proto
@@ -130,7 +132,7 @@ class PackagedTest {
 
     @Test
     void reportsAMissingLibDirectory() throws Exception {
-        Ran ran = LauncherTest.run(directory, "rm -r opt/*/lib && exec opt/*/bin/daybook --version");
+        ScriptResult ran = LauncherTest.run(directory, "rm -r opt/*/lib && exec opt/*/bin/daybook --version");
 
         assertThat(ran.errors()).contains("/lib is missing").hasLineCount(1);
         assertThat(ran.code()).isEqualTo(1);

@@ -7,7 +7,7 @@ import ch.qos.logback.classic.Logger;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsCredentials;
 import io.daybook.bookie.embedded.EmbeddedZooKeeper;
-import io.daybook.cli.Ran;
+import io.daybook.cli.CommandOutcome;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;
@@ -63,7 +63,7 @@ class SecretsTest {
 
     private HttpClient http = HttpClient.newHttpClient();
     // All captured output, by its source.
-    private final Map<String, String> seen = new LinkedHashMap<>();
+    private final Map<String, String> capturedOutput = new LinkedHashMap<>();
     private Path settings = Path.of("");
     private boolean commandsAreProcesses;
     private int commands;
@@ -93,7 +93,7 @@ class SecretsTest {
         List<String> secrets = new ArrayList<>();
         try (EmbeddedZooKeeper zooKeeper = EmbeddedZooKeeper.start(directory.resolve("zk"), 0)) {
             certificates();
-            run("", "access", "key", path("tokens.key")).fine();
+            run("", "access", "key", path("tokens.key")).assertSucceeded();
             settings = Files.writeString(directory.resolve("settings.yaml"), """
                     metadata:
                       uri: %1$s?credentials=%2$s/zookeeper
@@ -116,9 +116,9 @@ class SecretsTest {
                     """.formatted(zooKeeper.uri(), directory));
             secret("zookeeper", "cluster:" + MARKER);
             secret("ledger", MARKER);
-            command("", "cluster", "init", "--acl").fine();
+            command("", "cluster", "init", "--acl").assertSucceeded();
             String token = run("", "access", "token", "alice", "--key", path("tokens.key"))
-                    .fine()
+                    .assertSucceeded()
                     .strip();
             secret("token", token);
             secrets.add(token.substring(token.lastIndexOf('.') + 1));
@@ -143,18 +143,20 @@ class SecretsTest {
                 // Unlike Process.destroy(), this keeps the process's output readable.
                 bookie.process().toHandle().destroy();
                 proxy.process().toHandle().destroy();
-                assertThat(seen.put("threads of the bookie", bookie.output())).isNull();
-                assertThat(seen.put("threads of the proxy", proxy.output())).isNull();
+                assertThat(capturedOutput.put("threads of the bookie", bookie.output()))
+                        .isNull();
+                assertThat(capturedOutput.put("threads of the proxy", proxy.output()))
+                        .isNull();
             }
         }
-        assertThat(seen.get("threads of the bookie")).contains("journal");
+        assertThat(capturedOutput.get("threads of the bookie")).contains("journal");
         try (Stream<Path> logs = Files.list(directory.resolve("logs"))) {
             for (Path log : logs.toList()) {
-                seen.put(log.getFileName().toString(), Files.readString(log));
+                capturedOutput.put(log.getFileName().toString(), Files.readString(log));
             }
         }
-        assertThat(seen.get("bookie")).contains("DEBUG");
-        assertThat(seen)
+        assertThat(capturedOutput.get("bookie")).contains("DEBUG");
+        assertThat(capturedOutput)
                 .as("the commands log at all levels, too")
                 .anySatisfy((where, text) ->
                         assertThat(where + text).startsWith("command-").contains("DEBUG"));
@@ -169,7 +171,7 @@ class SecretsTest {
             String text = Base64.getEncoder().encodeToString(MARKER.substring(i).getBytes(StandardCharsets.US_ASCII));
             secrets.add(text.substring(0, 16));
         }
-        seen.forEach((where, text) -> {
+        capturedOutput.forEach((where, text) -> {
             for (String secret : secrets) {
                 int at = text.indexOf(secret);
                 assertThat(at < 0 ? "" : text.substring(Math.max(0, at - 300), Math.min(text.length(), at + 100)))
@@ -182,14 +184,14 @@ class SecretsTest {
     /** Writes and reads records, both directly and through the proxy. */
     private void useValidInputs(String proxy) throws Exception {
         command(MARKER + "\n", "ledger", "append", "--replication", "1/1/1", "--password-file", path("ledger"))
-                .fine();
-        command("", "stream", "create", "notes", "--replication", "1/1/1").fine();
-        command(MARKER + "\n", "stream", "append", "notes").fine();
+                .assertSucceeded();
+        command("", "stream", "create", "notes", "--replication", "1/1/1").assertSucceeded();
+        command(MARKER + "\n", "stream", "append", "notes").assertSucceeded();
         command("", "access", "allow", "alice", "--streams", "notes", "--to", "append,read")
-                .fine();
+                .assertSucceeded();
         command(MARKER + "\n", "stream", "append", "notes", "--proxy", proxy, "--take-over")
-                .fine();
-        assertThat(command("", "stream", "read", "notes", "--proxy", proxy).fine())
+                .assertSucceeded();
+        assertThat(command("", "stream", "read", "notes", "--proxy", proxy).assertSucceeded())
                 .hasLineCount(2);
     }
 
@@ -204,7 +206,7 @@ class SecretsTest {
         refused("bookie", "start", "--set", "bookie.tls.password=" + MARKER);
         refused("proxy", "start", "--set", "proxy.tokens.keys=" + path("wrong"));
         Path stock = Files.writeString(directory.resolve("stock.conf"), "httpServerKeyStorePassword=" + MARKER + "\n");
-        run("", "config", "convert", stock.toString()).fine();
+        run("", "config", "convert", stock.toString()).assertSucceeded();
     }
 
     /** Posts valid and malformed bodies to the proxy, with valid and invalid credentials. */
@@ -226,7 +228,7 @@ class SecretsTest {
                 }
             }
         }
-        assertThat(seen.values())
+        assertThat(capturedOutput.values())
                 .anyMatch(answer -> answer.startsWith("200"))
                 .anyMatch(answer -> answer.startsWith("401"));
     }
@@ -270,14 +272,14 @@ class SecretsTest {
             body = lines.limit(request.uri().getPath().endsWith("/events") ? 2 : Long.MAX_VALUE)
                     .collect(Collectors.joining("\n"));
         }
-        String where = "%s %s (%d)".formatted(request.method(), request.uri(), seen.size());
-        seen.put(where, answer.statusCode() + " " + answer.headers().map() + " " + body);
+        String where = "%s %s (%d)".formatted(request.method(), request.uri(), capturedOutput.size());
+        capturedOutput.put(where, answer.statusCode() + " " + answer.headers().map() + " " + body);
         return body;
     }
 
     private void certificates() throws Exception {
         run("", "tls", "init", path("c"), "bookie/b1@127.0.0.1", "proxy/p1@127.0.0.1", "client/admin")
-                .fine();
+                .assertSucceeded();
         TlsCredentials bookie = TlsCredentials.load(
                 TlsConfig.of(directory.resolve("c/bookie-b1.pem"), directory.resolve("c/authority.pem")));
         KeyStore store = KeyStore.getInstance("PKCS12");
@@ -334,8 +336,8 @@ class SecretsTest {
 
     private CommandResult run(String input, String... arguments) throws Exception {
         if (!commandsAreProcesses) {
-            Ran ran = Ran.daybook(input.getBytes(StandardCharsets.US_ASCII), arguments);
-            seen.put("command-" + commands++, ran.err());
+            CommandOutcome ran = CommandOutcome.daybook(input.getBytes(StandardCharsets.US_ASCII), arguments);
+            capturedOutput.put("command-" + commands++, ran.err());
             return new CommandResult(String.join(" ", arguments), ran.text(), ran.code());
         }
         try (DaybookProcess process = start("command-" + commands++, input, List.of(arguments))) {
@@ -346,7 +348,7 @@ class SecretsTest {
     /** The arguments, output and exit code of a command. */
     private record CommandResult(String arguments, String output, int code) {
         /** Asserts that the command succeeded, and returns its output. */
-        String fine() {
+        String assertSucceeded() {
             assertThat(code).as(arguments).isZero();
             return output;
         }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 class StockConfigProcessTest {
 
     @Test
-    void startsABookieThatTakesEntries(@TempDir Path directory) throws Exception {
+    void startsBookieThatAcceptsEntries(@TempDir Path directory) throws Exception {
         try (EmbeddedBookies cluster = EmbeddedBookies.start(0)) {
             String uri = cluster.uri().toString();
             Path file = Files.writeString(directory.resolve("bk_server.conf"), """

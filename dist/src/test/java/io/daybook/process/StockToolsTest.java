@@ -101,7 +101,7 @@ class StockToolsTest {
     }
 
     @Test
-    void aClientGeneratedFromTheDescriptionCreatesAppendsReadsAndCommits() throws Exception {
+    void generatedOpenApiClientCreatesAppendsReadsAndCommits() throws Exception {
         Path generator = Programs.jar("org.openapitools", "openapi-generator-cli", "7.16.0");
         Path annotations = Programs.jar("jakarta.annotation", "jakarta.annotation-api", "2.1.1");
         Path project = directory.resolve("generated");

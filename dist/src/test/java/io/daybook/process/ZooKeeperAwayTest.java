@@ -52,12 +52,12 @@ class ZooKeeperAwayTest {
 
     @Test
     @Timeout(value = 2, unit = TimeUnit.MINUTES)
-    void aStreamSurvivesAnOutageOfTenSeconds() throws Exception {
+    void survivesOutageOfTenSeconds() throws Exception {
         freezeZooKeeper(Duration.ofSeconds(10));
     }
 
     @Test
-    void aStreamSurvivesAnOutageOfFiveMinutes() throws Exception {
+    void survivesOutageOfFiveMinutes() throws Exception {
         freezeZooKeeper(Duration.ofMinutes(5));
     }
 

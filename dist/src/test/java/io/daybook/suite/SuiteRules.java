@@ -24,7 +24,9 @@ import java.util.stream.Stream;
 
 /** Finds violations of the rules for tests in compiled test classes. Each method returns one message per violation. */
 final class SuiteRules {
-    /** The tags that exclude a test from the default run; {@code tests.excluded} in the parent POM has the same. */
+    /**
+     * The tags that exclude a test from the default run. {@code tests.excluded} in the parent POM lists the same tags.
+     */
     static final Set<String> TAGS = Set.of("long", "external", "benchmark");
 
     private static final Set<String> TEST_ANNOTATIONS = Set.of(

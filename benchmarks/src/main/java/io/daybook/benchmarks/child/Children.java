@@ -28,7 +28,8 @@ public final class Children implements AutoCloseable {
     /**
      * Creates an empty group.
      *
-     * @param environment default environment variables for the children; variables inherited from this process win
+     * @param environment default environment variables for the children; variables inherited from this process take
+     *     precedence
      */
     public Children(Map<String, String> environment) {
         this.environment = Map.copyOf(environment);

@@ -26,8 +26,8 @@ public record JavaCommand(List<String> options, String classPath, String main, L
             List.of("java.library.path", "ZstdNativePath", "java.io.tmpdir");
 
     /**
-     * A shell prefix that makes the child ignore SIGINT. Ctrl-C is sent to every process of the terminal, but the
-     * parent must be able to clean up before it stops its children.
+     * A shell prefix that makes the child ignore SIGINT. Ctrl-C signals every process of the terminal, but the children
+     * must keep running until the parent has cleaned up and stops them.
      */
     private static final List<String> IGNORE_SIGINT = List.of("/bin/sh", "-c", "trap '' INT; exec \"$@\"", "sh");
 

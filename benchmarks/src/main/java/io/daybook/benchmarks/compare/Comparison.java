@@ -7,8 +7,8 @@ import java.util.Map;
 
 /**
  * Compares pairs of benchmark runs, each with one run of Daybook ("ours") and one of BookKeeper ("theirs"). For each
- * figure it computes the median of each system, and the median, minimum and maximum of the per-pair ratios. A figure is
- * omitted if any run lacks it.
+ * figure (a measured value, such as throughput) it computes the median of each system, and the median, minimum and
+ * maximum of the per-pair ratios. A figure is omitted if any run lacks it.
  */
 public final class Comparison {
 
@@ -71,9 +71,9 @@ public final class Comparison {
     private final List<Map<String, Object>> theirs = new ArrayList<>();
 
     /** Adds a pair of runs. Each map contains the figures of one run by key. */
-    public void add(Map<String, Object> our, Map<String, Object> their) {
-        ours.add(new LinkedHashMap<>(our));
-        theirs.add(new LinkedHashMap<>(their));
+    public void add(Map<String, Object> daybookRun, Map<String, Object> bookKeeperRun) {
+        ours.add(new LinkedHashMap<>(daybookRun));
+        theirs.add(new LinkedHashMap<>(bookKeeperRun));
     }
 
     /** Returns the number of pairs added so far. */
@@ -93,15 +93,20 @@ public final class Comparison {
     }
 
     private Row row(Figure figure) {
-        List<Double> our = values(ours, figure);
-        List<Double> their = values(theirs, figure);
+        List<Double> daybookValues = values(ours, figure);
+        List<Double> bookKeeperValues = values(theirs, figure);
         List<Double> ratios = new ArrayList<>();
-        for (int i = 0; i < our.size(); i++) {
-            ratios.add(our.get(i) / their.get(i));
+        for (int i = 0; i < daybookValues.size(); i++) {
+            ratios.add(daybookValues.get(i) / bookKeeperValues.get(i));
         }
         ratios.sort(null);
         return new Row(
-                figure, median(our), median(their), median(ratios), ratios.get(0), ratios.get(ratios.size() - 1));
+                figure,
+                median(daybookValues),
+                median(bookKeeperValues),
+                median(ratios),
+                ratios.get(0),
+                ratios.get(ratios.size() - 1));
     }
 
     private static boolean allHave(List<Map<String, Object>> runs, Figure figure) {

@@ -26,8 +26,9 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs write benchmarks with the stock BookKeeper client, each in a child JVM. The results use the same keys as those
- * of {@code daybook bench write}.
+ * Runs write benchmarks with the stock (unmodified) BookKeeper client, each in a child JVM. The child runs a small
+ * driver program, {@code StockLoad}, which is compiled against the BookKeeper release on first use. The results use the
+ * same keys as those of {@code daybook bench write}.
  *
  * <p>Thread safety: {@link #run} blocks. Another thread may call {@link #close} to abort the run.
  */

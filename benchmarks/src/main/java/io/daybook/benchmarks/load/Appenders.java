@@ -13,8 +13,8 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The load generators of one run: either one {@link ClosedLoop} per lane, or a single {@link OpenLoop} with its pacer
- * thread.
+ * The load generators of one run: either one {@link ClosedLoop} per callback executor of the logs, or a single
+ * {@link OpenLoop} with its pacer thread.
  *
  * <p>Thread safety: used only by the thread that runs the workload.
  */
@@ -42,18 +42,19 @@ final class Appenders implements AutoCloseable {
         }
         pacer = null;
         openLoop = null;
-        Map<Executor, List<TrackedLog>> lanes = new IdentityHashMap<>();
-        logs.forEach(log -> lanes.computeIfAbsent(log.log().lane(), lane -> new ArrayList<>())
+        Map<Executor, List<TrackedLog>> logsByExecutor = new IdentityHashMap<>();
+        logs.forEach(log -> logsByExecutor
+                .computeIfAbsent(log.log().callbackExecutor(), executor -> new ArrayList<>())
                 .add(log));
         long assignedWindow = 0;
         long assignedLogs = 0;
-        for (Map.Entry<Executor, List<TrackedLog>> lane : lanes.entrySet()) {
-            assignedLogs += lane.getValue().size();
-            // Divide the window among the lanes by their number of logs. Rounding the running total keeps the sum
+        for (Map.Entry<Executor, List<TrackedLog>> group : logsByExecutor.entrySet()) {
+            assignedLogs += group.getValue().size();
+            // Divide the window among the executors by their number of logs. Rounding the running total keeps the sum
             // exact.
             long upTo = plan.window() * assignedLogs / logs.size();
             closedLoops.add(new ClosedLoop(
-                    lane.getKey(), lane.getValue(), (int) Math.max(1, upTo - assignedWindow), payloads, clock, gate));
+                    group.getKey(), group.getValue(), (int) Math.max(1, upTo - assignedWindow), payloads, clock, gate));
             assignedWindow = upTo;
         }
     }
@@ -78,16 +79,16 @@ final class Appenders implements AutoCloseable {
     /** Returns the number of records acknowledged so far. */
     long acknowledged() {
         long sum = 0;
-        for (Lane lane : lanes()) {
-            sum += lane.acknowledged();
+        for (AckTracker tracker : trackers()) {
+            sum += tracker.acknowledged();
         }
         return sum;
     }
 
-    private List<Lane> lanes() {
+    private List<AckTracker> trackers() {
         return openLoop != null
-                ? openLoop.lanes()
-                : closedLoops.stream().map(ClosedLoop::lane).toList();
+                ? openLoop.trackers()
+                : closedLoops.stream().map(ClosedLoop::tracker).toList();
     }
 
     /** Stops appending and waits for the appends in flight. Throws the first failure of the run, if any. */
@@ -108,7 +109,7 @@ final class Appenders implements AutoCloseable {
 
     /** Returns the append latencies that were recorded during the measurement period. Call after {@link #finish}. */
     Histogram latencies() {
-        return Latencies.sum(lanes().stream().map(Lane::latencies).toList());
+        return Latencies.sum(trackers().stream().map(AckTracker::latencies).toList());
     }
 
     @Override

@@ -7,13 +7,13 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A closed-loop load generator, which keeps a fixed number of appends in flight on the logs of one lane. Each
- * acknowledgement triggers the next append on the same thread, and the logs are used round robin.
+ * A closed-loop load generator, which keeps a fixed number of appends in flight on logs that share one callback
+ * executor. Each acknowledgement triggers the next append on the same thread, and the logs are used round robin.
  *
  * <p>This measures maximum throughput. The generator slows down whenever the system does, so use {@link OpenLoop} to
  * measure latency under a given load.
  *
- * <p>Thread safety: everything except {@link #start} runs on the lane.
+ * <p>Thread safety: everything except {@link #start} runs on the callback executor.
  */
 final class ClosedLoop implements LoadLog.AppendCallback {
     private final Executor executor;
@@ -23,7 +23,7 @@ final class ClosedLoop implements LoadLog.AppendCallback {
     private final Payloads payloads;
     private final Clock clock;
     private final LoadGate gate;
-    private final Lane lane;
+    private final AckTracker tracker;
     private final CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
 
     // Starts low, and is raised to the full window once every log has been sent one append.
@@ -49,7 +49,7 @@ final class ClosedLoop implements LoadLog.AppendCallback {
         this.payloads = payloads;
         this.clock = clock;
         this.gate = gate;
-        this.lane = new Lane(clock, gate);
+        this.tracker = new AckTracker(clock, gate);
     }
 
     void start() {
@@ -58,7 +58,7 @@ final class ClosedLoop implements LoadLog.AppendCallback {
 
     @Override
     public void onComplete(int number, long position, long token, @Nullable Throwable failure) {
-        long now = lane.onAppendComplete(byNumber[number], position, token, failure);
+        long now = tracker.onAppendComplete(byNumber[number], position, token, failure);
         outstanding--;
         if (!filling) {
             // If the append completed synchronously inside fill(), that call continues the loop. This avoids recursion.
@@ -82,8 +82,8 @@ final class ClosedLoop implements LoadLog.AppendCallback {
         }
     }
 
-    Lane lane() {
-        return lane;
+    AckTracker tracker() {
+        return tracker;
     }
 
     /** Returns a future that completes once the gate is closed and no append is in flight. */

@@ -69,10 +69,9 @@ public final class Environment {
 
     private static String procValue(Path file, String key) {
         try {
-            for (String procValue :
-                    Files.readString(file, StandardCharsets.UTF_8).split("\n", -1)) {
-                if (procValue.startsWith(key)) {
-                    return procValue.substring(procValue.indexOf(':') + 1).strip();
+            for (String line : Files.readString(file, StandardCharsets.UTF_8).split("\n", -1)) {
+                if (line.startsWith(key)) {
+                    return line.substring(line.indexOf(':') + 1).strip();
                 }
             }
         } catch (IOException notLinux) {

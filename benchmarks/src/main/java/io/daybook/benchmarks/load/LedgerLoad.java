@@ -75,7 +75,7 @@ public final class LedgerLoad implements LoadTarget {
     @Override
     public Subscription follow(String id, RecordSink sink) {
         LedgerTail tail = new LedgerTail(sink);
-        client.open(ledger(id), OpenOptions.DEFAULT).whenComplete(tail::opened);
+        client.open(ledger(id), OpenOptions.DEFAULT).whenComplete(tail::onOpened);
         return tail;
     }
 
@@ -119,7 +119,7 @@ public final class LedgerLoad implements LoadTarget {
         }
 
         @Override
-        public Executor lane() {
+        public Executor callbackExecutor() {
             return writer.loop();
         }
 
@@ -158,7 +158,7 @@ public final class LedgerLoad implements LoadTarget {
         }
 
         @Override
-        void next(LedgerReader reader) {
+        void readNext(LedgerReader reader) {
             reader.loop().execute(() -> poll(reader));
         }
 
@@ -174,11 +174,11 @@ public final class LedgerLoad implements LoadTarget {
                     deliver(poll.entry(), sink);
                     poll.entry().close();
                     next++;
-                    next(reader);
+                    readNext(reader);
                 } else if (poll.lastAddConfirmed() >= next) {
                     readBatch(reader);
                 } else if (!poll.closed()) {
-                    next(reader);
+                    readNext(reader);
                 }
             });
         }
@@ -195,7 +195,7 @@ public final class LedgerLoad implements LoadTarget {
                     if (!closed()) {
                         entries.forEach(entry -> deliver(entry, sink));
                         next += entries.size();
-                        next(reader);
+                        readNext(reader);
                     }
                 }
             });

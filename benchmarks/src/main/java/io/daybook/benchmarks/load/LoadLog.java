@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * A ledger or stream that a benchmark has opened for appending.
  *
  * <p>Thread safety: methods may be called from any thread. The acknowledgements of one log are delivered in append
- * order, one at a time, on its {@link #lane()}.
+ * order, one at a time, on its {@link #callbackExecutor()}.
  */
 public interface LoadLog {
 
@@ -19,11 +19,12 @@ public interface LoadLog {
      * Returns the single-threaded executor on which acknowledgements are delivered. Logs that share a thread return the
      * same object. Appending from that thread is cheapest.
      */
-    Executor lane();
+    Executor callbackExecutor();
 
     /**
-     * Appends the record that {@code payloads} generates for log {@code number} and {@code sequence}.
+     * Appends the record that {@code payloads} generates for the given log number and sequence number.
      *
+     * @param number the number that identifies this log within the run
      * @param token an opaque value that is passed to the callback
      * @param callback called exactly once, when the record is durable or the append has failed
      */

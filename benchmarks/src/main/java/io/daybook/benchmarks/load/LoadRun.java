@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class LoadRun {
     private static final int CALL_PARALLELISM = 64;
     private static final int READ_PARALLELISM = 8;
-    // Well below the time for which the process waits for cleanup when it is interrupted.
+    // Well below the time that the shutdown hook waits for cleanup after Ctrl-C.
     private static final Duration PENDING_CREATE_TIMEOUT = Duration.ofSeconds(10);
 
     private final LoadTarget target;
@@ -126,7 +126,7 @@ public final class LoadRun {
      */
     List<TrackedLog> fill(String task, int count, long bytes) {
         List<TrackedLog> logs = create(count);
-        LoadPlan full = new LoadPlan(
+        LoadPlan fullSpeedPlan = new LoadPlan(
                 plan.size(),
                 Math.max(count, plan.paced() ? 1000 : plan.window()),
                 0,
@@ -136,7 +136,7 @@ public final class LoadRun {
                 plan.duration());
         long records = Math.max(1, bytes / plan.size());
         monitor.begin(task, target.recordsNoun(), records);
-        try (Appenders appenders = new Appenders(logs, full, payloads, clock)) {
+        try (Appenders appenders = new Appenders(logs, fullSpeedPlan, payloads, clock)) {
             appenders.start();
             while (appenders.acknowledged() < records) {
                 monitor.waitFor(

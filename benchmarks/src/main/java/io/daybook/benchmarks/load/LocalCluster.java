@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A temporary cluster of ZooKeeper and bookies on this machine, each in its own JVM with the class path of this
- * process. The servers listen on ephemeral ports of the loopback address, and exit when this process does, even if it
+ * process. The servers listen on ephemeral ports of the loopback address. They exit when this process exits, even if it
  * is killed. All data is stored in one directory, which the caller deletes.
  *
  * <p>Thread safety: {@link #close} may be called while another thread is in {@link #start} or {@link #restart}, which

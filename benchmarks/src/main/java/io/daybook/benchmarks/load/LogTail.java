@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The base class of the tailing readers for ledgers and streams. It handles the races between opening, failing and
  * closing the underlying reader of type {@code R}.
  *
- * <p>Thread safety: {@link #next} runs on the thread that completes the reader's futures. The other methods may be
+ * <p>Thread safety: {@link #readNext} runs on the thread that completes the reader's futures. The other methods may be
  * called from any thread.
  */
 abstract class LogTail<R> implements LoadTarget.Subscription {
@@ -27,23 +27,23 @@ abstract class LogTail<R> implements LoadTarget.Subscription {
     }
 
     /** Reads and delivers the next records, and repeats until {@link #closed} returns true. */
-    abstract void next(R source);
+    abstract void readNext(R source);
 
     /** Handles the result of opening the reader. */
-    final void opened(@Nullable R opened, @Nullable Throwable failure) {
-        if (opened == null) {
+    final void onOpened(@Nullable R openedReader, @Nullable Throwable failure) {
+        if (openedReader == null) {
             fail(failure);
             return;
         }
         synchronized (this) {
             if (!closed) {
-                reader = opened;
+                reader = openedReader;
             }
         }
         if (closed) {
-            closeReader.accept(opened);
+            closeReader.accept(openedReader);
         } else {
-            next(opened);
+            readNext(openedReader);
         }
     }
 

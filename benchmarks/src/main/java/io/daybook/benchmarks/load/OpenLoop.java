@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
  * latency.
  *
  * <p>Thread safety: appends are issued on a dedicated loop, the pacer. Acknowledgements are processed on the logs'
- * lanes.
+ * callback executors.
  */
 final class OpenLoop implements LoadLog.AppendCallback {
     private final Loop pacer;
     private final List<TrackedLog> logs;
     private final TrackedLog[] byNumber;
-    private final Lane[] laneOf;
-    private final List<Lane> lanes = new ArrayList<>();
+    private final AckTracker[] trackerOf;
+    private final List<AckTracker> trackers = new ArrayList<>();
     private final Pacing pacing;
     private final int outstandingMax;
     private final Payloads payloads;
@@ -68,15 +68,16 @@ final class OpenLoop implements LoadLog.AppendCallback {
         this.gate = gate;
         int numbers = logs.stream().mapToInt(TrackedLog::number).max().orElse(-1) + 1;
         this.byNumber = new TrackedLog[numbers];
-        this.laneOf = new Lane[numbers];
-        Map<Executor, Lane> lanesByExecutor = new IdentityHashMap<>();
+        this.trackerOf = new AckTracker[numbers];
+        Map<Executor, AckTracker> trackersByExecutor = new IdentityHashMap<>();
         for (TrackedLog log : logs) {
             byNumber[log.number()] = log;
-            laneOf[log.number()] = lanesByExecutor.computeIfAbsent(log.log().lane(), executor -> {
-                Lane lane = new Lane(clock, gate);
-                lanes.add(lane);
-                return lane;
-            });
+            trackerOf[log.number()] =
+                    trackersByExecutor.computeIfAbsent(log.log().callbackExecutor(), executor -> {
+                        AckTracker tracker = new AckTracker(clock, gate);
+                        trackers.add(tracker);
+                        return tracker;
+                    });
         }
     }
 
@@ -122,7 +123,8 @@ final class OpenLoop implements LoadLog.AppendCallback {
             if (outstanding() >= limit) {
                 stalled.set(true);
                 if (outstanding() >= limit || !stalled.compareAndSet(true, false)) {
-                    // The next acknowledgement reschedules pace(), or one has just done so.
+                    // Either the next acknowledgement will reschedule pace(), or a concurrent one has just rescheduled
+                    // it.
                     return;
                 }
             }
@@ -136,7 +138,7 @@ final class OpenLoop implements LoadLog.AppendCallback {
 
     @Override
     public void onComplete(int number, long position, long token, @Nullable Throwable failure) {
-        laneOf[number].onAppendComplete(byNumber[number], position, token, failure);
+        trackerOf[number].onAppendComplete(byNumber[number], position, token, failure);
         if (stalled.get() && stalled.compareAndSet(true, false)) {
             pacer.execute(this::pace);
         }
@@ -153,15 +155,15 @@ final class OpenLoop implements LoadLog.AppendCallback {
 
     private long outstanding() {
         long inFlight = sent;
-        for (int i = 0; i < lanes.size(); i++) {
-            inFlight -= lanes.get(i).completed();
+        for (int i = 0; i < trackers.size(); i++) {
+            inFlight -= trackers.get(i).completed();
         }
         return inFlight;
     }
 
-    /** Returns the lanes that count the acknowledgements. */
-    List<Lane> lanes() {
-        return lanes;
+    /** Returns the trackers that count the acknowledgements, one per callback executor. */
+    List<AckTracker> trackers() {
+        return trackers;
     }
 
     long sent() {

@@ -33,8 +33,8 @@ record Pacing(double nanosPerAppend, long burst, long pauseNanos) {
     }
 
     /**
-     * Returns whether append {@code n} is the last to its log before a pause, if appends go round robin to {@code logs}
-     * logs.
+     * Returns whether append {@code n} is the last one that its log receives before a pause. Appends go round robin to
+     * {@code logs} logs.
      */
     boolean beforePause(long n, int logs) {
         return burst < Long.MAX_VALUE && n % burst >= burst - logs;

@@ -17,9 +17,11 @@ public final class Payloads {
     /** The size of the header, which is also the minimum record size. */
     public static final int HEADER_BYTES = 8;
 
-    // Enough for a year at 30,000 records per second. The remaining bits of the header hold the log number.
+    // The bits of the header that hold the sequence number: enough for a year at 30,000 records per second. The
+    // remaining bits hold the log number.
     private static final int SEQUENCE_BITS = 40;
-    // Larger than the window in which a codec finds repetitions, but small enough to fit in the CPU cache.
+    // The size of the random block. It is larger than the window in which a compression codec finds repetitions, but
+    // small enough to fit in the CPU cache.
     private static final int BLOCK_BYTES = 1 << 20;
 
     private final int size;

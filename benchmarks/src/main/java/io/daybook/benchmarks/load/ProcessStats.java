@@ -37,13 +37,13 @@ public record ProcessStats(
         }
         ProcessStats sum = new ProcessStats(0, 0, 0, 0, 0, 0);
         for (long pid : pids) {
-            ProcessStats one;
+            ProcessStats stats;
             try {
-                one = read(Path.of("/proc", Long.toString(pid)));
+                stats = read(Path.of("/proc", Long.toString(pid)));
             } catch (IOException | NumberFormatException | ArrayIndexOutOfBoundsException notLinuxOrGone) {
                 return null;
             }
-            sum = sum.plus(one);
+            sum = sum.plus(stats);
         }
         return sum;
     }

@@ -52,7 +52,10 @@ public final class RecoveryLoad implements Workload {
         return run.result(row, Map.of("takeover", times), logs, verification);
     }
 
-    /** Writes one log and then abandons it with appends in flight. Acknowledgements arrive on the log's lane. */
+    /**
+     * Writes one log and then abandons it with appends in flight. Acknowledgements arrive on the log's callback
+     * executor.
+     */
     private static final class CrashingWriter implements LoadLog.AppendCallback {
         private final TrackedLog log;
         private final Payloads payloads;
@@ -64,7 +67,7 @@ public final class RecoveryLoad implements Workload {
         }
 
         void sendInitialAppends() {
-            log.log().lane().execute(() -> {
+            log.log().callbackExecutor().execute(() -> {
                 for (int i = 0; i < ACKNOWLEDGED_APPENDS; i++) {
                     log.append(payloads, 0, this);
                 }
@@ -76,7 +79,7 @@ public final class RecoveryLoad implements Workload {
          */
         void crash() {
             CompletableFuture<@Nullable Void> abandoned = new CompletableFuture<>();
-            log.log().lane().execute(() -> {
+            log.log().callbackExecutor().execute(() -> {
                 for (int i = 0; i < IN_FLIGHT_APPENDS; i++) {
                     log.append(payloads, 0, this);
                 }

@@ -11,7 +11,7 @@ public final class RemovalException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     /**
-     * @param failure the first failure, or null if the remaining logs are creations that never completed
+     * @param failure the first failure, or null if the only remaining logs are those whose creation never completed
      */
     RemovalException(int remaining, int total, String logNoun, @Nullable Throwable failure) {
         super(

@@ -42,7 +42,7 @@ public final class StreamLoad implements LoadTarget {
     private final Namespace namespace;
     private final Namespace recoveryNamespace;
     private final LedgerClient ledgers;
-    private final Executor lane;
+    private final Executor callbackExecutor;
     private final StreamConfig config;
     private final String prefix;
     private final boolean idempotent;
@@ -56,7 +56,7 @@ public final class StreamLoad implements LoadTarget {
      *
      * @param recoveryNamespace takes over the streams that {@code namespace} wrote; may be the same object
      * @param ledgers deletes the ledgers of deleted streams
-     * @param lane the loop on which all futures of {@code namespace} complete
+     * @param callbackExecutor the loop on which all futures of {@code namespace} complete
      * @param prefix a prefix for stream names that no existing stream uses
      * @param idempotent whether appends carry producer sequence numbers
      * @param noun the noun for a stream in reports
@@ -65,7 +65,7 @@ public final class StreamLoad implements LoadTarget {
             Namespace namespace,
             Namespace recoveryNamespace,
             LedgerClient ledgers,
-            Executor lane,
+            Executor callbackExecutor,
             StreamConfig config,
             String prefix,
             boolean idempotent,
@@ -73,7 +73,7 @@ public final class StreamLoad implements LoadTarget {
         this.namespace = namespace;
         this.recoveryNamespace = recoveryNamespace;
         this.ledgers = ledgers;
-        this.lane = lane;
+        this.callbackExecutor = callbackExecutor;
         this.config = config;
         this.prefix = prefix;
         this.idempotent = idempotent;
@@ -85,11 +85,11 @@ public final class StreamLoad implements LoadTarget {
             Namespace namespace,
             Namespace recoveryNamespace,
             LedgerClient ledgers,
-            Executor lane,
+            Executor callbackExecutor,
             StreamConfig config,
             String prefix,
             boolean idempotent) {
-        this(namespace, recoveryNamespace, ledgers, lane, config, prefix, idempotent, "stream");
+        this(namespace, recoveryNamespace, ledgers, callbackExecutor, config, prefix, idempotent, "stream");
     }
 
     /** Creates a target whose appends carry no producer sequence numbers. */
@@ -97,10 +97,10 @@ public final class StreamLoad implements LoadTarget {
             Namespace namespace,
             Namespace recoveryNamespace,
             LedgerClient ledgers,
-            Executor lane,
+            Executor callbackExecutor,
             StreamConfig config,
             String prefix) {
-        this(namespace, recoveryNamespace, ledgers, lane, config, prefix, false);
+        this(namespace, recoveryNamespace, ledgers, callbackExecutor, config, prefix, false);
     }
 
     @Override
@@ -122,7 +122,7 @@ public final class StreamLoad implements LoadTarget {
                         .exceptionallyCompose(failure -> deleteAndFail(name, failure)))
                 .thenApply(writer -> {
                     writers.put(name, writer);
-                    return new OpenStream(name, writer, lane, idempotent);
+                    return new OpenStream(name, writer, callbackExecutor, idempotent);
                 });
     }
 
@@ -148,7 +148,7 @@ public final class StreamLoad implements LoadTarget {
                         .openReader(id, StartPosition.head())
                         .thenCompose(reader -> {
                             CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-                            lane.execute(() -> scan(reader, info.tail(), sink, done));
+                            callbackExecutor.execute(() -> scan(reader, info.tail(), sink, done));
                             return done.whenComplete((ended, failure) -> reader.close());
                         }));
     }
@@ -167,7 +167,7 @@ public final class StreamLoad implements LoadTarget {
                                 .formatted(reader.stream(), reader.offset(), READ_TIMEOUT.toSeconds(), tail)));
             } else {
                 deliver(records, sink);
-                lane.execute(() -> scan(reader, tail, sink, done));
+                callbackExecutor.execute(() -> scan(reader, tail, sink, done));
             }
         });
     }
@@ -180,8 +180,8 @@ public final class StreamLoad implements LoadTarget {
 
     @Override
     public Subscription follow(String id, RecordSink sink) {
-        StreamTail tail = new StreamTail(lane, sink);
-        namespace.openReader(id, StartPosition.head()).whenComplete(tail::opened);
+        StreamTail tail = new StreamTail(callbackExecutor, sink);
+        namespace.openReader(id, StartPosition.head()).whenComplete(tail::onOpened);
         return tail;
     }
 
@@ -230,7 +230,8 @@ public final class StreamLoad implements LoadTarget {
     public void close() {}
 
     /** A stream that is open for writing. */
-    private record OpenStream(String id, StreamWriter writer, Executor lane, boolean idempotent) implements LoadLog {
+    private record OpenStream(String id, StreamWriter writer, Executor callbackExecutor, boolean idempotent)
+            implements LoadLog {
 
         @Override
         public void append(Payloads payloads, int number, long sequence, long token, AppendCallback callback) {
@@ -254,18 +255,18 @@ public final class StreamLoad implements LoadTarget {
 
     /** Tails one stream. */
     private static final class StreamTail extends LogTail<StreamReader> {
-        private final Executor lane;
+        private final Executor callbackExecutor;
         private final RecordSink sink;
 
-        StreamTail(Executor lane, RecordSink sink) {
+        StreamTail(Executor callbackExecutor, RecordSink sink) {
             super(StreamReader::close);
-            this.lane = lane;
+            this.callbackExecutor = callbackExecutor;
             this.sink = sink;
         }
 
         @Override
-        void next(StreamReader reader) {
-            lane.execute(() -> poll(reader));
+        void readNext(StreamReader reader) {
+            callbackExecutor.execute(() -> poll(reader));
         }
 
         private void poll(StreamReader reader) {
@@ -280,7 +281,7 @@ public final class StreamLoad implements LoadTarget {
                     fail(failure);
                 } else {
                     deliver(records, sink);
-                    next(reader);
+                    readNext(reader);
                 }
             });
         }

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * acknowledgement and to the delivery, both from the scheduled time of the append.
  *
  * <p>A second phase of the same length appends in bursts, and measures the delivery latency of the last record before
- * each pause. No later append carries the LAC (last add confirmed) for that record, so this is the worst case for a
- * reader.
+ * each pause. This is the worst case for a reader: the LAC (last add confirmed) normally travels with the next append,
+ * and here none follows.
  */
 public final class TailLoad implements Workload {
     private static final long CATCH_UP_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -38,20 +38,20 @@ public final class TailLoad implements Workload {
         }
         Map<String, Histogram> curves = new LinkedHashMap<>();
         Histogram delivery;
-        Histogram last;
+        Histogram lastOfBurst;
         try {
             delivery = runSteadyPhase(run, logs, followers, row, curves);
-            last = runBurstPhase(run, logs, followers);
+            lastOfBurst = runBurstPhase(run, logs, followers);
         } finally {
             followers.forEach(Follower::close);
         }
         run.close(logs);
         Latencies.put(row, "e2e", delivery);
         curves.put("delivery", delivery);
-        row.put("pauses", last.getTotalCount());
-        if (last.getTotalCount() > 0) {
-            Latencies.put(row, "last", last);
-            curves.put("last before a pause", last);
+        row.put("pauses", lastOfBurst.getTotalCount());
+        if (lastOfBurst.getTotalCount() > 0) {
+            Latencies.put(row, "last", lastOfBurst);
+            curves.put("last before a pause", lastOfBurst);
         }
         Verification verification = new Verification();
         long missed = 0;
@@ -189,9 +189,9 @@ public final class TailLoad implements Workload {
 
         @Override
         public void record(long position, ByteBuffer content) {
-            Timing now = timing;
-            if (now != null) {
-                now.delivered(index, position, run.clock());
+            Timing currentTiming = timing;
+            if (currentTiming != null) {
+                currentTiming.delivered(index, position, run.clock());
             }
             verifier.record(position, content);
             delivered.lazySet(delivered.getPlain() + 1);

@@ -4,8 +4,8 @@ package io.daybook.benchmarks.load;
 final class TrackedLog {
     /**
      * The limit on appends in flight until every log has been sent its first append. A bookie queries ZooKeeper on the
-     * first append to a ledger, and newly started servers can exceed the client's timeout if they get a thousand of
-     * those together.
+     * first append to a ledger. With a thousand such queries at once, newly started servers can exceed the client's
+     * timeout.
      */
     static final int INITIAL_IN_FLIGHT_MAX = 64;
 
@@ -14,7 +14,7 @@ final class TrackedLog {
 
     // Written only by the appending thread.
     private long submitted;
-    // Written only on the log's lane.
+    // Written only on the log's callback executor.
     private long acknowledged;
 
     TrackedLog(LoadLog log, int number) {

@@ -8,11 +8,11 @@ final class Verification {
     private long problems;
     private @Nullable String firstProblem;
 
-    synchronized void add(Verifier one) {
-        verified += one.verified();
-        problems += one.problems();
+    synchronized void add(Verifier verifier) {
+        verified += verifier.verified();
+        problems += verifier.problems();
         if (firstProblem == null) {
-            firstProblem = one.firstProblem();
+            firstProblem = verifier.firstProblem();
         }
     }
 
@@ -39,7 +39,7 @@ final class Verification {
     /** Describes the first problem and the total number of problems, or returns null if there were none. */
     @Nullable
     String summary() {
-        String one = firstProblem();
-        return one == null ? null : problems() == 1 ? one : "%s (%,d problems in all)".formatted(one, problems());
+        String first = firstProblem();
+        return first == null ? null : problems() == 1 ? first : "%s (%,d problems in all)".formatted(first, problems());
     }
 }

@@ -13,9 +13,9 @@ public final class Verifier implements RecordSink {
     private final Payloads payloads;
     private final ByteBuffer blockView;
 
-    private long next;
+    private long nextSequence;
     private long problems;
-    private @Nullable String first;
+    private @Nullable String firstProblem;
 
     /**
      * Creates a verifier for one log.
@@ -35,46 +35,46 @@ public final class Verifier implements RecordSink {
         if (content.remaining() < Payloads.HEADER_BYTES) {
             reportProblem("%s, position %d: found %d bytes instead of %d"
                     .formatted(log, position, content.remaining(), payloads.size()));
-            next++;
+            nextSequence++;
             return;
         }
         long header = content.getLong(content.position());
-        if (header == Payloads.header(number, next)) {
-            if (position != next) {
-                reportProblem("%s: record %d was delivered as position %d".formatted(log, next, position));
+        if (header == Payloads.header(number, nextSequence)) {
+            if (position != nextSequence) {
+                reportProblem("%s: record %d was delivered as position %d".formatted(log, nextSequence, position));
             }
-            if (!payloads.matches(number, next, content, blockView)) {
-                reportProblem("%s, position %d: record %d is damaged".formatted(log, position, next));
+            if (!payloads.matches(number, nextSequence, content, blockView)) {
+                reportProblem("%s, position %d: record %d is damaged".formatted(log, position, nextSequence));
             }
-            next++;
+            nextSequence++;
             return;
         }
-        misplaced(position, header);
+        reportMisplaced(position, header);
     }
 
-    private void misplaced(long position, long header) {
+    private void reportMisplaced(long position, long header) {
         long sequence = Payloads.sequenceOf(header);
         if (Payloads.numberOf(header) != number || sequence > position + (1L << 32)) {
             reportProblem("%s, position %d: the record does not belong to this log; expected record %d"
-                    .formatted(log, position, next));
-            next++;
-        } else if (sequence < next) {
+                    .formatted(log, position, nextSequence));
+            nextSequence++;
+        } else if (sequence < nextSequence) {
             reportProblem(
                     "%s, position %d: record %d is duplicated or out of order".formatted(log, position, sequence));
         } else {
-            String gap = sequence == next + 1
-                    ? "record %d is".formatted(next)
-                    : "records %d to %d are".formatted(next, sequence - 1);
+            String gap = sequence == nextSequence + 1
+                    ? "record %d is".formatted(nextSequence)
+                    : "records %d to %d are".formatted(nextSequence, sequence - 1);
             reportProblem(
                     "%s, position %d: %s missing, record %d is in its place".formatted(log, position, gap, sequence));
-            next = sequence + 1;
+            nextSequence = sequence + 1;
         }
     }
 
     private void reportProblem(String description) {
         problems++;
-        if (first == null) {
-            first = description;
+        if (firstProblem == null) {
+            firstProblem = description;
         }
     }
 
@@ -83,17 +83,17 @@ public final class Verifier implements RecordSink {
      * {@code acknowledged} and at most {@code submitted} records.
      */
     public void end(long acknowledged, long submitted) {
-        if (next < acknowledged) {
-            reportProblem(
-                    "%s ends after record %d, but %d records were acknowledged".formatted(log, next - 1, acknowledged));
-        } else if (next > submitted) {
-            reportProblem("%s has %d records, but only %d were appended".formatted(log, next, submitted));
+        if (nextSequence < acknowledged) {
+            reportProblem("%s ends after record %d, but %d records were acknowledged"
+                    .formatted(log, nextSequence - 1, acknowledged));
+        } else if (nextSequence > submitted) {
+            reportProblem("%s has %d records, but only %d were appended".formatted(log, nextSequence, submitted));
         }
     }
 
     /** Returns the number of records verified so far, which is also the sequence number expected next. */
     public long verified() {
-        return next;
+        return nextSequence;
     }
 
     /** Returns the number of problems found. */
@@ -103,6 +103,6 @@ public final class Verifier implements RecordSink {
 
     /** Returns a description of the first problem, or null if there was none. */
     public @Nullable String firstProblem() {
-        return first;
+        return firstProblem;
     }
 }

@@ -21,7 +21,7 @@ final class ChildrenTest {
     private Path directory;
 
     /** Prints its arguments and runs until it is stopped. */
-    public static final class Endless {
+    public static final class EndlessProgram {
         public static void main(String[] args) throws InterruptedException {
             Runtime.getRuntime().addShutdownHook(new Thread(() -> {
                 System.out.println("shutdown hook ran");
@@ -33,7 +33,7 @@ final class ChildrenTest {
     }
 
     /** Exits with an exception. */
-    public static final class Failing {
+    public static final class FailingProgram {
         public static void main(String[] args) {
             throw new IllegalStateException("no " + args[0]);
         }
@@ -46,7 +46,7 @@ final class ChildrenTest {
     @Test
     void stopsChildrenGracefullyAndWaitsForTheirExit() throws Exception {
         try (Children children = new Children()) {
-            Child child = children.start("it", command(Endless.class, "a", "b c"), directory.resolve("log"));
+            Child child = children.start("it", command(EndlessProgram.class, "a", "b c"), directory.resolve("log"));
             assertThat(child.output().readLine()).isEqualTo("ready a b c");
             ProcessHandle process = ProcessHandle.of(child.pid()).orElseThrow();
             assertThat(children.pids()).containsExactly(child.pid());
@@ -56,7 +56,7 @@ final class ChildrenTest {
             assertThat(process.isAlive()).isFalse();
             assertThat(child.output().readLine()).as("its hooks ran").isEqualTo("shutdown hook ran");
             assertThat(children.pids()).isEmpty();
-            assertThat(children.start("another", command(Endless.class), directory.resolve("log"))
+            assertThat(children.start("another", command(EndlessProgram.class), directory.resolve("log"))
                             .output()
                             .readLine())
                     .isEqualTo("ready ");
@@ -65,7 +65,7 @@ final class ChildrenTest {
 
     @Test
     void childrenInheritTheNativeLibraryPaths() {
-        assertThat(command(Endless.class).line())
+        assertThat(command(EndlessProgram.class).line())
                 .contains(
                         "-Djava.library.path=" + System.getProperty("java.library.path"),
                         "-Djava.io.tmpdir=" + System.getProperty("java.io.tmpdir"));
@@ -74,7 +74,7 @@ final class ChildrenTest {
     @Test
     void childrenIgnoreCtrlC() throws Exception {
         try (Children children = new Children()) {
-            Child child = children.start("it", command(Endless.class), directory.resolve("log"));
+            Child child = children.start("it", command(EndlessProgram.class), directory.resolve("log"));
             assertThat(child.output().readLine()).isEqualTo("ready ");
 
             new ProcessBuilder("sh", "-c", "kill -INT " + child.pid()).start().waitFor();
@@ -91,15 +91,15 @@ final class ChildrenTest {
         Children children = new Children();
         children.close();
 
-        assertThatThrownBy(() -> children.start("it", command(Endless.class), directory.resolve("log")))
+        assertThatThrownBy(() -> children.start("it", command(EndlessProgram.class), directory.resolve("log")))
                 .isInstanceOf(IOException.class)
                 .hasMessage("it was closed while it started");
     }
 
     @Test
-    void anUncaughtExceptionEndsTheChildAndIsLogged() throws Exception {
+    void logsUncaughtExceptionAndEndsChild() throws Exception {
         try (Children children = new Children()) {
-            Child child = children.start("it", command(Failing.class, "luck"), directory.resolve("log"));
+            Child child = children.start("it", command(FailingProgram.class, "luck"), directory.resolve("log"));
 
             assertThat(child.exitCode()).isEqualTo(1);
             assertThat(child.log()).anyMatch(line -> line.contains("IllegalStateException: no luck"));
@@ -108,7 +108,7 @@ final class ChildrenTest {
 
     @Test
     void childExitsWhenItsStandardInputCloses() throws Exception {
-        Process process = new ProcessBuilder(command(Endless.class).line())
+        Process process = new ProcessBuilder(command(EndlessProgram.class).line())
                 .redirectOutput(directory.resolve("out").toFile())
                 .start();
 
@@ -121,14 +121,14 @@ final class ChildrenTest {
     @Test
     void exitWithParentNeedsOnlyItsOwnClassFile() throws Exception {
         Path classes = ExitWithParent.copyTo(directory.resolve("classes"));
-        JavaCommand alone = new JavaCommand(SMALL, classes.toString(), Endless.class.getName(), List.of());
+        JavaCommand alone = new JavaCommand(SMALL, classes.toString(), EndlessProgram.class.getName(), List.of());
 
         try (Children children = new Children()) {
             Child child = children.startLogged("it", alone, directory.resolve("log"));
 
             assertThat(child.exitCode()).isEqualTo(1);
             assertThat(child.lastLogLine())
-                    .isEqualTo("there is no class %s on the class path".formatted(Endless.class.getName()));
+                    .isEqualTo("there is no class %s on the class path".formatted(EndlessProgram.class.getName()));
         }
     }
 }

@@ -28,7 +28,7 @@ final class ComparisonTest {
     }
 
     @Test
-    void aFigureThatOneRunLacksIsLeftOut() {
+    void omitsFigureMissingFromOneRun() {
         comparison.add(Map.of("P50us", 1.0, "P99us", 4.0), Map.of("P50us", 2.0, "P99us", 5.0));
         comparison.add(Map.of("P50us", 1.0, "P99us", 4.0), Map.of("P50us", 2.0));
 

@@ -38,7 +38,7 @@ final class StockReleaseTest {
     }
 
     @Test
-    void aPathWithoutTheServerIsRefused() {
+    void rejectsClassPathWithoutServerJar() {
         assertThatThrownBy(() -> StockRelease.fromClassPath(directory + "/*"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("no bookkeeper-server jar")

@@ -33,9 +33,9 @@ class ClosedLoopTest {
         loop.runUntil(1000 * MILLISECOND);
 
         assertThat(log.mostOutstanding()).isEqualTo(10);
-        assertThat(closed.lane().acknowledged()).isEqualTo(10_000);
-        assertThat(closed.lane().latencies().getTotalCount()).isEqualTo(10_000);
-        assertThat(closed.lane().latencies().getMaxValue()).isBetween(MILLISECOND, MILLISECOND + MILLISECOND / 500);
+        assertThat(closed.tracker().acknowledged()).isEqualTo(10_000);
+        assertThat(closed.tracker().latencies().getTotalCount()).isEqualTo(10_000);
+        assertThat(closed.tracker().latencies().getMaxValue()).isBetween(MILLISECOND, MILLISECOND + MILLISECOND / 500);
     }
 
     @Test
@@ -54,7 +54,7 @@ class ClosedLoopTest {
     }
 
     @Test
-    void opensItsWindowOnceEachLogHasHadItsFirstAppend() {
+    void usesFullWindowAfterFirstAppendToEachLog() {
         List<SlowLog> logs =
                 Stream.generate(() -> new SlowLog(loop, MILLISECOND)).limit(200).toList();
 
@@ -76,8 +76,8 @@ class ClosedLoopTest {
         gate.setMeasuring(true);
         loop.runUntil(60 * MILLISECOND);
 
-        assertThat(closed.lane().acknowledged()).isEqualTo(60);
-        assertThat(closed.lane().latencies().getTotalCount()).isEqualTo(10);
+        assertThat(closed.tracker().acknowledged()).isEqualTo(60);
+        assertThat(closed.tracker().latencies().getTotalCount()).isEqualTo(10);
     }
 
     @Test
@@ -112,7 +112,7 @@ class ClosedLoopTest {
     }
 
     @Test
-    void aDuplicatePositionFailsTheRun() {
+    void failsRunOnDuplicatePosition() {
         SlowLog log = new SlowLog(loop, MILLISECOND);
         log.acknowledgeTwiceAt(7);
 
@@ -134,7 +134,7 @@ class ClosedLoopTest {
             }
 
             @Override
-            public Executor lane() {
+            public Executor callbackExecutor() {
                 return loop;
             }
 
@@ -160,6 +160,6 @@ class ClosedLoopTest {
         loop.runUntil(0);
 
         assertThat(closed.drained()).isDone();
-        assertThat(closed.lane().acknowledged()).isEqualTo(1_000_000);
+        assertThat(closed.tracker().acknowledged()).isEqualTo(1_000_000);
     }
 }

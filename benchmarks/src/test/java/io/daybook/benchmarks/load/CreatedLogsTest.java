@@ -44,7 +44,7 @@ class CreatedLogsTest {
             logs.create();
         }
         target.completePendingCreates();
-        target.stuck(id -> Integer.parseInt(id) % 50 == 0);
+        target.failDeletionOf(id -> Integer.parseInt(id) % 50 == 0);
 
         assertThatThrownBy(() -> logs.remove(ProgressMonitor.NONE, LONG))
                 .isInstanceOf(RemovalException.class)
@@ -53,7 +53,7 @@ class CreatedLogsTest {
 
         assertThat(target.logs()).containsExactly("0", "100", "150", "50");
         assertThat(logs.count()).isEqualTo(4);
-        target.stuck(id -> false);
+        target.failDeletionOf(id -> false);
         logs.remove(ProgressMonitor.NONE, LONG);
         assertThat(logs.count()).isZero();
         assertThat(target.logs()).isEmpty();

@@ -42,7 +42,7 @@ class HtmlPageTest {
     }
 
     @Test
-    void holdsTheCommandTheEnvironmentAndTheFigures() {
+    void containsCommandEnvironmentAndFigures() {
         String text = page(histogram()).text();
 
         assertThat(text)

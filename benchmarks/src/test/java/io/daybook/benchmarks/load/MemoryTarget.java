@@ -27,8 +27,11 @@ final class MemoryTarget implements LoadTarget {
         tamper = with;
     }
 
-    /** Sets whether tailing readers receive a record only together with the next one, or else after a long delay. */
-    void deliverWithTheNext(boolean on) {
+    /**
+     * Sets whether a record is held back from tailing readers until the next record is appended, or until a long delay
+     * has passed.
+     */
+    void holdUntilNextAppend(boolean on) {
         withTheNext = on;
     }
 
@@ -134,7 +137,7 @@ final class MemoryTarget implements LoadTarget {
         }
 
         @Override
-        public Executor lane() {
+        public Executor callbackExecutor() {
             return loop;
         }
 

@@ -30,7 +30,7 @@ class OpenLoopTest {
     }
 
     private static Histogram latencies(OpenLoop open) {
-        return Latencies.sum(open.lanes().stream().map(Lane::latencies).toList());
+        return Latencies.sum(open.trackers().stream().map(AckTracker::latencies).toList());
     }
 
     @Test
@@ -46,12 +46,12 @@ class OpenLoopTest {
         assertThat(open.sent()).isEqualTo(10_000);
         assertThat(first.appended()).hasSize(5000).isSorted().doesNotHaveDuplicates();
         assertThat(second.appended()).hasSize(5000);
-        assertThat(open.lanes()).as("two logs, one thread").hasSize(1);
+        assertThat(open.trackers()).as("two logs, one thread").hasSize(1);
         assertThat(latencies(open).getMaxValue()).isBetween(MILLISECOND, MILLISECOND + MILLISECOND / 500);
     }
 
     @Test
-    void limitsAppendsInFlightUntilEachLogHasHadItsFirst() {
+    void limitsInFlightAppendsUntilFirstAppendToEachLog() {
         SlowLog[] logs =
                 Stream.generate(() -> new SlowLog(loop, SECOND)).limit(100).toArray(SlowLog[]::new);
         OpenLoop open = open(1000, 100_000, logs);
@@ -65,7 +65,7 @@ class OpenLoopTest {
     }
 
     @Test
-    void aStallOfOneSecondShowsInEveryAppendThatWasDueMeanwhile() {
+    void addsStallToLatencyOfEveryAppendDueDuringIt() {
         SlowLog log = new SlowLog(loop, MILLISECOND);
         log.stall(5 * SECOND, 6 * SECOND);
         OpenLoop open = open(1000, 100_000, log);
@@ -83,7 +83,7 @@ class OpenLoopTest {
     }
 
     @Test
-    void aClosedLoopHidesTheSameStall() {
+    void closedLoopHidesStallFromPercentiles() {
         SlowLog log = new SlowLog(loop, MILLISECOND);
         log.stall(5 * SECOND, 6 * SECOND);
         ClosedLoop closed = new ClosedLoop(loop, List.of(new TrackedLog(log, 0)), 1, payloads, loop, gate);
@@ -92,8 +92,8 @@ class OpenLoopTest {
         closed.start();
         loop.runUntil(10 * SECOND);
 
-        assertThat(closed.lane().latencies().getValueAtPercentile(99)).isLessThan(2 * MILLISECOND);
-        assertThat(closed.lane().latencies().getMaxValue()).isGreaterThan(SECOND - 10 * MILLISECOND);
+        assertThat(closed.tracker().latencies().getValueAtPercentile(99)).isLessThan(2 * MILLISECOND);
+        assertThat(closed.tracker().latencies().getMaxValue()).isGreaterThan(SECOND - 10 * MILLISECOND);
     }
 
     @Test
@@ -168,7 +168,7 @@ class OpenLoopTest {
     }
 
     @Test
-    void atALowRateEachBurstHasOneAppendPerLog() {
+    void sendsOneAppendPerLogInEachBurstAtLowRate() {
         OpenLoop open =
                 open(Pacing.pausing(2, 3), 100, new SlowLog(loop, 1), new SlowLog(loop, 1), new SlowLog(loop, 1));
 
@@ -177,14 +177,14 @@ class OpenLoopTest {
     }
 
     @Test
-    void aSteadyScheduleHasNoAppendBeforeAPause() {
+    void steadyScheduleHasNoPauses() {
         OpenLoop open = open(1000, 100, new SlowLog(loop, 1));
 
         assertThat(LongStream.range(0, 100).noneMatch(open::beforePause)).isTrue();
     }
 
     @Test
-    void computesTheScheduledTimeOfALogsRecord() {
+    void computesScheduledTimeOfRecord() {
         SlowLog first = new SlowLog(loop, MILLISECOND);
         SlowLog second = new SlowLog(loop, MILLISECOND);
         OpenLoop open = open(1000, 100, first, second);

@@ -60,7 +60,7 @@ final class SlowLog implements LoadLog {
     }
 
     @Override
-    public Executor lane() {
+    public Executor callbackExecutor() {
         return loop;
     }
 

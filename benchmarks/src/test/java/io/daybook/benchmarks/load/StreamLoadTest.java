@@ -26,7 +26,7 @@ final class StreamLoadTest {
     private final List<String> there = new ArrayList<>();
 
     @Test
-    void aStreamThatCannotBeOpenedIsRemovedAgain() {
+    void deletesNewStreamIfWriterCannotBeOpened() {
         StreamLoad load = load(name -> CompletableFuture.completedFuture(removed(name)));
 
         CompletableFuture<LoadLog> created = load.create();
@@ -36,7 +36,7 @@ final class StreamLoadTest {
     }
 
     @Test
-    void aFailedCleanupIsReportedWithTheOriginalFailure() {
+    void reportsFailedCleanupWithOriginalFailure() {
         IllegalStateException undeleted = new IllegalStateException("planted: no stream can be removed");
         StreamLoad load = load(name -> CompletableFuture.failedFuture(undeleted));
 

@@ -59,7 +59,7 @@ class VerifierTest {
     }
 
     @Test
-    void noticesThatTheEndIsMissing() {
+    void reportsMissingLastRecords() {
         deliverTo(10);
         verifier.end(12, 12);
 

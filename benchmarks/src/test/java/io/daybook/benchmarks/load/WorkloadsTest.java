@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 
 class WorkloadsTest {
     /** Extends each phase until it has included bursts and pauses, so that the tests also pass on a busy machine. */
-    private static final ProgressMonitor UNTIL_ENOUGH = new ProgressMonitor() {
+    private static final ProgressMonitor PHASE_EXTENDING_MONITOR = new ProgressMonitor() {
         // One burst has 40 records.
         private static final int RECORDS = 100;
 
@@ -75,7 +75,7 @@ class WorkloadsTest {
     }
 
     @Test
-    void aPacedWriteKeepsItsRateAndReportsLatencies() {
+    void pacedWriteKeepsRateAndReportsLatencies() {
         LoadResult result = new WriteLoad().run(run(2000, 2));
 
         assertThat((Long) result.figures().get("entries")).isPositive();
@@ -88,7 +88,7 @@ class WorkloadsTest {
     }
 
     @Test
-    void aTailSeesEveryRecordAndTimesItsDelivery() {
+    void tailReceivesEveryRecordAndMeasuresDelivery() {
         LoadResult result = new TailLoad().run(run(2000, 2));
 
         assertThat(result.problem()).isNull();
@@ -101,11 +101,11 @@ class WorkloadsTest {
     @Timeout(value = 2, unit = TimeUnit.MINUTES)
     void tailMeasuresTheLastRecordBeforeEachPauseSeparately() {
         // This imitates a system whose readers learn of a record only when the next one is appended.
-        target.deliverWithTheNext(true);
+        target.holdUntilNextAppend(true);
 
-        LoadResult late = new TailLoad().run(run(2000, 1, UNTIL_ENOUGH));
-        target.deliverWithTheNext(false);
-        LoadResult atOnce = new TailLoad().run(run(2000, 1, UNTIL_ENOUGH));
+        LoadResult late = new TailLoad().run(run(2000, 1, PHASE_EXTENDING_MONITOR));
+        target.holdUntilNextAppend(false);
+        LoadResult atOnce = new TailLoad().run(run(2000, 1, PHASE_EXTENDING_MONITOR));
 
         assertThat((Long) late.figures().get("pauses")).isPositive();
         assertThat((Double) late.figures().get("lastP50us")).isGreaterThan(50_000);
@@ -135,7 +135,7 @@ class WorkloadsTest {
     }
 
     @Test
-    void aCancelledRunStopsAndStillTracksItsLogs() {
+    void stopsCancelledRunAndStillTracksItsLogs() {
         ProgressMonitor impatient = new ProgressMonitor() {
             private int looks;
 

@@ -53,14 +53,17 @@ abstract class BookieControlCommand extends SingleBookieCommand {
                     commandStore.update(bookie, this::change, connection.loop()).join();
             String when = bookKeeperAdvice == null
                     ? ""
-                    : !up ? " once it is up" : awaitApplied(registry, bookie, commands, connection.loop()) ? "" : " soon";
+                    : !up
+                            ? " once it is up"
+                            : awaitApplied(registry, bookie, commands, connection.loop()) ? "" : " soon";
             System.err.printf("bookie %s %s%s%n", bookie, describeResult(), when);
         }
         return ExitCode.OK;
     }
 
     /** Waits briefly until the bookie registry shows a requested read-only state. Returns false after a timeout. */
-    private static boolean awaitApplied(BookieRegistry registry, BookieId bookie, OperatorCommands commands, Loop loop) {
+    private static boolean awaitApplied(
+            BookieRegistry registry, BookieId bookie, OperatorCommands commands, Loop loop) {
         Promise<Boolean> applied = loop.promise();
         Runnable checkRegistry = () -> {
             if (!commands.readOnly() || registry.members().readOnly().containsKey(bookie)) {

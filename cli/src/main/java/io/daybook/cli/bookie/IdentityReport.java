@@ -14,7 +14,9 @@ import picocli.CommandLine.Model.CommandSpec;
 final class IdentityReport {
     private IdentityReport() {}
 
-    /** The identity in one source. {@code incarnation} and {@code generation} are numbers, or empty strings if absent. */
+    /**
+     * The identity in one source. {@code incarnation} and {@code generation} are numbers, or empty strings if absent.
+     */
     record ClaimRow(String where, String bookie, String cluster, Object incarnation, Object generation, String id) {}
 
     /** Returns a table with the identity found in each source: directories, configuration and metadata. */

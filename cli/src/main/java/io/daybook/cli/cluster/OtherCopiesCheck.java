@@ -51,8 +51,9 @@ public final class OtherCopiesCheck {
     }
 
     /**
-     * Reads one copy of every sealed entry in the cluster. If some have no intact copy, prints them and fails the command.
-     * The metadata no longer says which ledgers were on {@code bookie}, but its disks may hold their last intact copy.
+     * Reads one copy of every sealed entry in the cluster. If some have no intact copy, prints them and fails the
+     * command. The metadata no longer says which ledgers were on {@code bookie}, but its disks may hold their last
+     * intact copy.
      */
     public static void verifyCluster(RepairAccess access, BookieId bookie, OutputOptions output) {
         List<LedgerId> ledgers = Arrays.stream(access.clientLoop()

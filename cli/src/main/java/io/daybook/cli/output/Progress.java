@@ -62,7 +62,9 @@ public final class Progress implements AutoCloseable {
     /**
      * Sets the number of completed steps. Meant for callers that report a few times per second, not after each step.
      */
-    public void reach(long completed) { long more = completed - done; done = completed;
+    public void reach(long completed) {
+        long more = completed - done;
+        done = completed;
         if (bar != null) {
             bar.stepBy(more);
         } else {

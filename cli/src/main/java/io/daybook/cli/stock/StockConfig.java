@@ -252,9 +252,7 @@ public final class StockConfig {
             }
         } else if (reason != null) {
             if (has("metadataServiceUri") || !LEGACY_METADATA_KEYS.contains(key)) {
-                ignoredKeys
-                        .computeIfAbsent(reason, unused -> new ArrayList<>())
-                        .add(entry);
+                ignoredKeys.computeIfAbsent(reason, unused -> new ArrayList<>()).add(entry);
             }
         } else if (!DEPENDENT_KEYS.contains(key)) {
             note(entry, "has no effect: the key is unknown; check its spelling");
@@ -410,8 +408,8 @@ public final class StockConfig {
     }
 
     /**
-     * Raises the {@code raiseMemoryForCaches} setting if the configured caches exceed their default sizes. The caches are part of
-     * {@code raiseMemoryForCaches}, so the excess is added to it.
+     * Raises the {@code raiseMemoryForCaches} setting if the configured caches exceed their default sizes. The caches
+     * are part of {@code raiseMemoryForCaches}, so the excess is added to it.
      */
     private void raiseMemoryForCaches() {
         long extraBytes = 0;
@@ -421,8 +419,8 @@ public final class StockConfig {
             ConfigSetting daybookSetting = knownSettings.get(cache);
             if (setting != null && daybookSetting != null && daybookSetting.byDefault() != null) {
                 long wanted = DataSize.parse(setting.values().get(0)).bytes();
-                extraBytes +=
-                        Math.max(0, wanted - DataSize.parse(daybookSetting.byDefault()).bytes());
+                extraBytes += Math.max(
+                        0, wanted - DataSize.parse(daybookSetting.byDefault()).bytes());
                 line = setting.line();
             }
         }

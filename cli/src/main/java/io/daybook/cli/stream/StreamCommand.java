@@ -266,10 +266,11 @@ public final class StreamCommand extends CommandGroup {
         }
     }
 
-    @Command( name = "delete",
+    @Command(
+            name = "delete",
             description = "Deletes a stream permanently. Its writer is fenced, and its name can be reused immediately.",
-            footer = {"", "Example: daybook stream delete numbers --yes"}) public static final class Delete
-            extends SingleStreamCommand {
+            footer = {"", "Example: daybook stream delete numbers --yes"})
+    public static final class Delete extends SingleStreamCommand {
         @Mixin
         private final ConfirmOptions confirm = new ConfirmOptions();
 

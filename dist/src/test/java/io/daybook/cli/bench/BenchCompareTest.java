@@ -2,7 +2,7 @@ package io.daybook.cli.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.daybook.cli.Ran;
+import io.daybook.cli.CommandOutcome;
 import io.daybook.cli.support.ExitCode;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,30 +15,30 @@ final class BenchCompareTest {
     private Path directory;
 
     @Test
-    void anInvalidWorkloadIsAUsageError() {
-        compare("--reps", "0").refused(ExitCode.USAGE, "--reps 0");
-        compare("--size", "2MiB").refused(ExitCode.USAGE, "2MiB", "1MiB");
+    void rejectsInvalidWorkload() {
+        compare("--reps", "0").assertFailed(ExitCode.USAGE, "--reps 0");
+        compare("--size", "2MiB").assertFailed(ExitCode.USAGE, "2MiB", "1MiB");
         compare("--size", "1B")
-                .refused(
+                .assertFailed(
                         ExitCode.USAGE,
                         "the record size must be between 8 bytes (the record header) and 4 MiB, but is 1");
-        compare("--window", "20000").refused(ExitCode.USAGE, "--window 20,000", "10,000");
-        compare("--ledgers", "100", "--window", "10").refused(ExitCode.USAGE, "window of 10");
-        compare("--rate", "0").refused(ExitCode.USAGE, "--rate 0", "nor 'half'");
-        compare("--rate", "NaN").refused(ExitCode.USAGE, "--rate NaN", "nor 'half'");
-        compare("--rate", "third").refused(ExitCode.USAGE, "--rate third", "nor 'half'");
+        compare("--window", "20000").assertFailed(ExitCode.USAGE, "--window 20,000", "10,000");
+        compare("--ledgers", "100", "--window", "10").assertFailed(ExitCode.USAGE, "window of 10");
+        compare("--rate", "0").assertFailed(ExitCode.USAGE, "--rate 0", "nor 'half'");
+        compare("--rate", "NaN").assertFailed(ExitCode.USAGE, "--rate NaN", "nor 'half'");
+        compare("--rate", "third").assertFailed(ExitCode.USAGE, "--rate third", "nor 'half'");
         assertThat(compare("--window", "10", "--rate", "10").code()).isEqualTo(ExitCode.USAGE);
         assertThat(compare("--window", "10", "--rate", "half").code()).isEqualTo(ExitCode.USAGE);
     }
 
     @Test
-    void aClassPathWithoutBookKeeperIsAUsageError() {
+    void rejectsClassPathWithoutBookKeeper() {
         compare("--stock-class-path", directory + "/*")
-                .refused(ExitCode.USAGE, directory.toString(), "bookkeeper-server");
+                .assertFailed(ExitCode.USAGE, directory.toString(), "bookkeeper-server");
     }
 
     @Test
-    void aMissingDataDirectoryIsAUsageError() throws Exception {
+    void rejectsMissingDataDirectory() throws Exception {
         Files.createFile(directory.resolve("bookkeeper-server-4.17.3.jar"));
 
         compare(
@@ -46,7 +46,7 @@ final class BenchCompareTest {
                         directory + "/*",
                         "--data",
                         directory.resolve("none").toString())
-                .refused(ExitCode.USAGE, "--data", "none");
+                .assertFailed(ExitCode.USAGE, "--data", "none");
     }
 
     @Test
@@ -59,11 +59,11 @@ final class BenchCompareTest {
                 .hasSize(3);
     }
 
-    private static Ran compare(String... arguments) {
+    private static CommandOutcome compare(String... arguments) {
         String[] all = new String[arguments.length + 2];
         all[0] = "bench";
         all[1] = "compare";
         System.arraycopy(arguments, 0, all, 2, arguments.length);
-        return Ran.daybook(all);
+        return CommandOutcome.daybook(all);
     }
 }

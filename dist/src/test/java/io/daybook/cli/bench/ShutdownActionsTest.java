@@ -23,7 +23,7 @@ final class ShutdownActionsTest {
     }
 
     @Test
-    void anActionAddedDuringShutdownRunsImmediately() {
+    void runsActionImmediatelyIfAddedDuringShutdown() {
         stops.run();
 
         stops.add(() -> stopped.add("client"));

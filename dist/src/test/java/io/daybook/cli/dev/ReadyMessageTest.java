@@ -10,7 +10,7 @@ final class ReadyMessageTest {
     private static final long PID = ProcessHandle.current().pid();
 
     @Test
-    void theJsonHasTheProxyAddressOnlyIfThereIsAProxy() {
+    void omitsProxyAddressFromJsonWithoutProxy() {
         assertThat(JsonOutput.toBytes(new ReadyMessage("zk", "h:1", List.of("h:2"))))
                 .asString()
                 .isEqualTo(

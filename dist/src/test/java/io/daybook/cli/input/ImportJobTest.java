@@ -32,7 +32,7 @@ class ImportJobTest {
     }
 
     @Test
-    void anInterruptKeepsTheCompleteLinesThatWereReadAndDropsAPartialOne() throws IOException {
+    void keepsCompleteLinesAndDropsPartialLineOnInterrupt() throws IOException {
         feed.write("one\ntwo\nthr".getBytes(UTF_8));
         assertThat(lines.next()).asString().isEqualTo("one");
 
@@ -45,7 +45,7 @@ class ImportJobTest {
     }
 
     @Test
-    void aFailedAppendEndsTheWaitForInputAndReportsWhereToResume() throws InterruptedException {
+    void stopsReadingAndReportsResumeLineAfterFailedAppend() throws InterruptedException {
         StreamException lost = new StreamException.OwnershipLost(Outcome.UNKNOWN, null, "taken over");
         CompletableFuture<Void> second = new CompletableFuture<>();
         job.append(1, 1, () -> CompletableFuture.completedFuture(null));
@@ -60,7 +60,7 @@ class ImportJobTest {
     }
 
     @Test
-    void aRejectedLineBetweenStoredOnesIsNotReportedAsAPlaceToResume() throws InterruptedException {
+    void reportsNoResumeLineIfLaterLinesWereStored() throws InterruptedException {
         CompletableFuture<Void> first = new CompletableFuture<>();
         job.append(1, 1, () -> first);
         job.append(2, 1, () -> CompletableFuture.completedFuture(null));
@@ -71,7 +71,7 @@ class ImportJobTest {
     }
 
     @Test
-    void noLineToResumeAtIsAdvisedAfterAcknowledgedRecordsWereLost() throws InterruptedException {
+    void reportsNoResumeLineAfterDataLoss() throws InterruptedException {
         job.append(1, 1, () -> CompletableFuture.completedFuture(null));
 
         job.fail(new StreamException.Unavailable(Outcome.UNKNOWN, "gave up", new StreamException.DataLost("lost")));
@@ -81,7 +81,7 @@ class ImportJobTest {
     }
 
     @Test
-    void anImportIntoAStreamThatNoLongerExistsStartsAgainAtTheFirstLine() throws InterruptedException {
+    void advisesRestartAtFirstLineAfterStreamDeletion() throws InterruptedException {
         job.append(1, 1, () -> CompletableFuture.completedFuture(null));
 
         job.fail(new StreamException.Deleted(Outcome.UNKNOWN, "deleted"));

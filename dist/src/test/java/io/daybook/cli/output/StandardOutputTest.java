@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class StandardOutputTest {
 
     @Test
-    void endsTheCommandQuietlyWhenTheReaderOfAPipeHasGone() {
+    void endsCommandQuietlyOnBrokenPipe() {
         assertThatThrownBy(() -> failing("Broken pipe").println("a"))
                 .isInstanceOfSatisfying(CommandFailure.class, end -> {
                     assertThat(end.quiet()).isTrue();

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.cli.CommandOutcome;
 import io.daybook.cli.Main;
-import io.daybook.cli.Ran;
 import io.daybook.cli.output.StandardOutput;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
@@ -48,7 +48,7 @@ class ConsumeCommandsTest {
         uri = cluster.uri().toString();
         proxy = ProxyProcess.start(ProxyProcess.Config.of(cluster.uri(), ProxyConfig.DEFAULT));
         daybook = Daybook.connect(uri);
-        feed("0\n1\n2\n3\n4\n", "append s --create").fine(1);
+        feed("0\n1\n2\n3\n4\n", "append s --create").assertSucceeded(1);
         daybook.seal("s");
     }
 
@@ -61,34 +61,37 @@ class ConsumeCommandsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void runsWithACursorPrintEachRecordOnce(boolean proxied) {
+    void printsEachRecordOnceAcrossRunsWithCursor(boolean proxied) {
         String name = "once-" + proxied;
         String options = " s --cursor " + name + (proxied ? " --proxy " + proxy.address() : "");
 
-        assertThat(run("read" + options + " --limit 2").fine(0).lines()).containsExactly("0", "1");
-        assertThat(run("read" + options + " --count 1").fine(0).lines()).containsExactly("2");
-        assertThat(run("tail" + options).fine(0).lines()).containsExactly("3", "4");
+        assertThat(run("read" + options + " --limit 2").assertSucceeded(0).lines())
+                .containsExactly("0", "1");
+        assertThat(run("read" + options + " --count 1").assertSucceeded(0).lines())
+                .containsExactly("2");
+        assertThat(run("tail" + options).assertSucceeded(0).lines()).containsExactly("3", "4");
         assertThat(cursor("s", name).offset()).isEqualTo(5);
         assertThat(cursor("s", name).holder()).isEmpty();
     }
 
     @Test
     void theStartPositionAppliesOnlyToANewCursor() {
-        assertThat(run("read s --cursor late -n 3 --count 1").fine(0).lines()).containsExactly("2");
-        assertThat(run("read s --from cursor:late").fine(0).lines()).containsExactly("3", "4");
+        assertThat(run("read s --cursor late -n 3 --count 1").assertSucceeded(0).lines())
+                .containsExactly("2");
+        assertThat(run("read s --from cursor:late").assertSucceeded(0).lines()).containsExactly("3", "4");
 
-        Ran resumed = run("read s --cursor late --from head").fine(1);
+        CommandOutcome resumed = run("read s --cursor late --from head").assertSucceeded(1);
         assertThat(resumed.lines()).containsExactly("3", "4");
         assertThat(resumed.err()).contains("resuming cursor late at offset 3");
     }
 
     @Test
     void tailPrintsTheLastRecords() {
-        assertThat(run("tail s -n 2").fine(0).lines()).containsExactly("3", "4");
+        assertThat(run("tail s -n 2").assertSucceeded(0).lines()).containsExactly("3", "4");
     }
 
     @Test
-    void aBrokenPipeCommitsNothingAndReleasesTheCursor() {
+    void releasesCursorWithoutCommitOnBrokenPipe() {
         PrintStream before = System.out;
         System.setOut(new PrintStream(new StandardOutput(new OutputStream() {
             @Override
@@ -107,7 +110,7 @@ class ConsumeCommandsTest {
     }
 
     @Test
-    void aSignalCommitsWhatWasPrintedAndStopsFurtherOutput() {
+    void commitsPrintedRecordsAndStopsOnSignal() {
         try (ConsumedCursor consumed = new ConsumedCursor(
                 daybook.async().openCursor("s", "signal", CursorOptions.DEFAULT).join())) {
             consumed.printAndCommit(() -> {}, 3);
@@ -121,8 +124,9 @@ class ConsumeCommandsTest {
 
     @Test
     void tailExitsWhenItsCursorIsTakenOver() {
-        feed("0\n", "append open --create").fine(1);
-        CompletableFuture<Ran> tail = CompletableFuture.supplyAsync(() -> run("tail open --cursor c --from head"));
+        feed("0\n", "append open --create").assertSucceeded(1);
+        CompletableFuture<CommandOutcome> tail =
+                CompletableFuture.supplyAsync(() -> run("tail open --cursor c --from head"));
         await().until(() -> daybook.async().cursors("open").join().stream().anyMatch(each -> each.offset() == 1));
 
         daybook.async().openCursor("open", "c", CursorOptions.DEFAULT.withTakeOver(true));
@@ -133,19 +137,19 @@ class ConsumeCommandsTest {
 
     @Test
     void contradictoryOptionsAreRejected() {
-        run("read s -n 1 --from head").refused(ExitCode.USAGE, "--last", "--from");
-        run("read s --take-over").refused(ExitCode.USAGE, "--cursor");
-        run("read s --format text -o json").refused(ExitCode.USAGE, "--format text");
-        run("append s --header a").refused(ExitCode.USAGE, "NAME=VALUE");
+        run("read s -n 1 --from head").assertFailed(ExitCode.USAGE, "--last", "--from");
+        run("read s --take-over").assertFailed(ExitCode.USAGE, "--cursor");
+        run("read s --format text -o json").assertFailed(ExitCode.USAGE, "--format text");
+        run("append s --header a").assertFailed(ExitCode.USAGE, "NAME=VALUE");
     }
 
     @Test
-    void ndjsonIsTheRecordShapeOfHttp() throws Exception {
+    void ndjsonMatchesHttpRecordFormat() throws Exception {
         feed("x\n", "append shapes --create --retention-age 10m --key k --header a=1 --header a=2=3")
-                .fine(1);
-        String printed = run("read shapes --format ndjson").fine(0).text();
+                .assertSucceeded(1);
+        String printed = run("read shapes --format ndjson").assertSucceeded(0).text();
         feed("\uFEFF" + printed.replace("\n", "\r\n\r\n"), "append shapes --format ndjson")
-                .fine(1);
+                .assertSucceeded(1);
 
         URI records = URI.create(proxy.url() + "/v1/streams/shapes/records");
         HttpResponse<String> page = HttpClient.newHttpClient()
@@ -153,8 +157,11 @@ class ConsumeCommandsTest {
         assertThat(page.body())
                 .contains("["
                         + String.join(
-                                ",", run("read shapes --format ndjson").fine(0).lines()) + "]");
-        assertThat(run("read shapes --format json").fine(0).lines())
+                                ",",
+                                run("read shapes --format ndjson")
+                                        .assertSucceeded(0)
+                                        .lines()) + "]");
+        assertThat(run("read shapes --format json").assertSucceeded(0).lines())
                 .hasSize(2)
                 .allSatisfy(line -> assertThat(line)
                         .endsWith("\"key\":\"k\",\"headers\":[{\"name\":\"a\",\"value\":\"1\"},"
@@ -164,18 +171,18 @@ class ConsumeCommandsTest {
     @Test
     void jsonThatCannotBeStoredExactlyIsRejected() {
         feed("{\"value\":\"\\ud800\"}\n", "append strict --create --format json")
-                .refused(ExitCode.REFUSED, "line 1", "surrogate");
+                .assertFailed(ExitCode.REFUSED, "line 1", "surrogate");
         feed("{\"value\":\"a\",\"valueBase64\":\"Yg==\"}\n", "append strict --format json")
-                .refused(ExitCode.REFUSED, "'value' is given twice");
-        feed("{\"value\":\"\\ud83d\\ude00\"}\n", "append strict --format json").fine(1);
+                .assertFailed(ExitCode.REFUSED, "'value' is given twice");
+        feed("{\"value\":\"\\ud83d\\ude00\"}\n", "append strict --format json").assertSucceeded(1);
     }
 
     @Test
     void theCommitBenchmarkComparesBothClientsWithZooKeeper() {
-        List<String> lines = Ran.daybook("bench commit --commits 3 --rounds 1 --metadata %s --proxy %s"
+        List<String> lines = CommandOutcome.daybook("bench commit --commits 3 --rounds 1 --metadata %s --proxy %s"
                         .formatted(uri, proxy.address())
                         .split(" "))
-                .fine(3)
+                .assertSucceeded(3)
                 .lines();
 
         assertThat(lines)
@@ -184,12 +191,12 @@ class ConsumeCommandsTest {
         assertThat(daybook.list("bench-commit")).isEmpty();
     }
 
-    private static Ran run(String command) {
+    private static CommandOutcome run(String command) {
         return feed("", command);
     }
 
-    private static Ran feed(String input, String command) {
-        return Ran.daybook(input.getBytes(StandardCharsets.UTF_8), words(command));
+    private static CommandOutcome feed(String input, String command) {
+        return CommandOutcome.daybook(input.getBytes(StandardCharsets.UTF_8), words(command));
     }
 
     private static String[] words(String command) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.exec.Awaiting;
 import io.daybook.bookie.embedded.EmbeddedBookies;
-import io.daybook.cli.Ran;
+import io.daybook.cli.CommandOutcome;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.LedgerId;
@@ -51,25 +51,25 @@ class StreamCommandsTest {
         cluster.close();
     }
 
-    private static Ran run(String... words) {
+    private static CommandOutcome run(String... words) {
         return feed("", words);
     }
 
-    private static Ran feed(String input, String... words) {
+    private static CommandOutcome feed(String input, String... words) {
         List<String> all = new ArrayList<>(List.of("stream"));
         all.addAll(Arrays.asList(words));
         all.addAll(List.of("--metadata", uri));
-        return Ran.daybook(input.getBytes(StandardCharsets.UTF_8), all.toArray(String[]::new));
+        return CommandOutcome.daybook(input.getBytes(StandardCharsets.UTF_8), all.toArray(String[]::new));
     }
 
     @Test
     void appendAcceptsWhatReadPrintsInEachFormat() {
-        feed("plain\n", "append", "a", "--create").fine(1);
-        feed("marked\n", "append", "a", "--key", "k", "--header", "from=here").fine(1);
+        feed("plain\n", "append", "a", "--create").assertSucceeded(1);
+        feed("marked\n", "append", "a", "--key", "k", "--header", "from=here").assertSucceeded(1);
         feed("{\"key\":\"gone\",\"value\":null}\n{\"valueBase64\":\"/w==\"}\n", "append", "a", "--format", "json")
-                .fine(1);
+                .assertSucceeded(1);
 
-        String json = run("read", "a", "--format", "json").fine(0).text();
+        String json = run("read", "a", "--format", "json").assertSucceeded(0).text();
         assertThat(json.lines())
                 .satisfiesExactly(
                         line -> assertThat(line).contains("\"offset\":0").endsWith("\"value\":\"plain\"}"),
@@ -78,20 +78,24 @@ class StreamCommandsTest {
                         line -> assertThat(line).contains("\"key\":\"gone\",\"value\":null"),
                         line -> assertThat(line).contains("\"valueBase64\":\"/w==\""));
         feed("\uFEFF" + json.replace("\n", "\r\n"), "append", "b", "--create", "--format", "json")
-                .fine(1);
-        assertThat(withoutPlaces(run("read", "b", "--format", "json").fine(0).text()))
+                .assertSucceeded(1);
+        assertThat(withoutPlaces(
+                        run("read", "b", "--format", "json").assertSucceeded(0).text()))
                 .isEqualTo(withoutPlaces(json));
 
-        String base64 = run("read", "a", "--format", "base64").fine(0).text();
-        feed(base64, "append", "c", "--create", "--format", "base64").fine(1);
-        assertThat(run("read", "c").fine(0).out()).isEqualTo(run("read", "a").out());
-        feed("two\nlines", "append", "d", "--create", "--format", "raw").fine(1);
-        assertThat(run("read", "d", "--format", "raw").fine(0).text()).isEqualTo("two\nlines");
-        feed("{\"valu\":1}\n", "append", "a", "--format", "json").refused(ExitCode.REFUSED, "line 1");
+        String base64 =
+                run("read", "a", "--format", "base64").assertSucceeded(0).text();
+        feed(base64, "append", "c", "--create", "--format", "base64").assertSucceeded(1);
+        assertThat(run("read", "c").assertSucceeded(0).out())
+                .isEqualTo(run("read", "a").out());
+        feed("two\nlines", "append", "d", "--create", "--format", "raw").assertSucceeded(1);
+        assertThat(run("read", "d", "--format", "raw").assertSucceeded(0).text())
+                .isEqualTo("two\nlines");
+        feed("{\"valu\":1}\n", "append", "a", "--format", "json").assertFailed(ExitCode.REFUSED, "line 1");
     }
 
     @Test
-    void anAppenderWhoseStreamIsTakenOverExitsWithAConflict() {
+    void appendExitsWithConflictAfterTakeover() {
         try (Daybook daybook = Daybook.connect(uri)) {
             daybook.createIfMissing("contested");
             InputStream afterTheTakeover = new ByteArrayInputStream("too late\n".getBytes(StandardCharsets.UTF_8)) {
@@ -114,11 +118,11 @@ class StreamCommandsTest {
             InputStream input = new SequenceInputStream(
                     new ByteArrayInputStream("first\n".getBytes(StandardCharsets.UTF_8)), afterTheTakeover);
 
-            Ran fenced = Ran.daybook(input, "stream", "append", "contested", "--metadata", uri);
+            CommandOutcome fenced = CommandOutcome.daybook(input, "stream", "append", "contested", "--metadata", uri);
 
             assertThat(fenced.code()).as(fenced.err()).isEqualTo(ExitCode.CONFLICT);
         }
-        assertThat(run("read", "contested").fine(0).lines()).containsExactly("first", "second");
+        assertThat(run("read", "contested").assertSucceeded(0).lines()).containsExactly("first", "second");
     }
 
     private static String withoutPlaces(String json) {
@@ -126,47 +130,47 @@ class StreamCommandsTest {
     }
 
     @Test
-    void anImportWithAProducerNameIsIdempotent() {
-        feed("1\n2\n3\n", "append", "once", "--create", "--producer", "file-7").fine(1);
+    void importsIdempotentlyWithProducerName() {
+        feed("1\n2\n3\n", "append", "once", "--create", "--producer", "file-7").assertSucceeded(1);
 
         assertThat(feed("1\n2\n3\n4\n", "append", "once", "--producer", "file-7")
-                        .fine(2)
+                        .assertSucceeded(2)
                         .err())
                 .contains("appended 1 record to")
                 .contains("3 were already stored");
-        feed("1\n", "append", "once", "--producer", "file-8").fine(1);
+        feed("1\n", "append", "once", "--producer", "file-8").assertSucceeded(1);
 
         assertThat(run("read", "once").lines()).containsExactly("1", "2", "3", "4", "1");
     }
 
     @Test
-    void aResumedImportRefusesInputThatContradictsTheStoredRecords() {
+    void rejectsResumedImportWithDifferentInput() {
         feed("anna,1\nbert,2\ncarl,3", "append", "cut", "--create", "--producer", "p")
-                .fine(1);
-        feed("from another writer\n", "append", "cut").fine(1);
+                .assertSucceeded(1);
+        feed("from another writer\n", "append", "cut").assertSucceeded(1);
 
         feed("anna,1\nbert,2\ncarl,300\ndora,4\n", "append", "cut", "--producer", "p")
-                .refused(ExitCode.CONFLICT, "line 3", "offset 2", "cut off", "stored 0 records");
-        feed("anna,1\n", "append", "cut", "--producer", "p").refused(ExitCode.CONFLICT, "only 1 records");
+                .assertFailed(ExitCode.CONFLICT, "line 3", "offset 2", "cut off", "stored 0 records");
+        feed("anna,1\n", "append", "cut", "--producer", "p").assertFailed(ExitCode.CONFLICT, "only 1 records");
 
-        run("truncate", "cut", "--before", "3").fine(0);
+        run("truncate", "cut", "--before", "3").assertSucceeded(0);
         assertThat(feed("anna,1\nbert,2\ncarl,3\ndora,4\n", "append", "cut", "--producer", "p")
-                        .fine(3)
+                        .assertSucceeded(3)
                         .err())
                 .contains("cannot compare line 3", "appended 1 record to");
     }
 
     @Test
-    void jsonInputSkipsBlankLinesAndAFailureReportsWhereToResume() {
+    void skipsBlankJsonLinesAndReportsResumeLineOnFailure() {
         String input = "\uFEFF\r\n{\"value\":\"1\"}\r\n \t\r\n\n{\"value\":\"2\"}\n{\"value\":3}\n";
 
         feed(input, "append", "blank", "--create", "--format", "json")
-                .refused(ExitCode.REFUSED, "line 6 is not", "stored 2 records", "resume at line 6");
+                .assertFailed(ExitCode.REFUSED, "line 6 is not", "stored 2 records", "resume at line 6");
     }
 
     @Test
-    void ledgerCommandsNameTheStreamAndReadPrintsTheRecordsBeforeALostSegment() {
-        feed("1\n2\n", "append", "holed", "--create").fine(1);
+    void showsStreamOfLedgerAndReadsUpToLostSegment() {
+        feed("1\n2\n", "append", "holed", "--create").assertSucceeded(1);
         String ledger;
         try (Daybook daybook = Daybook.connect(uri);
                 LogWriter writer = daybook.openWriter("holed")) {
@@ -176,25 +180,25 @@ class StreamCommandsTest {
             assertThat(segment.find()).isTrue();
             ledger = segment.group(1);
 
-            assertThat(Ran.daybook("ledger", "info", ledger, "-o", "json", "--metadata", uri)
+            assertThat(CommandOutcome.daybook("ledger", "info", ledger, "-o", "json", "--metadata", uri)
                             .text())
                     .contains("\"stream\":\"holed\"", "\"owner\":", "\"ownerLive\":true");
-            assertThat(Ran.daybook("ledger", "delete", ledger, "--dry-run", "--metadata", uri)
+            assertThat(CommandOutcome.daybook("ledger", "delete", ledger, "--dry-run", "--metadata", uri)
                             .err())
                     .contains("stream holed, owner", "live writer");
         }
-        run("force-close", "holed", "--segment", "2", "--yes").fine(0);
+        run("force-close", "holed", "--segment", "2", "--yes").assertSucceeded(0);
 
-        Ran read = run("read", "holed");
+        CommandOutcome read = run("read", "holed");
 
         assertThat(read.code()).isEqualTo(ExitCode.FAILED);
         assertThat(read.lines()).containsExactly("1", "2");
     }
 
     @Test
-    void positionsAreOffsetsTimesAndCursors() {
-        feed("1\n2\n3\n", "append", "places", "--create").fine(1);
-        run("cursor", "set", "places", "report", "2").fine(1);
+    void acceptsOffsetsTimesAndCursorsAsPositions() {
+        feed("1\n2\n3\n", "append", "places", "--create").assertSucceeded(1);
+        run("cursor", "set", "places", "report", "2").assertSucceeded(1);
 
         assertThat(run("read", "places", "--from", "1").lines()).containsExactly("2", "3");
         assertThat(run("read", "places", "--from", "cursor:report").lines()).containsExactly("3");
@@ -202,67 +206,75 @@ class StreamCommandsTest {
         assertThat(run("read", "places", "--at", "2020-02-29T12:00:00Z").lines())
                 .hasSize(3);
         assertThat(run("cursor", "list", "places", "-o", "json").text()).contains("\"behind\":1");
-        run("read", "places", "--from", "yesterday").refused(ExitCode.USAGE, "yesterday", "-10m");
-        run("read", "places", "--from", "cursor:nix").refused(ExitCode.NOT_FOUND, "nix");
-        run("cursor", "delete", "places", "report", "--yes").fine(0);
-        run("cursor", "delete", "places", "report", "--yes").refused(ExitCode.NOT_FOUND, "report");
+        run("read", "places", "--from", "yesterday").assertFailed(ExitCode.USAGE, "yesterday", "-10m");
+        run("read", "places", "--from", "cursor:nix").assertFailed(ExitCode.NOT_FOUND, "nix");
+        run("cursor", "delete", "places", "report", "--yes").assertSucceeded(0);
+        run("cursor", "delete", "places", "report", "--yes").assertFailed(ExitCode.NOT_FOUND, "report");
     }
 
     @Test
     void streamsAreTruncatedRenamedConfiguredAndSealed() {
-        feed("1\n2\n3\n", "append", "old", "--create", "--retention-age", "7d").fine(1);
+        feed("1\n2\n3\n", "append", "old", "--create", "--retention-age", "7d").assertSucceeded(1);
 
-        assertThat(run("truncate", "old", "--before", "1", "--dry-run").fine(1).text())
+        assertThat(run("truncate", "old", "--before", "1", "--dry-run")
+                        .assertSucceeded(1)
+                        .text())
                 .contains("head         0");
-        assertThat(run("truncate", "old", "--before", "1").fine(0).text()).contains("head         1");
-        run("truncate", "old", "--before", "4").refused(ExitCode.NOT_FOUND, "tail is at 3");
-        run("read", "old", "--from", "0").refused(ExitCode.NOT_FOUND, "the oldest offset is 1");
-        assertThat(run("rename", "old", "new").fine(0).text()).contains("name         new");
-        assertThat(run("config", "new").fine(0).text()).contains("retention    7d");
-        assertThat(run("config", "new", "--retention-size", "10GiB").fine(0).text())
+        assertThat(run("truncate", "old", "--before", "1").assertSucceeded(0).text())
+                .contains("head         1");
+        run("truncate", "old", "--before", "4").assertFailed(ExitCode.NOT_FOUND, "tail is at 3");
+        run("read", "old", "--from", "0").assertFailed(ExitCode.NOT_FOUND, "the oldest offset is 1");
+        assertThat(run("rename", "old", "new").assertSucceeded(0).text()).contains("name         new");
+        assertThat(run("config", "new").assertSucceeded(0).text()).contains("retention    7d");
+        assertThat(run("config", "new", "--retention-size", "10GiB")
+                        .assertSucceeded(0)
+                        .text())
                 .contains("7d or 10GiB");
-        assertThat(run("seal", "new").fine(0).text()).contains("sealed       true");
-        feed("4\n", "append", "new").refused(ExitCode.CONFLICT, "sealed at offset 3");
-        assertThat(run("read", "new", "--follow").fine(0).lines()).containsExactly("2", "3");
-        run("read", "old").refused(ExitCode.NOT_FOUND, "old");
+        assertThat(run("seal", "new").assertSucceeded(0).text()).contains("sealed       true");
+        feed("4\n", "append", "new").assertFailed(ExitCode.CONFLICT, "sealed at offset 3");
+        assertThat(run("read", "new", "--follow").assertSucceeded(0).lines()).containsExactly("2", "3");
+        run("read", "old").assertFailed(ExitCode.NOT_FOUND, "old");
     }
 
     @Test
     void namesAreListedInPages() {
         for (String name : List.of("page/b", "page/a", "page/c", "pag")) {
-            run("create", name).fine(0);
+            run("create", name).assertSucceeded(0);
         }
 
-        assertThat(run("list", "--prefix", "page/").fine(0).lines()).containsExactly("page/a", "page/b", "page/c");
+        assertThat(run("list", "--prefix", "page/").assertSucceeded(0).lines())
+                .containsExactly("page/a", "page/b", "page/c");
         assertThat(run("list", "--prefix", "page/", "--after", "page/a", "--limit", "1")
-                        .fine(0)
+                        .assertSucceeded(0)
                         .lines())
                 .containsExactly("page/b");
-        run("list", "--limit", "0").refused(ExitCode.USAGE, "--limit 0");
+        run("list", "--limit", "0").assertFailed(ExitCode.USAGE, "--limit 0");
     }
 
     @Test
     void newStreamsUseTheNamespaceDefaults() {
         String[] ofTheTeam = {"--namespace", "team"};
-        run("defaults", "--retention-age", "7d", ofTheTeam[0], ofTheTeam[1]).fine(0);
+        run("defaults", "--retention-age", "7d", ofTheTeam[0], ofTheTeam[1]).assertSucceeded(0);
 
-        assertThat(run("create", "a", ofTheTeam[0], ofTheTeam[1]).fine(0).text())
+        assertThat(run("create", "a", ofTheTeam[0], ofTheTeam[1])
+                        .assertSucceeded(0)
+                        .text())
                 .contains("retention    7d");
         assertThat(run("create", "b", "--retention-age", "0s", ofTheTeam[0], ofTheTeam[1])
-                        .fine(0)
+                        .assertSucceeded(0)
                         .text())
                 .contains("retention    until truncated");
-        assertThat(run("defaults").fine(0).lines())
+        assertThat(run("defaults").assertSucceeded(0).lines())
                 .containsExactly("replication  3/3/2", "segmentSize  1GiB", "retention    until truncated");
     }
 
     @Test
-    void aDryRunRefusesWhatATruncationRefuses() {
-        feed("1\n", "append", "rehearsed", "--create").fine(1);
+    void dryRunRejectsSamePositionsAsTruncation() {
+        feed("1\n", "append", "rehearsed", "--create").assertSucceeded(1);
 
-        run("truncate", "rehearsed", "--before", "4", "--dry-run").refused(ExitCode.NOT_FOUND, "tail is at 1");
-        run("truncate", "rehearsed", "--before", "cursor:nix", "--dry-run").refused(ExitCode.NOT_FOUND, "nix");
-        run("truncate", "rehearsed", "--before", "-7d", "--dry-run").fine(1);
+        run("truncate", "rehearsed", "--before", "4", "--dry-run").assertFailed(ExitCode.NOT_FOUND, "tail is at 1");
+        run("truncate", "rehearsed", "--before", "cursor:nix", "--dry-run").assertFailed(ExitCode.NOT_FOUND, "nix");
+        run("truncate", "rehearsed", "--before", "-7d", "--dry-run").assertSucceeded(1);
         try (Daybook daybook = Daybook.connect(uri)) {
             LogStream stream = daybook.async().open("rehearsed").join();
             Instant ahead = Instant.now().plus(Duration.ofDays(30));
@@ -273,7 +285,7 @@ class StreamCommandsTest {
     }
 
     @Test
-    void onlyRelativeTimesFollowTheClockOfTheCluster() {
+    void correctsOnlyRelativeTimesToClusterClock() {
         StartPosition noon = StartPosition.time(Instant.parse("2026-01-01T12:00:00Z"));
         long hourMillis = Duration.ofHours(1).toMillis();
 
@@ -287,8 +299,8 @@ class StreamCommandsTest {
     }
 
     @Test
-    void anUnreadableEndIsReportedAndAuditExplainsHowToRemoveALostSegment() {
-        feed("1\n", "append", "thin", "--create", "--replication", "3/1/1").fine(1);
+    void reportsUnreadableTailAndExplainsRemovalOfLostSegment() {
+        feed("1\n", "append", "thin", "--create", "--replication", "3/1/1").assertSucceeded(1);
         LedgerId ledger;
         int holder;
         try (Connection connection = Connection.open(uri, ClientConfig.DEFAULT);
@@ -299,12 +311,12 @@ class StreamCommandsTest {
         }
         cluster.stop(holder);
         try {
-            Ran check = run("check", "thin");
+            CommandOutcome check = run("check", "thin");
             assertThat(check.code()).as(check.err()).isEqualTo(ExitCode.PROBLEMS);
             assertThat(check.text()).contains("the last entry of segment 1 is unreadable");
 
-            run("force-close", "thin", "--segment", "1", "--yes").fine(0);
-            assertThat(Ran.daybook("cluster", "audit", "--copies", "--metadata", uri)
+            run("force-close", "thin", "--segment", "1", "--yes").assertSucceeded(0);
+            assertThat(CommandOutcome.daybook("cluster", "audit", "--copies", "--metadata", uri)
                             .err())
                     .contains("segment 1 of stream thin, which was given up", "daybook ledger delete " + ledger);
         } finally {
@@ -313,53 +325,56 @@ class StreamCommandsTest {
     }
 
     @Test
-    void aStreamThatLostALedgerIsDetectedAndCanBeWrittenAgain() {
-        feed("1\n2\n", "append", "broken", "--create").fine(1);
-        assertThat(run("check", "broken", "--records").fine(1).err()).contains("records read: 2", "problems: 0");
+    void detectsLostLedgerAndMakesStreamWritableAgain() {
+        feed("1\n2\n", "append", "broken", "--create").assertSucceeded(1);
+        assertThat(run("check", "broken", "--records").assertSucceeded(1).err())
+                .contains("records read: 2", "problems: 0");
         Matcher segment = Pattern.compile("\"sequence\":(\\d+),\"ledger\":(\\d+)")
                 .matcher(run("info", "broken", "-o", "json").text());
         assertThat(segment.find()).isTrue();
-        Ran.daybook("ledger", "delete", segment.group(2), "--yes", "--metadata", uri)
-                .fine(1);
+        CommandOutcome.daybook("ledger", "delete", segment.group(2), "--yes", "--metadata", uri)
+                .assertSucceeded(1);
 
-        Ran found = run("check", "broken");
+        CommandOutcome found = run("check", "broken");
         assertThat(found.code()).isEqualTo(ExitCode.PROBLEMS);
         assertThat(found.text()).contains("ledger %s of segment %s".formatted(segment.group(2), segment.group(1)));
-        run("force-close", "broken", "--segment", "77", "--yes").refused(ExitCode.NOT_FOUND, "77");
+        run("force-close", "broken", "--segment", "77", "--yes").assertFailed(ExitCode.NOT_FOUND, "77");
         assertThat(run("force-close", "broken", "--segment", segment.group(1), "--yes")
-                        .fine(0)
+                        .assertSucceeded(0)
                         .text())
                 .contains("LOST");
-        run("read", "broken").refused(ExitCode.FAILED, "lost");
-        assertThat(feed("3\n", "append", "broken").fine(2).err())
+        run("read", "broken").assertFailed(ExitCode.FAILED, "lost");
+        assertThat(feed("3\n", "append", "broken").assertSucceeded(2).err())
                 .contains(
                         "stream broken forgets its producers, because segment %s is lost".formatted(segment.group(1)));
-        assertThat(run("read", "broken", "--from", "2").fine(0).lines()).containsExactly("3");
+        assertThat(run("read", "broken", "--from", "2").assertSucceeded(0).lines())
+                .containsExactly("3");
     }
 
     @Test
     void appendRefusesSettingsThatDifferFromThoseOfTheStream() {
-        feed("1\n", "append", "kept", "--create", "--retention-age", "1h").fine(1);
-        feed("2\n", "append", "kept", "--create", "--retention-age", "60min").fine(1);
+        feed("1\n", "append", "kept", "--create", "--retention-age", "1h").assertSucceeded(1);
+        feed("2\n", "append", "kept", "--create", "--retention-age", "60min").assertSucceeded(1);
 
         feed("3\n", "append", "kept", "--create", "--retention-age", "30d")
-                .refused(ExitCode.CONFLICT, "retention 1h", "stream configure");
-        feed("3\n", "append", "kept", "--segment-size", "1MiB").refused(ExitCode.CONFLICT, "segment size");
+                .assertFailed(ExitCode.CONFLICT, "retention 1h", "stream configure");
+        feed("3\n", "append", "kept", "--segment-size", "1MiB").assertFailed(ExitCode.CONFLICT, "segment size");
         assertThat(run("read", "kept").lines()).containsExactly("1", "2");
     }
 
     @Test
-    void settingACursorBelowTheHeadWarns() {
-        feed("1\n2\n", "append", "behind", "--create").fine(1);
-        run("truncate", "behind", "--before", "1").fine(0);
+    void warnsWhenCursorIsSetBelowHead() {
+        feed("1\n2\n", "append", "behind", "--create").assertSucceeded(1);
+        run("truncate", "behind", "--before", "1").assertSucceeded(0);
 
-        assertThat(run("cursor", "set", "behind", "c", "0").fine(2).err()).contains("the oldest offset is 1");
-        run("cursor", "set", "behind", "c", "1").fine(1);
+        assertThat(run("cursor", "set", "behind", "c", "0").assertSucceeded(2).err())
+                .contains("the oldest offset is 1");
+        run("cursor", "set", "behind", "c", "1").assertSucceeded(1);
     }
 
     @Test
-    void jsonInputNamesAnUnknownField() {
+    void reportsUnknownFieldInJsonInput() {
         feed("{\"value\":\"c\",\"kye\":\"x\"}\n", "append", "misspelt", "--create", "--format", "json")
-                .refused(ExitCode.REFUSED, "unknown field 'kye'");
+                .assertFailed(ExitCode.REFUSED, "unknown field 'kye'");
     }
 }

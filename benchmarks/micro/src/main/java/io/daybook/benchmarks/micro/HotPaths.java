@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Runs the hot paths alternately for a fixed number of short rounds, and reports the lowest time and allocation per
- * operation of each path. Taking the minimum keeps other load on the machine out of the result.
+ * operation of each path. The minimum is reported because it is least affected by other load on the machine.
  */
 final class HotPaths {
     private static final int OPERATIONS_PER_ROUND = 256;
@@ -39,7 +39,8 @@ final class HotPaths {
                         "-Xmx256m",
                         "-XX:MaxDirectMemorySize=512m",
                         "-XX:+UseSerialGC",
-                        // Wait for the compiler, so that a round runs the same code on a busy machine.
+                        // Make threads wait for JIT compilation, so that a given round runs the same compiled code even
+                        // on a busy machine.
                         "-Xbatch",
                         LoopThreads.OPEN_NIO,
                         LoopThreads.NETTY_REFLECTION,

@@ -10,8 +10,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Limits the time of each hot path, as a multiple of the time for one checksum of 1 KiB that is measured alternately on
- * the same thread. Each limit is about three times the usual value.
+ * Limits the time of each hot path. A limit is a multiple of the time for one checksum of 1 KiB, which is measured on
+ * the same thread, alternating with the hot paths. Each limit is about three times the usual value.
  */
 @Tag("benchmark")
 final class HotPathSpeedTest {
@@ -46,7 +46,7 @@ final class HotPathSpeedTest {
         "batch-decode, 5",
         "stream-append, 24"
     })
-    void takesAtMostAsLongAsChecksumsOfOneKibibyte(String path, double times) {
+    void staysWithinTimeLimit(String path, double times) {
         assertThat(inChecksums(path)).isLessThanOrEqualTo(times);
     }
 

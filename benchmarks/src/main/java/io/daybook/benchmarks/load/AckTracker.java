@@ -6,22 +6,23 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Processes the acknowledgements that arrive on one thread (a lane). It counts them, checks their order, and records
+ * Processes the acknowledgements that arrive on one callback thread. It counts them, checks their order, and records
  * their latencies in its own histogram, so no lock is needed.
  *
- * <p>Thread safety: any thread may read the counters at any time, and the histogram after all appends have completed.
+ * <p>Thread safety: any thread may read the counters at any time. The histogram may be read after all appends have
+ * completed.
  */
-final class Lane {
+final class AckTracker {
     private final Clock clock;
     private final LoadGate gate;
-    // Written only by the lane's thread.
+    // Written only by the callback thread.
     private final Histogram latencies = Latencies.histogram();
-    // Written only by the lane's thread.
+    // Written only by the callback thread.
     private final AtomicLong acknowledged = new AtomicLong();
-    // Counts both acknowledged and failed appends. Written only by the lane's thread.
+    // Counts both acknowledged and failed appends. Written only by the callback thread.
     private final AtomicLong completed = new AtomicLong();
 
-    Lane(Clock clock, LoadGate gate) {
+    AckTracker(Clock clock, LoadGate gate) {
         this.clock = clock;
         this.gate = gate;
     }

@@ -18,18 +18,18 @@ import java.util.List;
  *
  * @param out the raw bytes of standard output
  */
-public record Ran(int code, byte[] out, String err) {
+public record CommandOutcome(int code, byte[] out, String err) {
 
     /** Runs {@code daybook} with the given arguments and empty standard input. */
-    public static Ran daybook(String... words) {
+    public static CommandOutcome daybook(String... words) {
         return daybook(new byte[0], words);
     }
 
-    public static Ran daybook(byte[] input, String... words) {
+    public static CommandOutcome daybook(byte[] input, String... words) {
         return daybook(new ByteArrayInputStream(input), words);
     }
 
-    public static Ran daybook(InputStream input, String... words) {
+    public static CommandOutcome daybook(InputStream input, String... words) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         PrintStream oldOut = System.out;
@@ -43,7 +43,7 @@ public record Ran(int code, byte[] out, String err) {
             System.out.flush();
             // Drop warnings about slow calls, which are normal on a machine that runs tests.
             String errors = err.toString(StandardCharsets.UTF_8).replaceAll("(?m)^.* SlowCalls: .*\\R", "");
-            return new Ran(code, out.toByteArray(), errors);
+            return new CommandOutcome(code, out.toByteArray(), errors);
         } finally {
             System.setIn(oldIn);
             System.setOut(oldOut);
@@ -60,7 +60,7 @@ public record Ran(int code, byte[] out, String err) {
     }
 
     /** Asserts that the command succeeded and printed at most {@code errLines} lines on standard error. */
-    public Ran fine(int errLines) {
+    public CommandOutcome assertSucceeded(int errLines) {
         assertThat(code).as(err).isZero();
         assertThat(err.lines().toList()).hasSizeLessThanOrEqualTo(errLines);
         return this;
@@ -70,7 +70,7 @@ public record Ran(int code, byte[] out, String err) {
      * Asserts that the command exited with {@code expected}, printed nothing on standard output, and printed one line
      * on standard error that contains all the given texts.
      */
-    public Ran refused(int expected, String... words) {
+    public CommandOutcome assertFailed(int expected, String... words) {
         assertThat(code).as(err).isEqualTo(expected);
         assertThat(err.strip()).startsWith("daybook: ").hasLineCount(1);
         for (String word : words) {
