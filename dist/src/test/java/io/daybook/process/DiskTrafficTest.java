@@ -89,11 +89,11 @@ class DiskTrafficTest {
                     toDelete.add(writer.ledger());
                 }
             }
-            double measureWriteAmplification = (double) (written(bookie) - before) / appended;
+            double amplification = (double) (written(bookie) - before) / appended;
             System.out.printf(
                     "%,d MiB appended to %d ledgers, one of %d kept: %.2f bytes written for each%n",
-                    appended >> 20, ledgers, keepEvery, measureWriteAmplification);
-            return measureWriteAmplification;
+                    appended >> 20, ledgers, keepEvery, amplification);
+            return amplification;
         }
     }
 

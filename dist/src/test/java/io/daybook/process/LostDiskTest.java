@@ -205,11 +205,10 @@ class LostDiskTest {
 
     /** Returns the number of ledgers that wait for repair, according to the auditor's metric. */
     private double ledgersAwaitingRepair() throws Exception {
-        double ledgersAwaitingRepair = 0;
+        double count = 0;
         for (AdminPort admin : admins.subList(0, BOOKIES - 1)) {
-            ledgersAwaitingRepair =
-                    Math.max(ledgersAwaitingRepair, admin.metric("daybook_repair_marked_ledgers(?:\\{.*})?"));
+            count = Math.max(count, admin.metric("daybook_repair_marked_ledgers(?:\\{.*})?"));
         }
-        return ledgersAwaitingRepair;
+        return count;
     }
 }

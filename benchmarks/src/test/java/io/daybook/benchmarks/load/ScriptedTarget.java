@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
 final class ScriptedTarget implements LoadTarget {
     private final List<CompletableFuture<LoadLog>> createRequests = new ArrayList<>();
     private final TreeSet<String> logs = new TreeSet<>();
-    private Predicate<String> failDeletionOf = id -> false;
+    private Predicate<String> deletionFails = id -> false;
 
     /** Selects the logs whose deletion fails. */
     void failDeletionOf(Predicate<String> which) {
-        failDeletionOf = which;
+        deletionFails = which;
     }
 
     /** Completes all pending create requests. The logs get the ids 0, 1, and so on. */
@@ -65,7 +65,7 @@ final class ScriptedTarget implements LoadTarget {
 
     @Override
     public CompletableFuture<@Nullable Void> delete(String id) {
-        if (failDeletionOf.test(id)) {
+        if (deletionFails.test(id)) {
             return CompletableFuture.failedFuture(new IllegalStateException("log " + id + " is stuck"));
         }
         logs.remove(id);

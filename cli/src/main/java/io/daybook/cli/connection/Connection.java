@@ -65,9 +65,9 @@ public final class Connection implements AutoCloseable {
 
     public static Connection open(String uri, ClientConfig config, WriterConfig streams) {
         MetadataUri parsed = parse(uri);
-        ClientConfig withDevTls = withDevTls(parsed, config);
+        ClientConfig effectiveConfig = withDevTls(parsed, config);
         try {
-            return new Connection(Cluster.open(parsed, withDevTls).join(), withDevTls, streams);
+            return new Connection(Cluster.open(parsed, effectiveConfig).join(), effectiveConfig, streams);
         } catch (CompletionException e) {
             if (Futures.cause(e) instanceof MetaException refused && refused.kind() == MetaException.Kind.REFUSED) {
                 throw refused;

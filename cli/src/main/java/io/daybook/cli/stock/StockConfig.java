@@ -408,8 +408,8 @@ public final class StockConfig {
     }
 
     /**
-     * Raises the {@code raiseMemoryForCaches} setting if the configured caches exceed their default sizes. The caches
-     * are part of {@code raiseMemoryForCaches}, so the excess is added to it.
+     * Raises the {@code memory} setting if the configured caches exceed their default sizes. The caches are part of
+     * {@code memory}, so the excess is added to it.
      */
     private void raiseMemoryForCaches() {
         long extraBytes = 0;
