@@ -231,7 +231,13 @@ final class ArchitectureTest {
     static final ArchRule protocolAdaptersOnlyTranslate = in("io.daybook.proxy.grpc..", "io.daybook.proxy.http..")
             .mayNotImport(describe(
                     "a class that reaches streams",
-                    type -> Set.of("Namespace", "LogStream", "Serving", "OwnedStreams", "StreamRequests", "SharedTails")
+                    type -> Set.of(
+                                    "Namespace",
+                                    "LogStream",
+                                    "ProxyComponents",
+                                    "OwnedStreams",
+                                    "StreamRequests",
+                                    "SharedTails")
                             .contains(type.getSimpleName())));
 
     @ArchTest
