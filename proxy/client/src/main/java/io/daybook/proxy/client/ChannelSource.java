@@ -1,5 +1,7 @@
 package io.daybook.proxy.client;
 
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.Threads;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.tls.TlsConfig;
@@ -17,6 +19,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -35,6 +38,8 @@ final class ChannelSource {
     private static final int CONNECT_TIMEOUT_MILLIS = 3_200;
     private static final long KEEPALIVE_SECONDS = 10;
     private static final long IDLE_TIMEOUT_SECONDS = 60;
+    private static final Duration TERMINATION_TIMEOUT = Duration.ofSeconds(2);
+    private static final long TERMINATION_POLL_NANOS = 1_000_000;
 
     /**
      * The HTTP/2 flow-control window of each call. gRPC refills the connection's window as soon as data arrives, so a
@@ -127,11 +132,25 @@ final class ChannelSource {
     /** Closes all channels, the loop and the helper threads. Must not be called on the loop. */
     void close() {
         closed = true;
-        loop.post(() -> channels.forEach(ManagedChannel::shutdownNow));
+        Promise<Void> terminated = loop.submit(result -> {
+            channels.forEach(ManagedChannel::shutdownNow);
+            completeWhenTerminated(result);
+        });
+        // A channel that is still connecting or shutting down submits tasks to the loop, so the loop must outlive it.
+        loop.await(Futures.own(terminated), TERMINATION_TIMEOUT);
         loop.close();
         blockingWork.shutdownNow();
         if (tls != null) {
             tls.close();
+        }
+    }
+
+    /** Polls the channels, because gRPC has no callback for their termination. */
+    private void completeWhenTerminated(Promise<Void> result) {
+        if (channels.stream().allMatch(ManagedChannel::isTerminated)) {
+            result.complete(null);
+        } else {
+            loop.schedule(TERMINATION_POLL_NANOS, () -> completeWhenTerminated(result));
         }
     }
 }
