@@ -227,10 +227,12 @@ public final class LedgerClientFactory {
     }
 
     static LedgerException openFailure(MetadataUri cluster, @Nullable Throwable failure) {
+        String reason = failure == null ? "no response" : String.valueOf(failure.getMessage());
         return new LedgerException.MetadataFailed(
                 Outcome.NOT_APPLIED,
-                "the cluster at %s cannot be opened: %s"
-                        .formatted(cluster, failure == null ? "no response" : failure.getMessage()),
+                reason.contains(cluster.toString())
+                        ? reason
+                        : "the cluster at %s cannot be opened: %s".formatted(cluster, reason),
                 failure);
     }
 

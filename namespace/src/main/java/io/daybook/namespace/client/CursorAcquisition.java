@@ -6,6 +6,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.Retry;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.time.Deadline;
+import io.daybook.base.config.Durations;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.stream.CursorOptions;
@@ -19,6 +20,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Acquires one cursor, and creates it first if it does not exist. While another consumer holds the cursor, the cursor's
@@ -28,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to the loop.
  */
 final class CursorAcquisition {
+    private static final Logger LOG = LoggerFactory.getLogger(CursorAcquisition.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
     private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(100));
@@ -47,6 +51,7 @@ final class CursorAcquisition {
 
     private CursorNodes.@Nullable Version seenVersion;
     private long seenNanos;
+    private boolean waitLogged;
 
     /**
      * Prepares an acquisition, which does nothing until it is started.
@@ -130,6 +135,15 @@ final class CursorAcquisition {
                 return sameEpoch ? claim(found) : loop.failed(HeldCursor.fenced(name, found.value()));
             }
             boolean free = found.value().getHolder().isEmpty() || options.takeOver() || leaseExpired(found);
+            if (!free && !waitLogged) {
+                waitLogged = true;
+                LOG.info(
+                        "waiting for cursor '{}' of stream {}, which is held by {}, until it is released or its lease of {} expires",
+                        name,
+                        stream,
+                        found.value().getHolder(),
+                        Durations.format(Duration.ofMillis(found.value().getLeaseMs())));
+            }
             return free ? claim(found) : loop.completed(null);
         });
     }

@@ -134,12 +134,16 @@ public final class Namespaces {
     }
 
     private static StreamException unreachable(MetadataUri cluster, Throwable failure) {
-        return failure instanceof StreamException known
-                ? known
-                : new StreamException.Unavailable(
-                        Outcome.NOT_APPLIED,
-                        "the cluster at %s cannot be used: %s".formatted(cluster, failure.getMessage()),
-                        failure);
+        if (failure instanceof StreamException known) {
+            return known;
+        }
+        String reason = String.valueOf(failure.getMessage());
+        return new StreamException.Unavailable(
+                Outcome.NOT_APPLIED,
+                reason.contains(cluster.toString())
+                        ? reason
+                        : "the cluster at %s cannot be used: %s".formatted(cluster, reason),
+                failure);
     }
 
     /**
