@@ -56,6 +56,9 @@ final class RecoveringWriter implements StreamWriter {
     private final WriterOptions options;
     private final CompletableFuture<Void> ended = new LoopFuture<>();
 
+    /** Completed by the thread that calls close, seal or abort, to wake the appends that wait for a recovery. */
+    private final CompletableFuture<Void> closeRequested = new CompletableFuture<>();
+
     private volatile StreamWriter delegate;
     private volatile State state = State.ACTIVE;
     private long nextNumber;
@@ -104,15 +107,18 @@ final class RecoveringWriter implements StreamWriter {
     public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions appendOptions) {
         Objects.requireNonNull(appendOptions, "the append options must not be null");
         Append append = new Append(records instanceof EncodedRecords ? records : List.copyOf(records), appendOptions);
-        StreamException interrupted = null;
+        StreamException rejection = null;
         if (options.ordered() && state != State.ACTIVE) {
             try {
-                OrderedMode.awaitSpace(writable());
+                OrderedMode.awaitSpace(writable(), closeRequested);
+                if (closeRequested.isDone()) {
+                    rejection = OrderedMode.closedWhileFull(stream.name());
+                }
             } catch (StreamException.Interrupted e) {
-                interrupted = e;
+                rejection = e;
             }
         }
-        return submit(append, interrupted);
+        return submit(append, rejection);
     }
 
     @Override
@@ -169,12 +175,14 @@ final class RecoveringWriter implements StreamWriter {
     }
 
     private CompletableFuture<Void> endWith(CompletableFuture<Void> last) {
+        closeRequested.complete(null);
         return Waiting.unwrapped(
                 last.whenComplete((done, failure) -> end(failure)).copy());
     }
 
     @Override
     public void abort() {
+        closeRequested.complete(null);
         synchronized (this) {
             closeRequestNumber = -1;
         }

@@ -128,7 +128,8 @@ public interface StreamWriter {
      * Sends the queued appends, closes the segment and releases the stream, so that the next writer neither waits nor
      * recovers. Later appends fail with {@code Closed}. This method is idempotent.
      *
-     * @return a future that completes when the stream is released
+     * @return a future that completes when the stream is released, but at most 30 s after all appends have a result;
+     *     the release then continues in the background
      */
     CompletableFuture<Void> close();
 

@@ -80,8 +80,8 @@ final class BatchingWriter implements StreamWriter {
 
     // The offset for the next record. Written only by the loop.
     private final AtomicLong assignedOffset;
-    // Creates the failure for new requests after a call of close, seal or abort. Set by the calling thread.
-    private volatile @Nullable Function<Outcome, StreamException> closeRequested;
+    // Completed by the thread that first calls close, seal or abort, with a factory for the failures of new requests.
+    private final CompletableFuture<Function<Outcome, StreamException>> closeRequested = new CompletableFuture<>();
     // With stopOnRefusal, the first failure of an append that was refused before it was queued.
     private volatile @Nullable StreamException stoppedBy;
     // The future that closed() returned last.
@@ -332,11 +332,9 @@ final class BatchingWriter implements StreamWriter {
         return last;
     }
 
-    /** Makes all later requests fail. They still complete after the earlier requests. */
+    /** Makes all later requests fail. They complete after the earlier requests, unless they would block. */
     private void rejectNewRequests(Function<Outcome, StreamException> failureFactory) {
-        if (closeRequested == null) {
-            closeRequested = failureFactory;
-        }
+        closeRequested.complete(failureFactory);
     }
 
     private StreamException recordRefusal(StreamException refused) {
@@ -352,16 +350,23 @@ final class BatchingWriter implements StreamWriter {
             request.completeExceptionally(OrderedMode.stopped(env.name(), first));
             return request;
         }
+        boolean orderedAppend = ordered && request.count > 0;
+        boolean full = orderedAppend && !queue.hasSpace();
         boolean admitted;
         try {
-            admitted = ordered && request.count > 0 && awaitSpace();
+            admitted = full ? awaitSpace() : orderedAppend;
         } catch (StreamException.Interrupted interrupted) {
             request.completeExceptionally(recordRefusal(interrupted));
             return request;
         }
-        Function<Outcome, StreamException> failureFactory = closeRequested;
+        Function<Outcome, StreamException> failureFactory = closeRequested.getNow(null);
         if (failureFactory != null) {
             request.refusal = failureFactory.apply(Outcome.NOT_APPLIED);
+            if (full) {
+                // Fail immediately, because the earlier appends may be stuck.
+                request.completeExceptionally(request.refusal);
+                return request;
+            }
         }
         try {
             if (!queue.offer(request, admitted)) {
@@ -378,9 +383,9 @@ final class BatchingWriter implements StreamWriter {
         return request;
     }
 
-    /** Blocks until the queue has free space, if the calling thread may block. Returns whether there is space. */
+    /** Waits for free space or a close, if the calling thread may block. Returns whether there is space. */
     private boolean awaitSpace() {
-        return queue.hasSpace() || (!loop.inLoop() && OrderedMode.awaitSpace(queue.writable()));
+        return !loop.inLoop() && OrderedMode.awaitSpace(queue.writable(), closeRequested);
     }
 
     /** Submits {@code task} to the loop. Returns false if the loop has shut down, which also stops this writer. */

@@ -63,6 +63,7 @@ final class SegmentChain implements OwnerLease.Listener {
     private static final long ROLL_RETRY_NANOS = 1_000_000_000;
     private static final long REPAIR_BACKOFF_NANOS_MIN = 50_000_000;
     private static final long REPAIR_BACKOFF_NANOS_MAX = 5_000_000_000L;
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration OWNER_CHECK_TIMEOUT = Duration.ofSeconds(5);
 
     private final WriterEnvironment env;
@@ -95,6 +96,7 @@ final class SegmentChain implements OwnerLease.Listener {
     private final ArrayDeque<Promise<Void>> rolls = new ArrayDeque<>(0);
     private long rollPausedUntil;
     private Loop.@Nullable Timer rollTimer;
+    private Loop.@Nullable Timer closeTimer;
     // The deadline for all repairs since the last successful write; null if there has been no repair since.
     private @Nullable Deadline repairDeadline;
     private long repairBackoffNanos;
@@ -209,6 +211,9 @@ final class SegmentChain implements OwnerLease.Listener {
     void close(boolean sealed) {
         closing = true;
         sealing = sealed;
+        if (!sealed && closeTimer == null && !hasEnded()) {
+            closeTimer = loop.schedule(CLOSE_TIMEOUT.toNanos(), this::onCloseTimeout);
+        }
         closeIfIdle();
     }
 
@@ -643,6 +648,22 @@ final class SegmentChain implements OwnerLease.Listener {
                 : env.mutations().release(last, committed(), false, env.nowMillis());
     }
 
+    /**
+     * Completes a close that has stalled, typically because the metadata store is unreachable. The close succeeds,
+     * because all records are durable. Keeps waiting while an append has no result.
+     */
+    private void onCloseTimeout() {
+        if (committedOffset() < sent.nextOffset() || !batchesToResend.isEmpty()) {
+            closeTimer = loop.schedule(CLOSE_TIMEOUT.toNanos(), this::onCloseTimeout);
+            return;
+        }
+        LOG.warn(
+                "stream={} could not be released within {}; all records are durable, and the release is retried in the background",
+                env.name(),
+                Durations.format(CLOSE_TIMEOUT));
+        end(env::closedFailure, null, true);
+    }
+
     private void endGracefully() {
         end(sealing ? env::sealedFailure : env::closedFailure, null, false);
     }
@@ -796,6 +817,9 @@ final class SegmentChain implements OwnerLease.Listener {
         env.lease().end();
         if (rollTimer != null) {
             rollTimer.cancel();
+        }
+        if (closeTimer != null) {
+            closeTimer.cancel();
         }
     }
 }

@@ -49,6 +49,9 @@ final class ProxyWriter implements StreamWriter {
     private final AppendPipeline pipeline;
     private final Promise<Void> ended;
 
+    /** Completed by the thread that calls close, seal or abort, to wake the appends that wait for space. */
+    private final CompletableFuture<Void> closeRequested = new CompletableFuture<>();
+
     /** The size of the appends that have no result yet. */
     private final AtomicLong queuedBytes = new AtomicLong();
 
@@ -109,7 +112,7 @@ final class ProxyWriter implements StreamWriter {
         long bytes;
         try {
             bytes = validate(copy);
-            boolean admitted = ordered && (hasSpace() || OrderedMode.awaitSpace(writable()));
+            boolean admitted = ordered && (hasSpace() || awaitSpace());
             reserve(bytes, admitted || options.mayWait());
         } catch (StreamException rejected) {
             if (stopOnRefusal) {
@@ -165,6 +168,15 @@ final class ProxyWriter implements StreamWriter {
                                     config.batchSizeMax().bytes()));
         }
         return queued;
+    }
+
+    /** Waits for free space, if the calling thread may block. Throws if the writer is closed first. */
+    private boolean awaitSpace() {
+        boolean space = OrderedMode.awaitSpace(writable(), closeRequested);
+        if (closeRequested.isDone()) {
+            throw OrderedMode.closedWhileFull(stream.name());
+        }
+        return space;
     }
 
     private void reserve(long bytes, boolean force) {
@@ -296,6 +308,7 @@ final class ProxyWriter implements StreamWriter {
 
     @Override
     public CompletableFuture<Void> close() {
+        closeRequested.complete(null);
         inOrder(() -> {
             if (rejection == null) {
                 rejection = () -> closedFailure(Outcome.NOT_APPLIED, "closed");
@@ -308,6 +321,7 @@ final class ProxyWriter implements StreamWriter {
 
     @Override
     public CompletableFuture<Void> seal() {
+        closeRequested.complete(null);
         Promise<Void> result = loop.promise();
         inOrder(() -> {
             if (sealing) {
@@ -329,6 +343,7 @@ final class ProxyWriter implements StreamWriter {
 
     @Override
     public void abort() {
+        closeRequested.complete(null);
         loop.post(() -> {
             stop(closedFailure(Outcome.UNKNOWN, "aborted"), () -> closedFailure(Outcome.NOT_APPLIED, "aborted"));
             ended.complete(null);
