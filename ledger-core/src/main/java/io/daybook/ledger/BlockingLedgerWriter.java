@@ -19,8 +19,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * <p>The guarantees are those of the underlying writer. Failures are thrown as {@link LedgerException}, without a
  * wrapper.
  *
- * <p>Thread safety: safe from any thread except the client's I/O threads, where a call that would have to wait throws
- * {@link IllegalStateException}.
+ * <p>Thread safety: safe from any thread except the client's I/O threads, where {@code append} and {@code close} throw
+ * {@link IllegalStateException} and have no effect.
  */
 public final class BlockingLedgerWriter implements AutoCloseable {
     private final LedgerWriter writer;
@@ -48,6 +48,7 @@ public final class BlockingLedgerWriter implements AutoCloseable {
      * @throws LedgerException if the append fails; see {@link LedgerWriter#append(byte[])}
      */
     public long append(byte[] payload) {
+        Blocking.checkMayBlock();
         return await(writer.append(payload));
     }
 
@@ -59,6 +60,7 @@ public final class BlockingLedgerWriter implements AutoCloseable {
      * @throws LedgerException if the append fails; see {@link LedgerWriter#append(byte[])}
      */
     public long append(ByteBuffer payload) {
+        Blocking.checkMayBlock();
         return await(writer.append(payload));
     }
 
@@ -70,6 +72,7 @@ public final class BlockingLedgerWriter implements AutoCloseable {
      */
     @Override
     public void close() {
+        Blocking.checkMayBlock();
         if (closed.compareAndSet(false, true)) {
             await(writer.close());
         }

@@ -1,6 +1,6 @@
 package io.daybook.namespace;
 
-import static io.daybook.namespace.Waiting.await;
+import static io.daybook.namespace.Waiting.call;
 
 import io.daybook.base.config.ConfigProblems;
 import io.daybook.base.metrics.Metrics;
@@ -82,7 +82,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException.Unavailable if the cluster cannot be reached
      */
     public static Daybook connect(String uri, Map<?, ?> settings) {
-        return new Daybook(await(NamespaceProviders.find(uri).connect(uri, settings)));
+        return new Daybook(call(() -> NamespaceProviders.find(uri).connect(uri, settings)));
     }
 
     /**
@@ -154,7 +154,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException {@code AlreadyExists} if the name is taken
      */
     public void create(String name, StreamConfig config) {
-        await(namespace.create(name, config));
+        call(() -> namespace.create(name, config));
     }
 
     /**
@@ -164,7 +164,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException {@code AlreadyExists} if the name is taken
      */
     public void create(String name) {
-        await(namespace.create(name));
+        call(() -> namespace.create(name));
     }
 
     /**
@@ -175,7 +175,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException if the operation fails
      */
     public boolean createIfMissing(String name) {
-        return await(namespace.createIfMissing(name));
+        return call(() -> namespace.createIfMissing(name));
     }
 
     /**
@@ -187,7 +187,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException if the operation fails
      */
     public boolean createIfMissing(String name, StreamConfig config) {
-        return await(namespace.createIfMissing(name, config));
+        return call(() -> namespace.createIfMissing(name, config));
     }
 
     /**
@@ -197,7 +197,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException if the operation fails
      */
     public StreamConfig defaults() {
-        return await(namespace.defaults());
+        return call(() -> namespace.defaults());
     }
 
     /**
@@ -207,7 +207,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException if the operation fails
      */
     public void setDefaults(StreamConfig next) {
-        await(namespace.setDefaults(next));
+        call(() -> namespace.setDefaults(next));
     }
 
     /**
@@ -218,7 +218,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException {@code NotFound} if there is no such stream
      */
     public LogStream open(String name) {
-        return await(namespace.open(name));
+        return call(() -> namespace.open(name));
     }
 
     /**
@@ -229,7 +229,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException {@code Deleted} if there is no such stream, or {@code Unsupported} through a proxy
      */
     public LogStream find(StreamId id) {
-        return await(namespace.find(id));
+        return call(() -> namespace.find(id));
     }
 
     /**
@@ -240,7 +240,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException if the operation fails
      */
     public List<String> list(String prefix) {
-        return await(namespace.list(prefix));
+        return call(() -> namespace.list(prefix));
     }
 
     /**
@@ -253,7 +253,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException if the operation fails
      */
     public List<String> list(String prefix, String after, int most) {
-        return await(namespace.list(prefix, after, most));
+        return call(() -> namespace.list(prefix, after, most));
     }
 
     /**
@@ -263,7 +263,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException {@code Unsupported} through a proxy
      */
     public List<String> processes() {
-        return await(namespace.processes());
+        return call(() -> namespace.processes());
     }
 
     /**
@@ -274,7 +274,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException {@code NotFound} if there is no such stream
      */
     public StreamInfo describe(String name) {
-        return await(namespace.describe(name));
+        return call(() -> namespace.describe(name));
     }
 
     /**
@@ -284,7 +284,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException {@code NotFound} if there is no such stream
      */
     public void delete(String name) {
-        await(namespace.delete(name));
+        call(() -> namespace.delete(name));
     }
 
     /**
@@ -296,7 +296,7 @@ public final class Daybook implements AutoCloseable {
      *     taken
      */
     public void rename(String name, String next) {
-        await(namespace.rename(name, next));
+        call(() -> namespace.rename(name, next));
     }
 
     /**
@@ -310,7 +310,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException {@code NotFound} if there is no such stream
      */
     public StreamInfo configure(String name, UnaryOperator<StreamConfig> change) {
-        return await(namespace.configure(name, change));
+        return call(() -> namespace.configure(name, change));
     }
 
     /**
@@ -323,7 +323,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException {@code OffsetBeyondTail} if the position is after the tail
      */
     public StreamInfo truncate(String name, StartPosition before) {
-        return await(namespace.truncate(name, before));
+        return call(() -> namespace.truncate(name, before));
     }
 
     /**
@@ -334,7 +334,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException {@code Owned} if another process keeps the stream
      */
     public StreamInfo seal(String name) {
-        return await(namespace.seal(name));
+        return call(() -> namespace.seal(name));
     }
 
     /**
@@ -346,7 +346,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException {@code Owned} if another process keeps the stream
      */
     public StreamInfo seal(String name, WriterOptions options) {
-        return await(namespace.seal(name, options));
+        return call(() -> namespace.seal(name, options));
     }
 
     /**
@@ -360,7 +360,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException if the operation fails
      */
     public StreamInfo forceClose(String name, long sequence) {
-        return await(namespace.forceClose(name, sequence));
+        return call(() -> namespace.forceClose(name, sequence));
     }
 
     /**
@@ -373,7 +373,7 @@ public final class Daybook implements AutoCloseable {
      *     stream
      */
     public LogWriter openWriter(String name) {
-        return new LogWriter(await(namespace.openWriter(name)));
+        return new LogWriter(call(() -> namespace.openWriter(name)));
     }
 
     /**
@@ -386,7 +386,7 @@ public final class Daybook implements AutoCloseable {
      *     stream
      */
     public LogWriter openWriter(String name, WriterOptions options) {
-        return new LogWriter(await(namespace.openWriter(name, options)));
+        return new LogWriter(call(() -> namespace.openWriter(name, options)));
     }
 
     /**
@@ -425,7 +425,7 @@ public final class Daybook implements AutoCloseable {
      */
     public LogReader openReader(String name, StartPosition start, ReaderOptions options) {
         LogStream stream = open(name);
-        return new LogReader(stream, await(stream.openReader(start, options)), null);
+        return new LogReader(stream, call(() -> stream.openReader(start, options)), null);
     }
 
     /**
@@ -438,7 +438,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException {@code NotFound}, or {@code OffsetTruncated} if the records at the cursor were deleted
      */
     public LogReader openReader(String name, String cursor) {
-        return await(namespace.openReader(name, cursor)).toBlocking();
+        return call(() -> namespace.openReader(name, cursor)).toBlocking();
     }
 
     /**
@@ -452,7 +452,7 @@ public final class Daybook implements AutoCloseable {
      *     and are not skipped
      */
     public LogReader openReader(String name, String cursor, ReaderOptions options) {
-        return await(namespace.openReader(name, cursor, options)).toBlocking();
+        return call(() -> namespace.openReader(name, cursor, options)).toBlocking();
     }
 
     /**
@@ -466,7 +466,7 @@ public final class Daybook implements AutoCloseable {
      *     and are not skipped
      */
     public LogReader openReader(String name, String cursor, ConsumerOptions options) {
-        return await(namespace.openReader(name, cursor, options)).toBlocking();
+        return call(() -> namespace.openReader(name, cursor, options)).toBlocking();
     }
 
     /**
@@ -480,7 +480,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException {@code NotFound} if there is no such stream
      */
     public StreamCursor openCursor(String name, String cursor, CursorOptions options) {
-        return await(namespace.openCursor(name, cursor, options));
+        return call(() -> namespace.openCursor(name, cursor, options));
     }
 
     /**
@@ -491,7 +491,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException {@code NotFound} if there is no such stream
      */
     public List<CursorInfo> cursors(String name) {
-        return await(namespace.cursors(name));
+        return call(() -> namespace.cursors(name));
     }
 
     /**
@@ -503,7 +503,7 @@ public final class Daybook implements AutoCloseable {
      * @throws StreamException {@code NotFound} if there is no such stream
      */
     public boolean deleteCursor(String name, String cursor) {
-        return await(namespace.deleteCursor(name, cursor));
+        return call(() -> namespace.deleteCursor(name, cursor));
     }
 
     /**

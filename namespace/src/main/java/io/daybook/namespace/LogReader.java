@@ -2,6 +2,7 @@ package io.daybook.namespace;
 
 import static io.daybook.namespace.Waiting.await;
 
+import io.daybook.base.exec.Blocking;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReadRecord;
@@ -78,6 +79,7 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
 
     /** Returns the next record without consuming it, or null if there is none before offset {@code end}. */
     private @Nullable ReadRecord peek(Duration maxWait, long end) {
+        Blocking.checkMayBlock();
         onRequestForMore();
         while (peeked == null && !buffered.hasNext() && !endOfStream && offset < end) {
             Records records = fetch(maxWait);
@@ -153,7 +155,7 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
      * @throws StreamException if the tail cannot be determined
      */
     public Iterable<ReadRecord> toTail() {
-        long tail = await(stream.tail());
+        long tail = Waiting.call(stream::tail);
         return () -> new RecordIterator(tail);
     }
 
@@ -165,6 +167,7 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
      * @throws IllegalStateException if the reader was opened without a cursor
      */
     public void commit() {
+        Blocking.checkMayBlock();
         committer().commit(offset);
     }
 
@@ -202,6 +205,9 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
      */
     @Override
     public void close() {
+        if (committer != null) {
+            Blocking.checkMayBlock();
+        }
         closed = true;
         reader.close();
         if (committer != null) {

@@ -11,8 +11,10 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * is not ordered then tries again at the next append.
  *
  * <p><b>Threads.</b> All methods are thread-safe. Concurrent appends are batched, so they share writes to the bookies.
+ * On an I/O thread, the blocking methods throw {@link IllegalStateException} and have no effect.
  */
 public final class LogWriter implements AutoCloseable {
     private final StreamWriter writer;
@@ -78,7 +81,7 @@ public final class LogWriter implements AutoCloseable {
      * @throws StreamException if the append fails; its outcome says whether the records may have been stored
      */
     public AppendResult append(List<LogRecord> records, AppendOptions options) {
-        return await(writer.append(records, options.withMayWait(true)));
+        return call(() -> writer.append(records, options.withMayWait(true)));
     }
 
     /**
@@ -97,12 +100,13 @@ public final class LogWriter implements AutoCloseable {
      * Appends one record without waiting for the result. If the queue is full, an {@linkplain WriterOptions#withOrdered
      * ordered} writer blocks until it has space, and any other writer fails the append with {@code Throttled}.
      *
-     * @param value the value of the record, which is not copied
+     * @param value the value of the record, which is copied, so the caller may reuse the array
      * @return a future that completes on an I/O thread when the record is durable, or fails with a {@link
      *     StreamException}
      */
     public CompletableFuture<AppendResult> appendAsync(byte[] value) {
-        return appendAsync(LogRecord.of(value));
+        return appendAsync(LogRecord.of(
+                Objects.requireNonNull(value, "the value must not be null").clone()));
     }
 
     /**
@@ -137,7 +141,7 @@ public final class LogWriter implements AutoCloseable {
      * @throws StreamException if the writer has failed or was closed
      */
     public void flush() {
-        await(writer.flush());
+        call(() -> writer.flush());
     }
 
     /**
@@ -147,7 +151,7 @@ public final class LogWriter implements AutoCloseable {
      * @throws StreamException if the writer has failed or was closed
      */
     public long barrier() {
-        return await(writer.barrier());
+        return call(() -> writer.barrier());
     }
 
     /**
@@ -159,7 +163,7 @@ public final class LogWriter implements AutoCloseable {
      * @throws StreamException {@code FenceRejected} if the stream has a larger token
      */
     public long fence(long value) {
-        return await(writer.fence(value));
+        return call(() -> writer.fence(value));
     }
 
     /**
@@ -171,7 +175,7 @@ public final class LogWriter implements AutoCloseable {
      * @throws StreamException if the writer has failed or was closed
      */
     public long lastSequence(long producer) {
-        return await(writer.lastSequence(producer));
+        return call(() -> writer.lastSequence(producer));
     }
 
     /**
@@ -182,7 +186,7 @@ public final class LogWriter implements AutoCloseable {
      * @throws StreamException {@code OffsetTruncated} or {@code DataLost} if that part of the stream no longer exists
      */
     public Optional<AppendResult> resolve(AppendAttempt attempt) {
-        return await(writer.resolve(attempt));
+        return call(() -> writer.resolve(attempt));
     }
 
     /**
@@ -191,7 +195,7 @@ public final class LogWriter implements AutoCloseable {
      * @throws StreamException {@code Unsupported} through a proxy
      */
     public void roll() {
-        await(writer.roll());
+        call(() -> writer.roll());
     }
 
     /**
@@ -201,7 +205,7 @@ public final class LogWriter implements AutoCloseable {
      * @throws StreamException if the writer has failed or was closed
      */
     public void seal() {
-        await(writer.seal());
+        call(() -> writer.seal());
     }
 
     /** Returns the id of the stream. */
@@ -241,12 +245,15 @@ public final class LogWriter implements AutoCloseable {
      * Waits for the earlier appends and releases the stream, so that the next writer does not have to wait. The
      * failure of a single append is reported only by its future.
      *
+     * <p>Once all appends have a result, this method waits at most 30 s. If ZooKeeper is unreachable for longer, it
+     * returns normally, and the stream is released in the background.
+     *
      * @throws StreamException if the writer has lost the stream or cannot close its segment
      */
     @Override
     public void close() {
         try {
-            Waiting.await(writer.close());
+            Waiting.call(writer::close);
         } catch (StreamException failure) {
             // Do not throw the same instance as an earlier call: try-with-resources cannot add an exception to itself
             // as a suppressed exception.
@@ -256,9 +263,9 @@ public final class LogWriter implements AutoCloseable {
         }
     }
 
-    private <T> T await(CompletableFuture<T> result) {
+    private <T> T call(Supplier<CompletableFuture<T>> operation) {
         try {
-            return Waiting.await(result);
+            return Waiting.call(operation);
         } catch (StreamException failure) {
             lastThrown = failure;
             throw failure;

@@ -8,6 +8,7 @@ import io.daybook.stream.WriterOptions;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Helpers for the futures of the public API. Unlike plain stages, these futures fail with the exception itself instead
@@ -18,6 +19,12 @@ final class Waiting {
     static final WriterOptions WAIT_FOR_OWNER = WriterOptions.ORDERED.withOrdered(false);
 
     private Waiting() {}
+
+    /** Starts {@code operation} and waits for its result. On an I/O thread, throws without starting the operation. */
+    static <T> T call(Supplier<CompletableFuture<T>> operation) {
+        Blocking.checkMayBlock();
+        return await(operation.get());
+    }
 
     /** Blocks until {@code result} completes, and returns its value or throws its unwrapped failure. */
     static <T> T await(CompletableFuture<T> result) {

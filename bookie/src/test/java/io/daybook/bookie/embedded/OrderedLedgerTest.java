@@ -183,6 +183,25 @@ final class OrderedLedgerTest {
     }
 
     @Test
+    void aBlockingCallThatIsRefusedOnAnIoThreadHasNoEffect() {
+        BlockingLedgerWriter writer = client.create(ORDERED).join().blocking();
+
+        CompletableFuture.runAsync(
+                        () -> {
+                            assertThatThrownBy(() -> writer.append(bytes("refused")))
+                                    .isInstanceOf(IllegalStateException.class);
+                            assertThatThrownBy(writer::close).isInstanceOf(IllegalStateException.class);
+                        },
+                        writer.async().loop())
+                .join();
+
+        writer.append(bytes("next"));
+        writer.close();
+        assertThat(client.metadata(writer.ledger()).join().closed()).isTrue();
+        assertThat(contents(writer.ledger())).containsExactly("next");
+    }
+
+    @Test
     void tryWithResourcesClosesTheLedger() {
         LedgerId ledger;
         try (BlockingLedgerWriter writer = client.create(ORDERED).join().blocking()) {

@@ -1,12 +1,12 @@
 package io.daybook.namespace.client;
 
+import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.Retry;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.time.Deadline;
-import io.daybook.base.config.Durations;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.stream.CursorOptions;

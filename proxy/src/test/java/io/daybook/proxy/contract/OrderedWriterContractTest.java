@@ -3,6 +3,7 @@ package io.daybook.proxy.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.exec.Awaiting;
 import io.daybook.base.exec.Threads;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
@@ -15,6 +16,7 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -140,6 +142,79 @@ class OrderedWriterContractTest extends ClientContract {
                 assertThatFailureOf(append).isInstanceOf(StreamException.Interrupted.class);
                 assertThatThrownBy(() -> writer.append("later")).isInstanceOf(StreamException.Closed.class);
             }
+        }
+    }
+
+    @Test
+    void closingTheWriterWakesABlockedProducer() {
+        try (Daybook narrow = kind.connect(SMALL_QUEUE)) {
+            narrow.create(name);
+            StreamWriter writer = await(narrow.namespace().openWriter(name, WriterOptions.ORDERED));
+            CompletableFuture<CompletableFuture<AppendResult>> blocked = new CompletableFuture<>();
+            Thread producer = new Thread(() -> blocked.complete(writer.append(LogRecord.of("blocked"))));
+
+            // The queue cannot drain while this callback occupies the writer's loop.
+            onIoThread(narrow, writer, () -> {
+                writer.append(LogRecord.of(new byte[12_000]));
+                producer.start();
+                Awaiting.until("the producer blocks", () -> producer.getState() == Thread.State.WAITING);
+                writer.close();
+
+                assertThat(blocked).succeedsWithin(Duration.ofSeconds(10));
+                assertThat(blocked.join()).isDone();
+            });
+
+            assertThatFailureOf(blocked.join())
+                    .isInstanceOfSatisfying(
+                            StreamException.Closed.class,
+                            closed -> assertThat(closed.outcome()).isEqualTo(StreamException.Outcome.NOT_APPLIED));
+            await(writer.closed());
+            assertThat(narrow.describe(name).tail()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void aBlockingCallThatIsRefusedOnAnIoThreadHasNoEffect() {
+        createWith();
+        String other = newName();
+        try (LogWriter writer = daybook.openWriter(name, WriterOptions.ORDERED);
+                LogReader reader = daybook.openReader(name, "cursor")) {
+            List<Runnable> calls = List.of(
+                    () -> writer.append("refused"),
+                    writer::seal,
+                    writer::close,
+                    reader::next,
+                    reader::commit,
+                    reader::close,
+                    () -> daybook.create(other));
+
+            onIoThread(
+                    daybook,
+                    writer.async(),
+                    () -> calls.forEach(call -> assertThatThrownBy(call::run)
+                            .isInstanceOf(IllegalStateException.class)
+                            .hasMessageContaining("I/O thread")));
+
+            writer.append("next");
+            assertThat(texts(reader.toTail())).containsExactly("trigger", "next");
+            assertThat(daybook.createIfMissing(other)).isTrue();
+        }
+    }
+
+    @Test
+    void anArrayMayBeReusedAfterAppendAsync() {
+        createWith();
+        try (LogWriter writer = daybook.openWriter(name, WriterOptions.ORDERED)) {
+            // The loop cannot encode a record before this callback returns.
+            onIoThread(daybook, writer.async(), () -> {
+                byte[] value = {'a'};
+                writer.appendAsync(value);
+                value[0] = 'b';
+                writer.appendAsync(value);
+            });
+        }
+        try (LogReader reader = daybook.openReader(name)) {
+            assertThat(texts(reader.toTail())).containsExactly("trigger", "a", "b");
         }
     }
 

@@ -9,6 +9,18 @@ public final class Blocking {
     private Blocking() {}
 
     /**
+     * Throws {@link IllegalStateException} on an I/O thread. A blocking call must check this before it starts its
+     * operation, so that a refused call has no effect.
+     */
+    public static void checkMayBlock() {
+        if (Threads.onIoThread()) {
+            throw new IllegalStateException(
+                    "%s cannot wait here: it is an I/O thread that completes futures, so blocking it would deadlock; the call had no effect; use the asynchronous API, or run this stage on an executor of your own, as with thenApplyAsync(stage, executor)"
+                            .formatted(Thread.currentThread().getName()));
+        }
+    }
+
+    /**
      * Waits for {@code result} and returns its value. A failure is thrown unwrapped, with the waiting thread's stack
      * trace attached as a suppressed exception.
      *
