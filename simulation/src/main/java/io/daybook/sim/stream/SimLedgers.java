@@ -546,11 +546,16 @@ final class SimLedgers {
             calls.runAtService(() -> {
                 boolean closedByOther =
                         stored.state == LedgerState.CLOSED && stored.entries.size() - 1 != lastConfirmed;
+                boolean deleted = stored.deleted();
                 stored.close();
                 LedgerMetadata metadata = stored.metadata();
                 calls.runAtClient(loop, () -> {
                     ended.complete(null);
-                    if (closedByOther) {
+                    if (deleted) {
+                        // Even if the bookies have forgotten the fence, closing needs the ledger's metadata.
+                        done.completeExceptionally(new LedgerException.Fenced(
+                                Outcome.UNKNOWN, "ledger %s was deleted".formatted(stored.id)));
+                    } else if (closedByOther) {
                         done.completeExceptionally(new LedgerException.SealedByOther(
                                 Outcome.UNKNOWN, "ledger %s was sealed elsewhere".formatted(stored.id)));
                     } else {

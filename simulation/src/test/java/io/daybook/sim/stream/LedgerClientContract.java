@@ -186,6 +186,16 @@ abstract class LedgerClientContract {
         writer.abandon();
     }
 
+    /** A segment rewrite relies on this if the orphan audit deletes its new ledger before the ledger is registered. */
+    @Test
+    void failsToCloseADeletedLedger() {
+        LedgerWriter writer = create();
+
+        await(client().delete(writer.ledger(), OpenOptions.DEFAULT));
+
+        assertThatThrownBy(() -> await(writer.close())).isInstanceOf(LedgerException.Fenced.class);
+    }
+
     @Test
     void allowsDeletingTwice() {
         LedgerWriter writer = create();
