@@ -5,6 +5,7 @@ import io.daybook.base.exec.LoopFuture;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
+import io.daybook.stream.ImmutableRecords;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.OrderedMode;
@@ -13,7 +14,6 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
-import io.daybook.stream.record.EncodedRecords;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -106,7 +106,7 @@ final class RecoveringWriter implements StreamWriter {
     @Override
     public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions appendOptions) {
         Objects.requireNonNull(appendOptions, "the append options must not be null");
-        Append append = new Append(records instanceof EncodedRecords ? records : List.copyOf(records), appendOptions);
+        Append append = new Append(ImmutableRecords.copyOf(records), appendOptions);
         StreamException rejection = null;
         if (options.ordered() && state != State.ACTIVE) {
             try {

@@ -30,10 +30,15 @@ final class Jars {
     /** Returns the unshaded direct client, without Netty. */
     static List<Path> plainClient() {
         return containing(
+                "io.daybook.base.exec.Loop",
                 "io.daybook.ledger.client.Cluster",
                 "io.daybook.stream.LogRecord",
                 "io.daybook.namespace.Daybook",
                 "com.google.protobuf.Message",
+                "com.github.benmanes.caffeine.cache.Caffeine",
+                "com.google.common.collect.ImmutableList",
+                "org.apache.curator.RetryPolicy",
+                "org.apache.curator.framework.CuratorFramework",
                 "org.apache.zookeeper.ZooKeeper",
                 "org.apache.jute.Record");
     }

@@ -1,6 +1,7 @@
 package io.daybook.stream.record;
 
 import io.daybook.stream.Codec;
+import io.daybook.stream.ImmutableRecords;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.ReadRecord;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable and thread-safe.
  */
-public final class EncodedRecords extends AbstractList<LogRecord> implements RandomAccess {
+public final class EncodedRecords extends AbstractList<LogRecord> implements RandomAccess, ImmutableRecords {
     private static final BatchStamp PLACEHOLDER_STAMP = new BatchStamp(1, 0, 0, 0, false, 0, 0, 0);
 
     private final EncodedBody body;

@@ -6,6 +6,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
+import io.daybook.stream.ImmutableRecords;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.OrderedMode;
 import io.daybook.stream.ProducerSequence;
@@ -125,7 +126,7 @@ final class BatchingWriter implements StreamWriter {
     @Override
     public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
         Objects.requireNonNull(options, "the append options must not be null");
-        List<LogRecord> all = records instanceof EncodedRecords ? records : List.copyOf(records);
+        List<LogRecord> all = ImmutableRecords.copyOf(records);
         if (all.isEmpty()) {
             return CompletableFuture.failedFuture(recordRefusal(
                     new StreamException.Invalid("an append to stream %s has no records".formatted(env.name()))));
