@@ -12,7 +12,7 @@ final class SecretComparisonTest {
     private static final List<String> COMPARISONS = List.of(
             "io.daybook.admin.AdminToken#isIn",
             "io.daybook.base.config.Secret#equals",
-            "io.daybook.bookie.ledger.HostedLedger#opens",
+            "io.daybook.bookie.ledger.HostedLedger#matchesKey",
             "io.daybook.bookie.ledger.KeyRecord#equals",
             "io.daybook.bookie.ledger.KeyRecord#matches",
             "io.daybook.ledger.Password#equals");
