@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 
 /**
  * Builds HTTP responses whose computation would block an event loop. They are built one at a time on a dedicated
- * thread, which ends when it is idle. Armeria's blocking executor is not used, because it starts a new thread for each
- * task, up to 200 threads, and its queue is unbounded.
+ * thread, which exits after an idle timeout. Armeria's blocking executor is not used, because it starts a new thread
+ * for each task, up to 200 threads, and its queue is unbounded.
  *
  * <p>Thread safety: may be called from any thread.
  */

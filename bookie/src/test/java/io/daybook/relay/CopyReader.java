@@ -50,7 +50,7 @@ final class CopyReader implements ConnHandler, AutoCloseable {
         long next = 0;
         while (next <= last) {
             Response.BatchRead batch = read(ledger, next);
-            if (batch.status() != Status.OK && !batch.status().certainNegative()) {
+            if (batch.status() != Status.OK && !batch.status().isDefinitelyAbsent()) {
                 throw new AssertionError("entry %s of ledger %s: %s".formatted(next, ledger, batch.status()));
             }
             for (ByteBuf body : batch.entries()) {

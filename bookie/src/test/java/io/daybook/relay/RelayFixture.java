@@ -126,7 +126,7 @@ final class RelayFixture implements AutoCloseable {
         if (request instanceof Request.Auth auth) {
             return new Response.Auth(tag, Status.OK, auth.pluginName(), new byte[] {1, 2, 3});
         }
-        return Response.refusing(request, Status.OK);
+        return Response.withStatus(request, Status.OK);
     }
 
     /** Returns an entry whose header has the ledger id, entry id and LAC at the positions that bookies expect. */

@@ -31,20 +31,23 @@ final class RelayedConnection {
     /** Starts forwarding, once the channel to the bookie is connected. */
     void open(Channel toBookie) {
         bookie = toBookie;
-        RelayLane back = new RelayLane(relay, this, Direction.TO_CLIENT, toBookie);
-        responses = back;
-        toBookie.pipeline().addLast(back);
+        RelayLane responseLane = new RelayLane(relay, this, Direction.TO_CLIENT, toBookie);
+        responses = responseLane;
+        toBookie.pipeline().addLast(responseLane);
         if (!client.isActive()) {
             toBookie.close();
             return;
         }
         requests.open(toBookie);
-        back.open(client);
+        responseLane.open(client);
     }
 
-    /** Called when the sender of the given direction has closed its channel, and so can no longer receive frames. */
-    void onClosed(Direction sender) {
-        if (sender == Direction.TO_BOOKIE) {
+    /**
+     * Called when one peer has closed its channel. Frames can no longer be delivered to that peer. {@code direction} is
+     * the direction in which that peer was sending.
+     */
+    void onClosed(Direction direction) {
+        if (direction == Direction.TO_BOOKIE) {
             if (responses != null) {
                 responses.onReceiverClosed();
             }

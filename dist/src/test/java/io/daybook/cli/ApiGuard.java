@@ -42,7 +42,7 @@ final class ApiGuard {
             PublicType type = new PublicType(next);
             boolean isApi = api.headings().contains(next.getName())
                     || !(type.isMarkedInternal() || frozenTypes.containsKey(next.getName()));
-            if (isApi && PublicType.isOurs(next) && apiTypes.putIfAbsent(next.getName(), type) == null) {
+            if (isApi && PublicType.isPublicDaybookType(next) && apiTypes.putIfAbsent(next.getName(), type) == null) {
                 open.addAll(List.of(next.getDeclaredClasses()));
             }
         }
@@ -129,7 +129,7 @@ final class ApiGuard {
 
     private Set<String> newAbstractMethods(String name, PublicType type) {
         Set<String> listed = listed(name);
-        Set<String> methods = listed.isEmpty() ? new TreeSet<>() : type.toImplement();
+        Set<String> methods = listed.isEmpty() ? new TreeSet<>() : type.abstractMethods();
         methods.removeAll(listed);
         return methods;
     }
@@ -155,7 +155,7 @@ final class ApiGuard {
     private static Optional<Class<?>> load(String heading) {
         try {
             return Optional.<Class<?>>of(Class.forName(heading, false, ApiGuard.class.getClassLoader()))
-                    .filter(PublicType::isOurs);
+                    .filter(PublicType::isPublicDaybookType);
         } catch (ClassNotFoundException notAType) {
             return Optional.empty();
         }

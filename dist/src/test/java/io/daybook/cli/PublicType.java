@@ -28,17 +28,19 @@ import java.util.stream.Stream;
 
 /** Lists the members of a public Daybook type that a compiled program can refer to, as one line each. */
 record PublicType(Class<?> type) {
-    private static final String OURS = "io.daybook.";
-    private static final Set<Class<?>> PLAIN = Set.of(Object.class, Record.class, Enum.class);
-    private static final Set<String> OF_ALL = Set.of("equals", "hashCode", "toString");
+    private static final String PACKAGE_PREFIX = "io.daybook.";
+    private static final Set<Class<?>> IMPLICIT_SUPERTYPES = Set.of(Object.class, Record.class, Enum.class);
+    private static final Set<String> OBJECT_METHODS = Set.of("equals", "hashCode", "toString");
 
-    /** Returns whether programs can refer to {@code type}, and it is neither from a library nor generated. */
-    static boolean isOurs(Class<?> type) {
-        boolean named = true;
+    /** Returns whether {@code type} is a public Daybook type that is not generated. */
+    static boolean isPublicDaybookType(Class<?> type) {
+        boolean accessible = true;
         for (Class<?> each = type; each != null; each = each.getEnclosingClass()) {
-            named &= Modifier.isPublic(each.getModifiers());
+            accessible &= Modifier.isPublic(each.getModifiers());
         }
-        return named && type.getName().startsWith(OURS) && !type.getName().contains(".proto.");
+        return accessible
+                && type.getName().startsWith(PACKAGE_PREFIX)
+                && !type.getName().contains(".proto.");
     }
 
     /** Whether the type or one that encloses it is marked {@link Internal}. */
@@ -50,8 +52,8 @@ record PublicType(Class<?> type) {
     /** Returns all lines, including inherited and internal members and the bridge methods of covariant overrides. */
     Set<String> all() {
         Set<String> lines = new TreeSet<>(signatures().keySet());
-        for (Class<?> above : above(type)) {
-            lines.add("is " + name(above));
+        for (Class<?> supertype : allSupertypes(type)) {
+            lines.add("is " + name(supertype));
         }
         Stream.of(type.getConstructors()).forEach(constructor -> lines.add(line(constructor)));
         Stream.of(type.getMethods()).forEach(method -> lines.add(line(method)));
@@ -64,7 +66,7 @@ record PublicType(Class<?> type) {
         Map<String, Set<Class<?>>> lines = new TreeMap<>();
         lines.put(type.isInterface() ? "interface" : "class", mentioned(Stream.of(type.getTypeParameters())));
         Stream.concat(Stream.ofNullable(type.getGenericSuperclass()), Stream.of(type.getGenericInterfaces()))
-                .filter(parent -> !PLAIN.contains(raw(parent)))
+                .filter(parent -> !IMPLICIT_SUPERTYPES.contains(raw(parent)))
                 .forEach(parent -> lines.put("is " + name(raw(parent)), mentioned(Stream.of(parent))));
         for (Constructor<?> constructor : type.getConstructors()) {
             if (!constructor.isAnnotationPresent(Internal.class)) {
@@ -72,8 +74,8 @@ record PublicType(Class<?> type) {
             }
         }
         for (Method method : type.getMethods()) {
-            if (isOwn(method.getDeclaringClass())
-                    && !OF_ALL.contains(method.getName())
+            if (countsAsDeclaredHere(method.getDeclaringClass())
+                    && !OBJECT_METHODS.contains(method.getName())
                     && !method.isAnnotationPresent(Internal.class)) {
                 lines.put(
                         line(method),
@@ -81,7 +83,7 @@ record PublicType(Class<?> type) {
             }
         }
         for (Field field : type.getFields()) {
-            if (isOwn(field.getDeclaringClass()) && !field.isAnnotationPresent(Internal.class)) {
+            if (countsAsDeclaredHere(field.getDeclaringClass()) && !field.isAnnotationPresent(Internal.class)) {
                 lines.put(line(field), mentioned(Stream.of(field.getGenericType())));
             }
         }
@@ -101,7 +103,7 @@ record PublicType(Class<?> type) {
     }
 
     /** Returns the lines of the abstract methods, which an implementation must provide. */
-    Set<String> toImplement() {
+    Set<String> abstractMethods() {
         return Stream.of(type.getMethods())
                 .filter(method -> type.isInterface() && !type.isSealed())
                 .filter(method -> Modifier.isAbstract(method.getModifiers()) && method.getDeclaringClass() == type)
@@ -121,28 +123,28 @@ record PublicType(Class<?> type) {
     private static Set<Class<?>> mentioned(Stream<? extends Type> types) {
         Set<Class<?>> found = new LinkedHashSet<>();
         Set<Type> seen = new HashSet<>();
-        Deque<Type> open = new ArrayDeque<>(types.toList());
-        while (!open.isEmpty()) {
-            Type next = open.remove();
+        Deque<Type> pending = new ArrayDeque<>(types.toList());
+        while (!pending.isEmpty()) {
+            Type next = pending.remove();
             if (!seen.add(next)) {
                 continue;
             }
             if (next instanceof Class<?> plain) {
                 if (plain.isArray()) {
-                    open.add(plain.getComponentType());
-                } else if (plain.getName().startsWith(OURS)) {
+                    pending.add(plain.getComponentType());
+                } else if (plain.getName().startsWith(PACKAGE_PREFIX)) {
                     found.add(plain);
                 }
             } else if (next instanceof ParameterizedType generic) {
-                open.add(generic.getRawType());
-                open.addAll(List.of(generic.getActualTypeArguments()));
+                pending.add(generic.getRawType());
+                pending.addAll(List.of(generic.getActualTypeArguments()));
             } else if (next instanceof GenericArrayType array) {
-                open.add(array.getGenericComponentType());
+                pending.add(array.getGenericComponentType());
             } else if (next instanceof WildcardType wildcard) {
-                open.addAll(List.of(wildcard.getUpperBounds()));
-                open.addAll(List.of(wildcard.getLowerBounds()));
+                pending.addAll(List.of(wildcard.getUpperBounds()));
+                pending.addAll(List.of(wildcard.getLowerBounds()));
             } else {
-                open.addAll(List.of(((TypeVariable<?>) next).getBounds()));
+                pending.addAll(List.of(((TypeVariable<?>) next).getBounds()));
             }
         }
         return found;
@@ -153,15 +155,15 @@ record PublicType(Class<?> type) {
     }
 
     /** Members inherited from a type that programs cannot refer to count as this type's own. */
-    private boolean isOwn(Class<?> declaring) {
-        return declaring == type || (declaring.getName().startsWith(OURS) && !isOurs(declaring));
+    private boolean countsAsDeclaredHere(Class<?> declaring) {
+        return declaring == type || (declaring.getName().startsWith(PACKAGE_PREFIX) && !isPublicDaybookType(declaring));
     }
 
-    private static Set<Class<?>> above(Class<?> type) {
+    private static Set<Class<?>> allSupertypes(Class<?> type) {
         Set<Class<?>> found = new LinkedHashSet<>();
         parents(type).forEach(parent -> {
             found.add(parent);
-            found.addAll(above(parent));
+            found.addAll(allSupertypes(parent));
         });
         return found;
     }
@@ -169,7 +171,7 @@ record PublicType(Class<?> type) {
     /** Returns the direct supertypes that matter to a program. */
     private static List<Class<?>> parents(Class<?> type) {
         return Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
-                .filter(parent -> !PLAIN.contains(parent))
+                .filter(parent -> !IMPLICIT_SUPERTYPES.contains(parent))
                 .toList();
     }
 
@@ -178,22 +180,28 @@ record PublicType(Class<?> type) {
     }
 
     private static String line(Method method) {
-        return kind(method.getModifiers()) + method.getName() + parameters(method) + " " + name(method.getReturnType());
+        return staticPrefix(method.getModifiers()) + method.getName() + parameters(method) + " "
+                + name(method.getReturnType());
     }
 
     private static String line(Field field) {
-        return kind(field.getModifiers()) + field.getName() + " " + name(field.getType());
+        return staticPrefix(field.getModifiers()) + field.getName() + " " + name(field.getType());
     }
 
-    private static String kind(int modifiers) {
+    private static String staticPrefix(int modifiers) {
         return Modifier.isStatic(modifiers) ? "static " : "";
     }
 
-    private static String parameters(Executable of) {
-        return Stream.of(of.getParameterTypes()).map(PublicType::name).collect(Collectors.joining(", ", "(", ")"));
+    private static String parameters(Executable executable) {
+        return Stream.of(executable.getParameterTypes())
+                .map(PublicType::name)
+                .collect(Collectors.joining(", ", "(", ")"));
     }
 
-    /** Returns the name without its package. A type that moves to another package is still detected, by its heading. */
+    /**
+     * Returns the name without its package. A move to another package is still detected, because the API listing heads
+     * each type with its qualified name.
+     */
     static String name(Class<?> type) {
         return type.isArray()
                 ? name(type.getComponentType()) + "[]"

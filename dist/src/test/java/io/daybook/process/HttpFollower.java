@@ -27,7 +27,7 @@ final class HttpFollower {
     private final Executor reconnectDelay;
     private int proxyIndex;
     private volatile CompletableFuture<?> response = new CompletableFuture<>();
-    private volatile long next;
+    private volatile long nextOffset;
     private volatile String problem = "";
     private volatile boolean stopped;
 
@@ -48,16 +48,16 @@ final class HttpFollower {
         HttpRequest.Builder request = HttpRequest.newBuilder(
                         URI.create("http://%s/v1/streams/%s/records".formatted(proxy, stream)))
                 .header("Accept", "text/event-stream");
-        if (next > 0) {
-            request.header("Last-Event-ID", Long.toString(next - 1));
+        if (nextOffset > 0) {
+            request.header("Last-Event-ID", Long.toString(nextOffset - 1));
         }
         response = HTTP.sendAsync(request.build(), HttpResponse.BodyHandlers.fromLineSubscriber(new Events()))
-                .whenCompleteAsync((ended, gone) -> follow(), reconnectDelay);
+                .whenCompleteAsync((result, failure) -> follow(), reconnectDelay);
     }
 
     /** Returns the number of records received. */
     long count() {
-        return next;
+        return nextOffset;
     }
 
     /** Describes the first offset that arrived out of order, or returns an empty string. */
@@ -80,15 +80,15 @@ final class HttpFollower {
         public void onNext(String line) {
             if (line.startsWith("id: ")) {
                 long offset = Long.parseLong(line.substring(4));
-                if (offset != next && problem.isEmpty()) {
-                    problem = "%s: received offset %d, but expected %d".formatted(stream, offset, next);
+                if (offset != nextOffset && problem.isEmpty()) {
+                    problem = "%s: received offset %d, but expected %d".formatted(stream, offset, nextOffset);
                 }
-                next = offset + 1;
+                nextOffset = offset + 1;
             }
         }
 
         @Override
-        public void onError(Throwable gone) {}
+        public void onError(Throwable ignored) {}
 
         @Override
         public void onComplete() {}

@@ -154,7 +154,8 @@ class LostDiskTest {
             for (int i = 0; i < PER_TICK; i++) {
                 long startNanos = System.nanoTime();
                 last = writer.append(Unpooled.wrappedBuffer(new byte[ENTRY_BYTES]))
-                        .whenComplete((entry, refused) -> recordLatency(System.nanoTime() - startNanos, refused));
+                        .whenComplete(
+                                (entry, readFailure) -> recordLatency(System.nanoTime() - startNanos, readFailure));
             }
             new CompletableFuture<@Nullable Void>()
                     .completeOnTimeout(null, began + tick * TICK.toNanos() - System.nanoTime(), TimeUnit.NANOSECONDS)
@@ -170,9 +171,9 @@ class LostDiskTest {
         }
     }
 
-    private synchronized void recordLatency(long nanos, @Nullable Throwable refused) {
+    private synchronized void recordLatency(long nanos, @Nullable Throwable readFailure) {
         latencies.add(nanos);
-        failure = refused == null ? failure : refused;
+        failure = readFailure == null ? failure : readFailure;
     }
 
     private static long p99(List<Long> latencies) {

@@ -19,8 +19,8 @@ public final class RecoveryLoad implements Workload {
 
     @Override
     public LoadResult run(LoadRun run) {
-        Map<String, Object> row = run.row("recovery");
-        row.remove("window");
+        Map<String, Object> resultRow = run.row("recovery");
+        resultRow.remove("window");
         List<TrackedLog> logs = run.create(run.plan().logs());
         run.monitor().begin("writing", run.target().logNoun() + "s", logs.size());
         for (int i = 0; i < logs.size(); i++) {
@@ -43,13 +43,13 @@ public final class RecoveryLoad implements Workload {
         }
         Usage after = run.usage();
         double seconds = after.secondsSince(before);
-        row.put("entries", logs.size());
-        row.put("seconds", Figures.round(seconds, 2));
-        row.put("recoverSerialPerS", Figures.round(logs.size() / seconds, 1));
-        Latencies.put(row, "recover", times);
-        after.put(row, before, logs.size());
+        resultRow.put("entries", logs.size());
+        resultRow.put("seconds", Figures.round(seconds, 2));
+        resultRow.put("recoverSerialPerS", Figures.round(logs.size() / seconds, 1));
+        Latencies.put(resultRow, "recover", times);
+        after.put(resultRow, before, logs.size());
         Verification verification = run.verify(logs);
-        return run.result(row, Map.of("takeover", times), logs, verification);
+        return run.result(resultRow, Map.of("takeover", times), logs, verification);
     }
 
     /**

@@ -59,7 +59,7 @@ public final class StreamLoad implements LoadTarget {
      * @param callbackExecutor the loop on which all futures of {@code namespace} complete
      * @param prefix a prefix for stream names that no existing stream uses
      * @param idempotent whether appends carry producer sequence numbers
-     * @param noun the noun for a stream in reports
+     * @param noun the word that reports use for a stream
      */
     public StreamLoad(
             Namespace namespace,
@@ -234,12 +234,12 @@ public final class StreamLoad implements LoadTarget {
             implements LoadLog {
 
         @Override
-        public void append(Payloads payloads, int number, long sequence, long token, AppendCallback callback) {
+        public void append(Payloads payloads, int number, long sequence, long callbackToken, AppendCallback callback) {
             AppendOptions options =
                     idempotent ? WAIT_WHEN_FULL.withProducer(new ProducerSequence(1, 0, sequence)) : WAIT_WHEN_FULL;
             writer.append(List.of(LogRecord.of(payloads.array(number, sequence))), options)
-                    .whenComplete((result, failure) ->
-                            callback.onComplete(number, result == null ? -1 : result.firstOffset(), token, failure));
+                    .whenComplete((result, failure) -> callback.onComplete(
+                            number, result == null ? -1 : result.firstOffset(), callbackToken, failure));
         }
 
         @Override

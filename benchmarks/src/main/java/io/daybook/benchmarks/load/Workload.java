@@ -5,8 +5,8 @@ package io.daybook.benchmarks.load;
 public interface Workload {
 
     /**
-     * Runs the workload and blocks until it has finished. Even after a failure, {@code run} knows all logs that were
-     * created, so the caller can delete them.
+     * Runs the workload and blocks until it has finished. Every log that is created is recorded in the given
+     * {@link LoadRun}, even if the workload fails, so that the caller can delete the logs.
      *
      * @throws java.util.concurrent.CompletionException if the system under test fails
      * @throws java.util.concurrent.CancellationException if the run's progress monitor cancels it

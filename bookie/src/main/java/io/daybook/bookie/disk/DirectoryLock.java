@@ -28,16 +28,16 @@ import org.slf4j.LoggerFactory;
  * <p>The operating system releases file locks when a process exits, so a crash needs no cleanup. On close, a lock file
  * that this object created is deleted if its directory is otherwise empty and was therefore never used.
  *
- * <p>A process loses a POSIX file lock when it closes <em>any</em> descriptor of the file. No other code may therefore
- * open a lock file. For the same reason, a directory that this JVM has already locked is rejected before its lock file
- * is opened.
+ * <p>A process loses a POSIX file lock when it closes <em>any</em> descriptor of the file. Therefore, other code must
+ * never open a lock file. For the same reason, a directory that this JVM has already locked is rejected before its lock
+ * file is opened.
  *
  * <p>Thread safety: an instance is not thread-safe, but different instances may be acquired and closed concurrently.
  */
 public final class DirectoryLock implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryLock.class);
 
-    /** File keys of the directories that this JVM has locked. Guarded by itself. */
+    /** File keys of the directories that this JVM has locked. Access it only while synchronized on this set. */
     private static final Set<Object> IN_USE = new HashSet<>();
 
     /** Channels of files that other code in this JVM has locked. Closing them would release those locks. */

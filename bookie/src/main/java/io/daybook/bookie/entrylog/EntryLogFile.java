@@ -341,7 +341,7 @@ public final class EntryLogFile {
                     notes.add(LedgerNote.readFrom(
                             ledgerId, block.slice(record + RECORD_HEADER_BYTES, length - RECORD_HEADER_BYTES)));
                 } else {
-                    long entryId = EntryLogFormat.recordEntry(block, record);
+                    long entryId = EntryLogFormat.recordEntryId(block, record);
                     if (entryId <= (ledgerId == lastLedger ? lastEntry : -1)) {
                         throw new MalformedLogException("entry %d follows entry %d".formatted(entryId, lastEntry));
                     }

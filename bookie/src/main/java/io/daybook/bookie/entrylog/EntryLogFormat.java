@@ -156,7 +156,7 @@ public final class EntryLogFormat {
     }
 
     /** Returns the entry id of the record at index {@code at}. Borrows {@code buffer}. */
-    public static long recordEntry(ByteBuf buffer, int at) {
+    public static long recordEntryId(ByteBuf buffer, int at) {
         return buffer.getLong(at + 12);
     }
 

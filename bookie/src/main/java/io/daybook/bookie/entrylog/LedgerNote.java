@@ -29,7 +29,9 @@ public record LedgerNote(
         long lastEntry,
         long maxLac) {
 
-    /** Whether this bookie may have lost entries or the fence of the ledger (R81). The ordinal is stored on disk. */
+    /**
+     * Whether this bookie may have lost the ledger's entries or its fenced state (R81). The ordinal is stored on disk.
+     */
     public enum Suspicion {
         UNCHANGED,
         NO,
@@ -48,7 +50,10 @@ public record LedgerNote(
         return new LedgerNote(ledgerId, false, null, false, Suspicion.UNCHANGED, null, -1, -1);
     }
 
-    /** Returns a note with the key, flags and LAC packet of {@code state}. Its last entry id and LAC are not copied. */
+    /**
+     * Returns a note with the key, flags and LAC packet of {@code state}. The last entry id and the highest LAC of
+     * {@code state} are not copied.
+     */
     public static LedgerNote of(long ledgerId, StoredLedger state) {
         return new LedgerNote(
                 ledgerId,

@@ -115,7 +115,7 @@ final class CopyReader {
             }
         }
         response.release();
-        if (status.certainNegative()) {
+        if (status.isDefinitelyAbsent()) {
             return new Copy(State.ABSENT, -1, "has no copy");
         }
         return switch (status) {

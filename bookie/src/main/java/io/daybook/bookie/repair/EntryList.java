@@ -84,7 +84,7 @@ final class EntryList {
             } catch (MalformedFrameException malformed) {
                 problem = "returns a malformed list: " + malformed.getMessage();
             }
-        } else if (response.status().certainNegative()) {
+        } else if (response.status().isDefinitelyAbsent()) {
             parts.add(AvailabilityOfEntries.NONE);
         } else {
             suspect = response.status() == Status.UNKNOWN_STATE;

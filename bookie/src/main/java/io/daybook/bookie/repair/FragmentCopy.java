@@ -335,7 +335,7 @@ final class FragmentCopy {
                 retryable |= shouldRetry(response.status());
                 failureConfirmed |= ENTRY_STATUSES.contains(response.status());
                 sourceUnavailable |= !ENTRY_STATUSES.contains(response.status());
-                if (!response.status().certainNegative()) {
+                if (!response.status().isDefinitelyAbsent()) {
                     uncertainty = "%s responds with %s".formatted(bookie, response.status());
                 }
                 readFromNextSource();

@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
  * Removes the tombstones of ledgers that were deleted at least a week ago (R65). All running bookies have processed a
  * tombstone by then. A bookie that was down for longer detects the deletion from the ledger's missing metadata.
  *
- * <p>Each slice of the tombstones is visited once a day. A tombstone is removed only if it was also there at the
- * previous visit, and if the metadata store's clock and the local clock have advanced by about the same amount since
- * that visit. A clock that jumps forward therefore does not expire tombstones early.
+ * <p>The tombstones are partitioned into slices, and each slice is visited once a day. A tombstone is removed only if
+ * it was also there at the previous visit, and if the metadata store's clock and the local clock have advanced by about
+ * the same amount since that visit. A clock that jumps forward therefore does not expire tombstones early.
  *
  * <p>Thread safety: confined to its loop.
  */

@@ -343,7 +343,7 @@ final class EntryReader {
                     break;
                 }
                 int length = EntryLogFormat.recordLength(bytes, record);
-                long id = EntryLogFormat.recordEntry(bytes, record);
+                long id = EntryLogFormat.recordEntryId(bytes, record);
                 if (id >= range.firstEntry() && id <= range.lastEntry()) {
                     ids[found] = id;
                     locations[found++] = (long) (record + EntryLogFormat.RECORD_HEADER_BYTES) << 32 | length;

@@ -262,7 +262,7 @@ public final class Salvage implements AutoCloseable {
         for (int i = 0; i < run.ids().count(); i++) {
             int length = EntryLogFormat.recordLength(block, at);
             ByteBuf entry = block.retainedSlice(at + EntryLogFormat.RECORD_HEADER_BYTES, length);
-            capacity = replay.record(Kind.ENTRY, run.ledgerId(), EntryLogFormat.recordEntry(block, at), entry);
+            capacity = replay.record(Kind.ENTRY, run.ledgerId(), EntryLogFormat.recordEntryId(block, at), entry);
             at += EntryLogFormat.RECORD_HEADER_BYTES + length;
         }
         return capacity;

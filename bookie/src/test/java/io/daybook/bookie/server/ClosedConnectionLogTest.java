@@ -17,11 +17,11 @@ final class ClosedConnectionLogTest {
         ClosedConnectionLog log = new ClosedConnectionLog();
 
         assertThat(log.line(PEER, TOO_LARGE, 0)).contains("2000000", "1048572", "10.0.0.7:40001");
-        int said = 1;
+        int linesLogged = 1;
         for (int i = 1; i < 1_000; i++) {
-            said += log.line(PEER, TOO_LARGE, i) == null ? 0 : 1;
+            linesLogged += log.line(PEER, TOO_LARGE, i) == null ? 0 : 1;
         }
-        assertThat(said).isEqualTo(10);
+        assertThat(linesLogged).isEqualTo(10);
 
         assertThat(log.line(PEER, TOO_LARGE, Duration.ofMinutes(1).toNanos())).contains("990 more");
     }

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "drain",
         description = {
-            "Moves all copies of a bookie to other bookies, so that it can be removed.",
+            "Moves all ledger replicas off a bookie, so that the bookie can be removed.",
             "The bookie becomes read-only and serves its copies until they have moved. Writers replace it in their ensembles automatically, even if they are idle. If the command is interrupted, the drain continues; run the command again to see its progress."
         },
         footer = {"", "Example: daybook bookie drain b1 --dry-run"})
@@ -48,7 +48,8 @@ final class DrainCommand extends SingleBookieCommand {
                         "bookie %s is not up; the ledgers of a lost bookie are re-replicated automatically"
                                 .formatted(bookie));
             }
-            if (!dryRun && !registered.takesOrders() && !registered.readOnly()) {
+            boolean acceptsOperatorCommands = registered.takesOrders();
+            if (!dryRun && !acceptsOperatorCommands && !registered.readOnly()) {
                 // A BookKeeper bookie cannot be made read-only from here, so it would never become empty.
                 throw new CommandFailure(
                         ExitCode.REFUSED,
@@ -59,9 +60,9 @@ final class DrainCommand extends SingleBookieCommand {
                 checkRepairIsOn(access);
             }
             Drain drain = new Drain(access, bookie);
-            Drain.Remaining initial = survey(drain, bookie, access);
+            Drain.Remaining initial = printRemainingAndCheckCapacity(drain, bookie, access);
             if (!dryRun) {
-                if (registered.takesOrders()) {
+                if (acceptsOperatorCommands) {
                     new OperatorCommandStore(access.store(), access.store().cluster())
                             .update(
                                     bookie,
@@ -89,8 +90,8 @@ final class DrainCommand extends SingleBookieCommand {
     }
 
     /** Prints and returns how much data has to move. Fails the command if there are too few other writable bookies. */
-    static Drain.Remaining survey(Drain drain, BookieId bookie, RepairAccess access) {
-        Drain.Remaining initial = drain.step(true).join();
+    static Drain.Remaining printRemainingAndCheckCapacity(Drain drain, BookieId bookie, RepairAccess access) {
+        Drain.Remaining initial = drain.step(/* dryRun= */ true).join();
         long others = access.registry().members().writable().keySet().stream()
                 .filter(other -> !other.equals(bookie))
                 .count();
@@ -101,8 +102,8 @@ final class DrainCommand extends SingleBookieCommand {
                             .formatted(bookie, initial.bookiesNeeded(), others));
         }
         System.out.printf(
-                "%d ledgers with up to %s are on bookie %s, %d of them still open%n",
-                initial.ledgers(), DataSize.bytes(initial.bytes()), bookie, initial.open());
+                "bookie %s stores %d ledgers (%d open), at most %s in total%n",
+                bookie, initial.ledgers(), initial.open(), DataSize.bytes(initial.bytes()));
         return initial;
     }
 
@@ -124,7 +125,7 @@ final class DrainCommand extends SingleBookieCommand {
     private static int followProgress(Drain drain, int total, RepairAccess access) {
         try (Progress progress = new Progress("moving", "ledgers", total, SystemClock.INSTANCE)) {
             // Marking all ledgers for repair can take a long time. The first ledgers already move in the meantime.
-            Promise<Drain.Remaining> marking = drain.step(false);
+            Promise<Drain.Remaining> marking = drain.step(/* dryRun= */ false);
             long movedBefore = drain.moved().join();
             long shown = 0;
             while (!marking.isDone()) {
@@ -189,7 +190,7 @@ final class DrainCommand extends SingleBookieCommand {
             reason = "its entries are being copied";
         } else if (usage.hasLiveWriter()) {
             reason =
-                    "its writer has not replaced the bookie yet; if it does not, 'daybook ledger recover %s' makes it continue in a new segment"
+                    "its writer has not replaced the bookie yet; to force the writer onto a new segment, run 'daybook ledger recover %s'"
                             .formatted(pending.ledger());
         } else {
             reason =
@@ -202,6 +203,6 @@ final class DrainCommand extends SingleBookieCommand {
     private static Drain.Remaining poll(Drain drain, RepairAccess access) {
         checkRepairIsOn(access);
         Async.delay(access.clientLoop().loop(), POLL_INTERVAL).join();
-        return drain.step(false).join();
+        return drain.step(/* dryRun= */ false).join();
     }
 }

@@ -46,7 +46,7 @@ final class RecoverCommand extends SingleBookieCommand {
         DecommissionCommand.requireDownAndReadCookie(access, bookie);
         OtherCopiesCheck.verifyBookie(access, bookie, output, "delete these ledgers");
         Drain drain = Drain.ofLost(access, bookie);
-        Drain.Remaining initial = DrainCommand.survey(drain, bookie, access);
+        Drain.Remaining initial = DrainCommand.printRemainingAndCheckCapacity(drain, bookie, access);
         if (!dryRun.proceed(permanent ? "re-replicate them, and decommission bookie " + bookie : "re-replicate them")) {
             return false;
         }

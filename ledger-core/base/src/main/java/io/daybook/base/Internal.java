@@ -11,8 +11,8 @@ import java.lang.annotation.Target;
  * annotation also applies to its nested types.
  *
  * <p>Some annotated types are <em>frozen</em>: earlier releases exposed them, so the members that they had in those
- * releases keep working. Anything else that is annotated, including later members of a frozen type, may change or be
- * removed in any release.
+ * releases keep working. Anything else that is annotated, including members that were added to a frozen type later, may
+ * change or be removed in any release.
  *
  * <p>A type without this annotation is not necessarily API. The API is defined in docs/compatibility.md.
  */

@@ -112,7 +112,7 @@ public final class SimLoop implements Loop {
 
     /** Runs {@code task} immediately, as a separate pass of this loop, and returns its result. */
     public <T> T call(Supplier<T> task) {
-        Check.state(world.current() == null, "enter and call of %s must not be used inside a task", name);
+        Check.state(world.current() == null, "enter() and call() must not be called from a task (loop %s)", name);
         Check.state(!closed && process.alive(), "%s is closed", name);
         world.enterLoop(this);
         try {

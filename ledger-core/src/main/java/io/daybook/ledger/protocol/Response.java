@@ -28,7 +28,7 @@ public sealed interface Response {
      * Returns a response of the type that matches {@code request}, with {@code status} and no data. Borrows the
      * request.
      */
-    static Response refusing(Request request, Status status) {
+    static Response withStatus(Request request, Status status) {
         Tag tag = request.tag();
         if (request instanceof Request.Add m) {
             return new Add(tag, status, m.ledgerId(), m.entryId());

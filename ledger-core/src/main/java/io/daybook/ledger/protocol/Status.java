@@ -60,7 +60,7 @@ public enum Status {
     }
 
     /** Returns whether this status says that the bookie definitely lacks the entry (R47). */
-    public boolean certainNegative() {
+    public boolean isDefinitelyAbsent() {
         return this == NO_SUCH_ENTRY || this == NO_SUCH_LEDGER;
     }
 }

@@ -98,7 +98,7 @@ final class LacQuery {
         responses++;
         if (response == null) {
             LOG.debug("ledger={} bookie={} did not return its LAC: {}", ledger, bookie, String.valueOf(failure));
-        } else if (response.status() == Status.OK || response.status().certainNegative()) {
+        } else if (response.status() == Status.OK || response.status().isDefinitelyAbsent()) {
             if (verifyAndMerge(bookie, response)) {
                 covered |= 1L << slot;
             }

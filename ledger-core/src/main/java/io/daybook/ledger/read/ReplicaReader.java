@@ -285,7 +285,7 @@ final class ReplicaReader {
             }
             if (response.status() != Status.OK) {
                 response.release();
-                if (response.status().certainNegative()) {
+                if (response.status().isDefinitelyAbsent()) {
                     search.absent(bookie);
                     tryNextBookie();
                 } else {

@@ -204,7 +204,7 @@ public final class ClientLoop {
         return choice.complete() ? choice : placement.newEnsemble(replication, candidates(), Map.of());
     }
 
-    /** Chooses replacements for failed slots, excluding quarantined bookies (R46). */
+    /** Chooses replacements for the ensemble positions whose bookies failed, excluding quarantined bookies (R46). */
     public Choice replacements(Replication replication, List<BookieId> members, List<Integer> slots) {
         return placement.replacements(replication, members, slots, candidates(), quarantine.reasons());
     }
@@ -235,7 +235,7 @@ public final class ClientLoop {
 
     /**
      * Closes every handle. The promise completes when all have unregistered. A writer stays registered until each of
-     * its adds in flight has succeeded or been recorded as missing.
+     * its adds in flight has succeeded, or its missing replica has been recorded for repair.
      */
     public Promise<Void> closeHandles() {
         closed = true;

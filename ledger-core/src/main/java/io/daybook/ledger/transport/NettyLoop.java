@@ -17,11 +17,11 @@ import java.util.concurrent.TimeUnit;
  * <p>A <i>pass</i> is one round over the ready connections, or over the tasks that were queued when the round began.
  * This class has its own task queue, because Netty would keep running newly arriving tasks without flushing any output.
  *
- * <p>An exception that escapes from a task stops the loop: the failure handler is called, later tasks are dropped, open
- * promises fail, and the loop's connections are closed.
+ * <p>An exception that escapes from a task stops the loop: the failure handler is called, later tasks are dropped,
+ * pending promises fail, and the loop's connections are closed.
  */
 final class NettyLoop extends TaskLoop {
-    private final FailureHandler failures;
+    private final FailureHandler failureHandler;
     private final SingleThreadIoEventLoop events;
 
     private final Runnable drain = this::drain;
@@ -30,9 +30,9 @@ final class NettyLoop extends TaskLoop {
     // Confined to the loop.
     private boolean afterPassScheduled;
 
-    NettyLoop(String name, Clock clock, FailureHandler failures, SingleThreadIoEventLoop events) {
+    NettyLoop(String name, Clock clock, FailureHandler failureHandler, SingleThreadIoEventLoop events) {
         super(name, clock);
-        this.failures = failures;
+        this.failureHandler = failureHandler;
         this.events = events;
     }
 
@@ -111,7 +111,7 @@ final class NettyLoop extends TaskLoop {
         if (!failed) {
             failed = true;
             try {
-                failures.onFailure(name(), failure);
+                failureHandler.onFailure(name(), failure);
             } finally {
                 promises.end(new RejectedExecutionException(name() + " ended because of a failure", failure));
                 events.shutdownGracefully(0, 0, TimeUnit.SECONDS);
@@ -119,7 +119,7 @@ final class NettyLoop extends TaskLoop {
         }
     }
 
-    /** Fails the open promises. Called on the event loop's thread when it terminates. */
+    /** Fails the pending promises. Called on the event loop's thread when it terminates. */
     void onTerminated() {
         promises.end(new RejectedExecutionException(name() + " is closed"));
     }

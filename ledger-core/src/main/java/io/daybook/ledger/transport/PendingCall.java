@@ -59,7 +59,7 @@ final class PendingCall<R extends Response> extends Pending {
 
     @Override
     void complete(BookieId bookie, Response response) {
-        Response typed = responseType.isInstance(response) ? response : Response.refusing(request, response.status());
+        Response typed = responseType.isInstance(response) ? response : Response.withStatus(request, response.status());
         if (!promise.complete(responseType.cast(typed))) {
             typed.release();
         }

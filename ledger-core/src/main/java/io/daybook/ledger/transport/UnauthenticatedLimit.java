@@ -16,7 +16,7 @@ import java.util.TreeMap;
  * <p>Thread safety: safe from any thread.
  */
 public final class UnauthenticatedLimit {
-    private static final int MAX = 1_000;
+    private static final int TOTAL_MAX = 1_000;
     private static final int PER_SOURCE_MAX = 64;
     // New connections per second from one source.
     private static final int PER_SECOND_MAX = 200;
@@ -41,8 +41,8 @@ public final class UnauthenticatedLimit {
     }
 
     /**
-     * Counts a new connection from {@code address}. Returns false if that would exceed a limit. After true, the caller
-     * must call {@link #leave} exactly once.
+     * Counts a new connection from {@code address}. Returns false if that would exceed a limit. If it returns true, the
+     * caller must call {@link #leave} exactly once.
      */
     public synchronized boolean enter(String address) {
         String source = source(address);
@@ -52,7 +52,7 @@ public final class UnauthenticatedLimit {
             secondStartNanos = now;
             startedThisSecond.clear();
         }
-        if (total >= MAX
+        if (total >= TOTAL_MAX
                 || count >= PER_SOURCE_MAX
                 || startedThisSecond.merge(source, 1, Integer::sum) > PER_SECOND_MAX) {
             return false;

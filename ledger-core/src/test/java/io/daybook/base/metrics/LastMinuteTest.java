@@ -63,12 +63,12 @@ final class LastMinuteTest {
             advanceSeconds(1);
         }
         calls.took(1_000, now, () -> "");
-        long during = slow.value();
+        long gaugeWhileSlow = slow.value();
         advanceSeconds(61);
         calls.took(1_000, now, () -> "");
 
         assertThat(reported).hasSize(1);
-        assertThat(during).isEqualTo(1);
+        assertThat(gaugeWhileSlow).isEqualTo(1);
         assertThat(slow.value()).isZero();
     }
 
@@ -76,7 +76,7 @@ final class LastMinuteTest {
         now += TimeUnit.SECONDS.toNanos(seconds);
     }
 
-    /** Returns a series by its position in the order of names. */
+    /** Returns a series by its index in the list of series, sorted by name. */
     private Metrics.Series series(int index) {
         return metrics.series().get(index);
     }

@@ -25,7 +25,7 @@ final class V3OracleTest {
      * The layout of one operation's sub-message: the numbers of its varint and bytes fields, and its highest flag
      * value.
      */
-    private record Shape(int operation, int sub, int[] numbers, int[] bytes, int flagMax) {}
+    private record Shape(int operation, int subMessageField, int[] varintFields, int[] bytesFields, int flagMax) {}
 
     private static final List<Shape> REQUESTS = List.of(
             new Shape(1, 100, new int[] {1, 2, 4, 5}, new int[] {3}, 3),
@@ -50,8 +50,8 @@ final class V3OracleTest {
     void agreesOnMessagesWithFieldsInAnyOrderRepeatedMissingOrUnknown(@ForAll long seed) {
         Random random = new Random(seed);
 
-        sameAsProtobuf(message(random, REQUESTS.get(random.nextInt(REQUESTS.size())), false), true);
-        sameAsProtobuf(message(random, RESPONSES.get(random.nextInt(RESPONSES.size())), true), false);
+        assertSameAsProtobuf(message(random, REQUESTS.get(random.nextInt(REQUESTS.size())), false), true);
+        assertSameAsProtobuf(message(random, RESPONSES.get(random.nextInt(RESPONSES.size())), true), false);
     }
 
     @Property(tries = 2500)
@@ -59,18 +59,18 @@ final class V3OracleTest {
         Random random = new Random(seed);
         byte[] request = message(random, REQUESTS.get(random.nextInt(REQUESTS.size())), false);
 
-        int damages = 1 + random.nextInt(3);
-        for (int i = 0; i < damages && request.length > 0; i++) {
+        int corruptedBytes = 1 + random.nextInt(3);
+        for (int i = 0; i < corruptedBytes && request.length > 0; i++) {
             request[random.nextInt(request.length)] = (byte) random.nextInt(256);
         }
 
-        sameAsProtobuf(request, true);
+        assertSameAsProtobuf(request, true);
     }
 
     @Property(tries = 800)
     void agreesOnGarbage(@ForAll byte[] garbage) {
-        sameAsProtobuf(garbage, true);
-        sameAsProtobuf(garbage, false);
+        assertSameAsProtobuf(garbage, true);
+        assertSameAsProtobuf(garbage, false);
     }
 
     @Property(tries = 300)
@@ -80,9 +80,9 @@ final class V3OracleTest {
         random.nextBytes(body);
         byte[] key = new byte[random.nextBoolean() ? 20 : random.nextInt(30)];
         random.nextBytes(key);
-        long ledgerId = number(random);
-        long entryId = number(random);
-        Tag tag = new Tag(Tag.V3, number(random), random.nextBoolean() ? 100 : 0);
+        long ledgerId = randomLong(random);
+        long entryId = randomLong(random);
+        Tag tag = new Tag(Tag.V3, randomLong(random), random.nextBoolean() ? 100 : 0);
         boolean recovery = random.nextBoolean();
         boolean deferred = random.nextBoolean();
         var expected = io.daybook.ledger.protocol.proto.AddRequest.newBuilder()
@@ -118,7 +118,7 @@ final class V3OracleTest {
     }
 
     /** Decodes the bytes with both codecs, compares the values or rejections, and checks that no buffer leaks. */
-    static void sameAsProtobuf(byte[] bytes, boolean request) {
+    static void assertSameAsProtobuf(byte[] bytes, boolean request) {
         String byProtobuf = decode(bytes, request, false);
         String byHand = decode(bytes, request, true);
 
@@ -162,13 +162,13 @@ final class V3OracleTest {
             parts.add(field(2, status(random)));
         }
         for (int i = rarely(random) ? random.nextInt(3) : 1; i > 0; i--) {
-            parts.add(field(shape.sub, sub(random, shape, response)));
+            parts.add(field(shape.subMessageField, subMessage(random, shape, response)));
         }
         if (rarely(random)) {
             Shape other = REQUESTS.get(random.nextInt(REQUESTS.size()));
-            parts.add(field(other.sub, sub(random, other, response)));
+            parts.add(field(other.subMessageField, subMessage(random, other, response)));
         }
-        unknown(random, parts);
+        addUnknownFields(random, parts);
         return shuffled(random, parts);
     }
 
@@ -176,48 +176,48 @@ final class V3OracleTest {
         List<byte[]> parts = new ArrayList<>();
         parts.add(field(1, rarely(random) ? random.nextInt(6) : 3));
         parts.add(field(2, rarely(random) ? random.nextInt(15) : shape.operation));
-        parts.add(field(3, number(random)));
+        parts.add(field(3, randomLong(random)));
         if (random.nextBoolean()) {
             parts.add(field(4, random.nextInt(200)));
         }
-        unknown(random, parts);
+        addUnknownFields(random, parts);
         return shuffled(random, parts);
     }
 
-    private static byte[] sub(Random random, Shape shape, boolean response) {
+    private static byte[] subMessage(Random random, Shape shape, boolean response) {
         List<byte[]> parts = new ArrayList<>();
-        for (int number : shape.numbers) {
+        for (int fieldNumber : shape.varintFields) {
             for (int i = rarely(random) ? random.nextInt(3) : 1; i > 0; i--) {
-                parts.add(field(number, response && number == 1 ? status(random) : number(random)));
+                parts.add(field(fieldNumber, response && fieldNumber == 1 ? status(random) : randomLong(random)));
             }
         }
-        for (int number : shape.bytes) {
+        for (int fieldNumber : shape.bytesFields) {
             for (int i = rarely(random) ? random.nextInt(3) : 1; i > 0; i--) {
                 byte[] value = new byte[random.nextBoolean() ? 20 : random.nextInt(40)];
                 random.nextBytes(value);
-                parts.add(field(number, value));
+                parts.add(field(fieldNumber, value));
             }
         }
         if (shape.flagMax > 0 && random.nextBoolean()) {
             parts.add(field(100, random.nextInt(shape.flagMax + 2)));
         }
-        unknown(random, parts);
+        addUnknownFields(random, parts);
         return shuffled(random, parts);
     }
 
     /** Adds fields with unknown numbers, fields with a known number but the wrong wire type, and groups. */
-    private static void unknown(Random random, List<byte[]> parts) {
+    private static void addUnknownFields(Random random, List<byte[]> parts) {
         while (rarely(random)) {
-            int number = random.nextBoolean() ? 1 + random.nextInt(8) : 1 + random.nextInt(300);
+            int fieldNumber = random.nextBoolean() ? 1 + random.nextInt(8) : 1 + random.nextInt(300);
             switch (random.nextInt(4)) {
-                case 0 -> parts.add(field(500 + number, number(random)));
-                case 1 -> parts.add(field(500 + number, new byte[random.nextInt(5)]));
-                case 2 -> parts.add(bytes(out -> out.writeFixed64(number, random.nextLong())));
+                case 0 -> parts.add(field(500 + fieldNumber, randomLong(random)));
+                case 1 -> parts.add(field(500 + fieldNumber, new byte[random.nextInt(5)]));
+                case 2 -> parts.add(bytes(out -> out.writeFixed64(fieldNumber, random.nextLong())));
                 default ->
                     parts.add(bytes(out -> {
-                        out.writeTag(number, 3);
+                        out.writeTag(fieldNumber, 3);
                         out.writeInt64(1 + random.nextInt(9), random.nextLong());
-                        out.writeTag(number, 4);
+                        out.writeTag(fieldNumber, 4);
                     }));
             }
         }
@@ -227,7 +227,7 @@ final class V3OracleTest {
         return random.nextInt(6) == 0;
     }
 
-    private static long number(Random random) {
+    private static long randomLong(Random random) {
         return switch (random.nextInt(3)) {
             case 0 -> random.nextInt(100);
             case 1 -> -1;
@@ -248,12 +248,12 @@ final class V3OracleTest {
         return all.toByteArray();
     }
 
-    private static byte[] field(int number, long value) {
-        return bytes(out -> out.writeInt64(number, value));
+    private static byte[] field(int fieldNumber, long value) {
+        return bytes(out -> out.writeInt64(fieldNumber, value));
     }
 
-    private static byte[] field(int number, byte[] value) {
-        return bytes(out -> out.writeByteArray(number, value));
+    private static byte[] field(int fieldNumber, byte[] value) {
+        return bytes(out -> out.writeByteArray(fieldNumber, value));
     }
 
     private interface Writer {

@@ -59,7 +59,7 @@ public final class WireTargets {
             check(frame.refCnt() == 0, "the frame of a request was not released");
         }
         if (input.length <= COMPARED_BYTES_MAX && input[0] > 7 && !own) {
-            V3OracleTest.sameAsProtobuf(input, true);
+            V3OracleTest.assertSameAsProtobuf(input, true);
         }
     }
 

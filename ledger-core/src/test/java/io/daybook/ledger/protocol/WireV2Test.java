@@ -163,7 +163,7 @@ final class WireV2Test {
         byte[] read = HexFormat.of().parseHex("03020000000000000013d6260000000000000007");
 
         Request request = WireV2.decodeRequest(Messages.frame(read));
-        Response response = Response.refusing(request, ((Request.Refused) request).status());
+        Response response = Response.withStatus(request, ((Request.Refused) request).status());
 
         assertThat(Messages.hex(WireV2.encode(response, Messages.ALLOCATOR)))
                 .isEqualTo("0302000000000067000000000013d6260000000000000007");
@@ -174,7 +174,7 @@ final class WireV2Test {
         byte[] read = HexFormat.of().parseHex("00000002000000000013d6260000000000000001");
 
         Request request = WireV2.decodeRequest(Messages.frame(read));
-        Response response = Response.refusing(request, Status.NO_SUCH_ENTRY);
+        Response response = Response.withStatus(request, Status.NO_SUCH_ENTRY);
 
         assertThat(Messages.hex(WireV2.encode(response, Messages.ALLOCATOR)))
                 .isEqualTo("0000000200000002000000000013d6260000000000000001");

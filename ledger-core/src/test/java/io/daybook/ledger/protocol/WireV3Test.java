@@ -141,7 +141,7 @@ final class WireV3Test {
         assertThat(request).isInstanceOf(Request.Refused.class);
         assertThat(request.operation()).isEqualTo(operation);
         assertThat(((Request.Refused) request).status()).isEqualTo(status);
-        Response response = Response.refusing(request, status);
+        Response response = Response.withStatus(request, status);
         assertThat(Messages.hex(WireV3.encode(response, Messages.ALLOCATOR))).isEqualTo(answerHex);
     }
 
@@ -203,7 +203,7 @@ final class WireV3Test {
             for (Vector v : FILE.objects(part)) {
                 byte[] bytes = Messages.withoutLength(v.hex("frameHex"));
                 for (int cut = 0; cut < bytes.length; cut++) {
-                    V3OracleTest.sameAsProtobuf(Arrays.copyOf(bytes, cut), part.equals("requests"));
+                    V3OracleTest.assertSameAsProtobuf(Arrays.copyOf(bytes, cut), part.equals("requests"));
                 }
             }
         }

@@ -17,7 +17,7 @@ final class AddTimesTest extends PoolFixture {
     void startsTimeoutOfQueuedAddWhenSent() {
         pool = pool(PoolConfig.of(WireChoice.V2_FOR_ADDS_AND_READS, DataSize.bytes(100)));
         bookie.script((conn, request) -> conn.loop()
-                .schedule(300_000_000, () -> ScriptedBookie.send(conn, Response.refusing(request, Status.OK))));
+                .schedule(300_000_000, () -> ScriptedBookie.send(conn, Response.withStatus(request, Status.OK))));
         add(3, 0, Duration.ofSeconds(1), 100, 100, 100, 100, 100, 100, 100, 100, 100, 100);
 
         until(10);
@@ -46,7 +46,7 @@ final class AddTimesTest extends PoolFixture {
             conn.loop()
                     .schedule(
                             free[0] - world.now(),
-                            () -> ScriptedBookie.send(conn, Response.refusing(request, Status.OK)));
+                            () -> ScriptedBookie.send(conn, Response.withStatus(request, Status.OK)));
         });
     }
 
@@ -66,7 +66,7 @@ final class AddTimesTest extends PoolFixture {
     void timesOutAddIfOnlyLaterAddsGetResponses() {
         bookie.script((conn, request) -> {
             if (bookie.requests.size() > 1) {
-                ScriptedBookie.send(conn, Response.refusing(request, Status.OK));
+                ScriptedBookie.send(conn, Response.withStatus(request, Status.OK));
             }
         });
         long start = world.now();
@@ -102,8 +102,8 @@ final class AddTimesTest extends PoolFixture {
         assertThat(onLoopGet(() -> pool.outstandingBytes(BOOKIE))).isEqualTo(100);
 
         bookie.script((conn, request) -> {
-            ScriptedBookie.send(conn, Response.refusing(bookie.requests.get(0), Status.OK));
-            ScriptedBookie.send(conn, Response.refusing(request, Status.OK));
+            ScriptedBookie.send(conn, Response.withStatus(bookie.requests.get(0), Status.OK));
+            ScriptedBookie.send(conn, Response.withStatus(request, Status.OK));
         });
         add(3, 1, TIMEOUT);
         until(2);

@@ -182,7 +182,7 @@ final class ConnectionPoolTest extends PoolFixture {
         assertThat(reported.ends.get(0).failure().sent()).isTrue();
         assertThat(failure(read).sent()).isTrue();
         assertThat(onLoopGet(() -> pool.outstandingBytes(BOOKIE))).isZero();
-        bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.refusing(request, Status.OK)));
+        bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.withStatus(request, Status.OK)));
         world.runFor(Duration.ofMillis(200));
         assertThat(world.await(call(read(1), Response.Read.class, TIMEOUT)).status())
                 .isEqualTo(Status.OK);
@@ -200,14 +200,14 @@ final class ConnectionPoolTest extends PoolFixture {
         assertThat(slow).isNotDone();
         assertThat(failure(slow)).hasMessageContaining("did not respond to READ of ledger 3 in time");
         assertThat(Duration.ofNanos(world.now() - start)).isBetween(Duration.ofMillis(8999), Duration.ofMillis(9010));
-        assertThat(bookie.closings).isZero();
+        assertThat(bookie.closedConnections).isZero();
     }
 
     @Test
     void rg22_replacesSilentConnectionAfterFirstTimeout() {
         bookie.script(null);
         assertThat(failure(call(read(1), Response.Read.class, TIMEOUT))).hasMessageContaining("in time");
-        bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.refusing(request, Status.OK)));
+        bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.withStatus(request, Status.OK)));
         // The connection never received a response, so wait for the reconnect backoff.
         world.runFor(Duration.ofMillis(100));
 
@@ -221,7 +221,7 @@ final class ConnectionPoolTest extends PoolFixture {
     void rg22_keepsConnectionThatStillDeliversResponses() {
         bookie.script((conn, request) -> {
             if (request.operation() == Operation.READ_LAC) {
-                ScriptedBookie.send(conn, Response.refusing(request, Status.OK));
+                ScriptedBookie.send(conn, Response.withStatus(request, Status.OK));
             }
         });
         pool = pool(PoolConfig.of(WireChoice.V3));
@@ -232,7 +232,7 @@ final class ConnectionPoolTest extends PoolFixture {
         world.await(call(new Request.ReadLac(Tag.V2, 3), Response.ReadLac.class, TIMEOUT));
 
         assertThat(bookie.connections).hasSize(1);
-        assertThat(bookie.closings).isZero();
+        assertThat(bookie.closedConnections).isZero();
     }
 
     @Test
@@ -250,19 +250,19 @@ final class ConnectionPoolTest extends PoolFixture {
         bookie.connections
                 .get(0)
                 .loop()
-                .execute(() ->
-                        ScriptedBookie.send(bookie.connections.get(0), Response.refusing(late, Status.NO_SUCH_ENTRY)));
+                .execute(() -> ScriptedBookie.send(
+                        bookie.connections.get(0), Response.withStatus(late, Status.NO_SUCH_ENTRY)));
         world.runFor(Duration.ofMillis(100));
 
         assertThat(fencing).isNotDone();
-        assertThat(bookie.closings).isZero();
+        assertThat(bookie.closedConnections).isZero();
         bookie.connections
                 .get(1)
                 .loop()
                 .execute(() -> ScriptedBookie.send(
-                        bookie.connections.get(1), Response.refusing(bookie.requests.get(1), Status.FENCED)));
+                        bookie.connections.get(1), Response.withStatus(bookie.requests.get(1), Status.FENCED)));
         assertThat(world.await(fencing).status()).isEqualTo(Status.FENCED);
-        bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.refusing(request, Status.OK)));
+        bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.withStatus(request, Status.OK)));
         assertThat(world.await(call(read(5), Response.Read.class, TIMEOUT))
                         .tag()
                         .v3())
@@ -279,10 +279,10 @@ final class ConnectionPoolTest extends PoolFixture {
                 .get(0)
                 .loop()
                 .execute(() -> ScriptedBookie.send(
-                        bookie.connections.get(0), Response.refusing(bookie.requests.get(0), Status.OK)));
+                        bookie.connections.get(0), Response.withStatus(bookie.requests.get(0), Status.OK)));
         world.runFor(Duration.ofMillis(100));
 
-        assertThat(bookie.closings).isZero();
+        assertThat(bookie.closedConnections).isZero();
     }
 
     @Test
@@ -303,13 +303,13 @@ final class ConnectionPoolTest extends PoolFixture {
                         Tag.V2, Status.OK, 3, 8, Unpooled.buffer().writeZero(40), Long.MIN_VALUE, Long.MIN_VALUE),
                 new Response.BatchRead(Tag.V2, Status.OK, 3, 0, 12345, List.of()))) {
             bookie.script((conn, request) -> ScriptedBookie.send(conn, wrong));
-            int before = bookie.closings;
+            int before = bookie.closedConnections;
             Promise<Response.Read> read = call(read(1), Response.Read.class, TIMEOUT);
 
             assertThat(failure(read)).hasMessageContaining("sent a response that matches no request");
 
             world.runFor(Duration.ofMillis(500));
-            assertThat(bookie.closings).isGreaterThan(before);
+            assertThat(bookie.closedConnections).isGreaterThan(before);
         }
     }
 
@@ -379,7 +379,7 @@ final class ConnectionPoolTest extends PoolFixture {
         assertThat(failure(onLoopGet(() -> pool.call(new BookieId("b2"), read(1), Response.Read.class, TIMEOUT))))
                 .hasMessageContaining("this client is closed");
         world.runFor(Duration.ofSeconds(1));
-        assertThat(bookie.closings).isOne();
+        assertThat(bookie.closedConnections).isOne();
     }
 
     @Test

@@ -121,7 +121,7 @@ final class GroupTransportTest {
 
     @Test
     void appliesGroupRefusalToEachEntry() {
-        bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.refusing(request, Status.READ_ONLY)));
+        bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.withStatus(request, Status.READ_ONLY)));
 
         send(4);
         until(1);
@@ -141,7 +141,7 @@ final class GroupTransportTest {
 
         assertThat(ends).allMatch(End::unknown);
         assertThat(outstanding()).isZero();
-        bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.refusing(request, Status.OK)));
+        bookie.script((conn, request) -> ScriptedBookie.send(conn, Response.withStatus(request, Status.OK)));
         world.runFor(Duration.ofMillis(200));
         send(1);
         until(3);
@@ -155,7 +155,7 @@ final class GroupTransportTest {
             if (request.operation() == Operation.GROUP_ADD) {
                 late.add(() -> answer(conn, request, AddOutcomes.all(Status.OK, 5)));
             } else {
-                ScriptedBookie.send(conn, Response.refusing(request, Status.OK));
+                ScriptedBookie.send(conn, Response.withStatus(request, Status.OK));
             }
         });
         send(5);
@@ -172,7 +172,7 @@ final class GroupTransportTest {
         world.runFor(Duration.ofMillis(100));
         assertThat(outstanding()).isZero();
         assertThat(ends).hasSize(1);
-        assertThat(bookie.closings).isZero();
+        assertThat(bookie.closedConnections).isZero();
     }
 
     @Test
@@ -184,7 +184,7 @@ final class GroupTransportTest {
 
         assertThat(ends).allMatch(End::unknown);
         world.runFor(Duration.ofMillis(100));
-        assertThat(bookie.closings).isEqualTo(1);
+        assertThat(bookie.closedConnections).isEqualTo(1);
     }
 
     @Test
@@ -252,7 +252,7 @@ final class GroupTransportTest {
         until(3);
         assertThat(ends.get(2).unknown()).isTrue();
         world.runFor(Duration.ofMillis(100));
-        assertThat(bookie.closings).isEqualTo(2);
+        assertThat(bookie.closedConnections).isEqualTo(2);
     }
 
     private static AddOutcomes outcomes(@Nullable Status... each) {

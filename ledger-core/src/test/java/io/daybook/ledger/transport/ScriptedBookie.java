@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 final class ScriptedBookie {
     final List<Request> requests = new ArrayList<>();
     final List<Conn> connections = new ArrayList<>();
-    int closings;
+    int closedConnections;
     private final HostPort address;
     private final SimNode node;
     private @Nullable BiConsumer<Conn, Request> script =
-            (conn, request) -> send(conn, Response.refusing(request, Status.OK));
+            (conn, request) -> send(conn, Response.withStatus(request, Status.OK));
 
     ScriptedBookie(SimNode node) {
         this.node = node;
@@ -37,7 +37,7 @@ final class ScriptedBookie {
         node.transport().listen(address, this::accept, node.loop("loop-0"));
     }
 
-    /** Sets the handler for each request, or null to send no responses. */
+    /** Sets the request handler. If it is null, no responses are sent. */
     void script(@Nullable BiConsumer<Conn, Request> script) {
         this.script = script;
     }
@@ -69,7 +69,7 @@ final class ScriptedBookie {
 
             @Override
             public void onClosed(Conn conn, @Nullable Throwable cause) {
-                closings++;
+                closedConnections++;
             }
         };
     }

@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Responses of every kind fit the 4 MiB that gRPC clients accept by default, and lose nothing. */
+/** Tests that responses of every kind stay within gRPC's default limit of 4 MiB, without dropping data. */
 class ResponseSizeTest {
     private static final int CLIENT_LIMIT = (4 << 20) - 5;
     private static final StreamId STREAM = new StreamId(1);

@@ -8,8 +8,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks one bookie's responses and stored entries for the watched ledger, across restarts, and checks the invariants
- * I8, I9 and I13.
+ * Tracks one bookie's responses and stored entries for the watched ledger, across restarts, and checks three
+ * invariants. The bookie must not accept a normal add after it has confirmed a fence (I8), or after it has reported
+ * that entry as absent to a fencing read (I9). It must never report an acknowledged entry as absent (I13).
  */
 final class BookieChecker {
     private final BookieId id;
@@ -22,7 +23,7 @@ final class BookieChecker {
     private final Set<Long> reportedAbsent = new TreeSet<>();
     // The entries that the bookie has acknowledged.
     private final Set<Long> acked = new TreeSet<>();
-    // The acknowledged entries that the bookie has lost since.
+    // The acknowledged entries that the bookie later lost.
     private final Set<Long> lost = new TreeSet<>();
     // True once the bookie has given a definite response to a fencing request.
     private boolean fenced;
@@ -112,7 +113,7 @@ final class BookieChecker {
     }
 
     /**
-     * Records and checks the response to a read.
+     * Called when the bookie responds to a read. Checks that it does not report an acknowledged entry as absent.
      *
      * @param entryId the entry, or -1 for the last entry
      * @param fencing whether the client relies on the read to fence the ledger
@@ -123,7 +124,7 @@ final class BookieChecker {
         if (!checker.watches(ledgerId)) {
             return;
         }
-        boolean absent = status.certainNegative();
+        boolean absent = status.isDefinitelyAbsent();
         if (absent && wasAcknowledged) {
             checker.failInvariant("I13", "%s reported entry %d as absent although it had acknowledged it", id, entryId);
         }
@@ -138,7 +139,7 @@ final class BookieChecker {
     /** Records an explicit LAC update from a client. */
     void onExplicitLac(long ledgerId, long lac) {
         if (checker.watches(ledgerId)) {
-            checker.confirmed(lac, id + " received an explicit LAC that");
+            checker.checkLac(lac, "the explicit LAC received by " + id);
         }
     }
 
@@ -150,12 +151,12 @@ final class BookieChecker {
         checker.onStep(step, id.toString(), client);
     }
 
-    /** Records and checks that an entry becomes visible to reads. */
+    /** Called when an entry becomes visible to reads. Checks that the bookie was allowed to store it. */
     void onEntryStored(long ledgerId, long entryId, long lac) {
         if (!checker.watches(ledgerId)) {
             return;
         }
-        checker.confirmed(lac, id + " has an entry that");
+        checker.checkLac(lac, "an entry stored on " + id);
         boolean first = stored.add(entryId);
         if (lostData && !checker.isInOpenEnsemble(id)) {
             // The bookie lost its fence together with its data. It is no longer in the ensemble of an open ledger, so

@@ -36,7 +36,7 @@ final class BookieTap implements Transport.Acceptor {
     /**
      * Creates a tap in front of {@code delegate}.
      *
-     * @param deferredSync is notified of each add request, or null if the bookie does not emulate deferred sync
+     * @param deferredSync notified of each add request; null if the bookie does not emulate deferred sync
      */
     BookieTap(Transport.Acceptor delegate, BookieChecker checker, @Nullable StockDeferredSync deferredSync) {
         this.deferredSync = deferredSync;

@@ -115,8 +115,8 @@ final class DiskBookie implements SimBookie {
                 layout -> () -> {},
                 EntryIndex::heap,
                 node.world().allocator());
-        Futures.whenDone(BookieServer.start(config, seams), control, (server, refused) -> {
-            if (refused != null) {
+        Futures.whenDone(BookieServer.start(config, seams), control, (server, startFailure) -> {
+            if (startFailure != null) {
                 // Retry, as a process supervisor would.
                 control.schedule(RESTART_BACKOFF_NANOS, this::start);
             }

@@ -111,7 +111,7 @@ final class LedgerChecker implements SimWorld.Observer {
         payloads.add(payload);
     }
 
-    /** Records and checks the acknowledgement of entry {@code id} to the writer. */
+    /** Called when entry {@code id} is acknowledged to the writer. Checks that the acknowledgement is valid. */
     void acknowledged(long id) {
         if (id != acked + 1) {
             failInvariant("I10", "entry %d was acknowledged after entry %d", id, acked);
@@ -143,8 +143,11 @@ final class LedgerChecker implements SimWorld.Observer {
         }
     }
 
-    /** Records and checks a LAC that a bookie stored or a client received. */
-    void confirmed(long lac, String where) {
+    /**
+     * Records a LAC that a bookie stored or a client received, and checks that it is not past the end of a closed
+     * ledger.
+     */
+    void checkLac(long lac, String where) {
         if (lac > maxLac) {
             maxLac = lac;
             LedgerMetadata end = closed;

@@ -86,7 +86,7 @@ final class ReplicaChecker {
                     // its disk.
                     return true;
                 }
-                if (status.certainNegative()) {
+                if (status.isDefinitelyAbsent()) {
                     return false;
                 }
             } catch (UnreachableException unreachable) {

@@ -55,7 +55,7 @@ final class TailingActor {
         if (stopped) {
             return;
         }
-        node.checker().confirmed(reader.lastAddConfirmed(), node.name());
+        node.checker().checkLac(reader.lastAddConfirmed(), node.name());
         if (reader.lastAddConfirmed() >= next) {
             read(reader);
             return;
@@ -69,7 +69,7 @@ final class TailingActor {
                 pollLater(reader);
                 return;
             }
-            node.checker().confirmed(poll.lastAddConfirmed(), node.name());
+            node.checker().checkLac(poll.lastAddConfirmed(), node.name());
             LedgerEntry entry = poll.entry();
             if (entry != null) {
                 node.checker().read(entry.entryId(), entry.bytes(), node.name());

@@ -90,7 +90,7 @@ final class TakeoverActor {
                 node.checkExpected(failure);
                 node.loop().schedule(retryNanos, () -> recover(client));
             } else {
-                node.checker().confirmed(opened.lastAddConfirmed(), node.name());
+                node.checker().checkLac(opened.lastAddConfirmed(), node.name());
                 reader = opened;
             }
         });

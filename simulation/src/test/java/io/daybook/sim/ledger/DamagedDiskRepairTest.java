@@ -33,7 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests repair with two complete bookies whose simulated disks are wiped or damaged. */
+/** Tests repair with two full bookie servers whose simulated disks are wiped or damaged. */
 final class DamagedDiskRepairTest {
     private static final Duration SHORT_WAIT = Duration.ofSeconds(30);
     private static final Duration LOST_AFTER = Duration.ofDays(1);
@@ -187,7 +187,8 @@ final class DamagedDiskRepairTest {
         assertThat(found.damaged()).isEqualTo(Map.of(D1, 5L));
         assertThat(world.await(audit.requestRepair(found))).isTrue();
 
-        // A new repair worker sees the mark immediately, long before the bookie itself has confirmed the damage.
+        // A new repair worker sees the under-replication mark immediately, long before the bookie itself has confirmed
+        // the damage.
         world.runFor(Duration.ofSeconds(1));
         cluster.repair(LOST_AFTER);
         world.runFor(Duration.ofSeconds(2));

@@ -37,7 +37,7 @@ class PlantedProxyBugsTest {
     /** Fails if a source line that a planted bug replaces has been changed. */
     @ParameterizedTest
     @MethodSource("bugs")
-    void eachStillFitsTheSource(PlantedBug bug) {
+    void eachBugStillMatchesTheSource(PlantedBug bug) {
         assertThatCode(() -> PlantedProgram.with(bug)).doesNotThrowAnyException();
     }
 

@@ -24,6 +24,11 @@ class PlantedStreamBugsTest {
     /**
      * Covers only some of the planted bugs. The others need more schedules than a build has time for, so the build
      * replays schedules that are known to find them.
+     *
+     * <p>The bugs are described in the resource directory {@code planted-bugs}. With {@code FORGETS_NEXT}, a segment
+     * that was created in advance is not recovered. With {@code GOES_ON_EARLY}, the next segment is used before the end
+     * marker is stored. With {@code TELLS_BY_OFFSET}, a writer mistakes a later owner's record at the same offset for
+     * its own.
      */
     @ParameterizedTest
     @ValueSource(
@@ -41,7 +46,7 @@ class PlantedStreamBugsTest {
     /** Fails if a source line that a planted bug replaces has been changed. */
     @ParameterizedTest
     @MethodSource("bugs")
-    void eachStillFitsTheSource(PlantedBug bug) {
+    void eachBugStillMatchesTheSource(PlantedBug bug) {
         assertThatCode(() -> PlantedProgram.with(bug)).doesNotThrowAnyException();
     }
 

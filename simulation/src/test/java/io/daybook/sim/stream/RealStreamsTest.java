@@ -56,7 +56,7 @@ class RealStreamsTest {
             }
             results.add(writer.append(LogRecord.of("record number " + i + " ".repeat(80))));
             if (i % 1_000 == 999) {
-                // Waits now and then, so that the writer has time to roll.
+                // Waits now and then, so that the writer has time to roll to a new segment.
                 RealCluster.await(results.get(i));
             }
         }

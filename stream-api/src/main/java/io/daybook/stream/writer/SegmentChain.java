@@ -275,7 +275,7 @@ final class SegmentChain implements OwnerLease.Listener {
     public void onRenewed() {
         SegmentWriter segment = current;
         if (segment != null && isIdle(segment)) {
-            ledgers.findFence(segment.ledger())
+            ledgers.checkFencedOrDeleted(segment.ledger())
                     .onComplete(
                             fence -> failIfIdle(segment, fence),
                             failure -> LOG.debug(
@@ -316,7 +316,7 @@ final class SegmentChain implements OwnerLease.Listener {
         if (hasEnded() || segment != current) {
             return;
         }
-        if (SegmentLedgers.takenByOther(failure)) {
+        if (SegmentLedgers.isFencedOrDeleted(failure)) {
             state = State.REPAIRING;
             ifStillOwner(() -> {
                 LOG.warn("stream={} continues in a new segment: {}", env.name(), failure.getMessage());
@@ -496,9 +496,9 @@ final class SegmentChain implements OwnerLease.Listener {
     }
 
     private void updateMetadata(Supplier<Mutation> change, Runnable then) {
-        Futures.whenDone(updates.submit(change), loop, (metadata, refused) -> {
+        Futures.whenDone(updates.submit(change), loop, (metadata, updateFailure) -> {
             if (metadata == null) {
-                giveUp("the stream's metadata could not be updated", refused);
+                giveUp("the stream's metadata could not be updated", updateFailure);
             } else if (!hasEnded()) {
                 then.run();
             }

@@ -69,8 +69,8 @@ public final class SegmentLedgers {
     record Successor(long seq, LedgerWriter ledger, boolean listed) {}
 
     /**
-     * Creates a ledger and lists it as the open segment, replacing {@code old} if that is not null. Retries until it
-     * succeeds, the repair timeout expires or the writer stops.
+     * Creates a ledger and adds it to the stream's metadata as the open segment, replacing {@code old} if that is not
+     * null. Retries until it succeeds, the repair timeout expires or the writer stops.
      */
     Promise<Successor> open(@Nullable SegmentWriter old, TailState from) {
         Promise<Successor> opened = loop.promise();
@@ -100,10 +100,10 @@ public final class SegmentLedgers {
             Promise<StreamMetadata> listed = updates.submit(() -> old == null
                     ? env.mutations().openSegment(created.seq(), ledger, from.nextOffset(), env.nowMillis())
                     : env.mutations().replaceSegment(old.ending(), created.seq(), ledger, from, env.nowMillis()));
-            Futures.whenDone(listed, loop, (streamMetadata, refused) -> {
+            Futures.whenDone(listed, loop, (streamMetadata, updateFailure) -> {
                 if (streamMetadata == null) {
                     discard(created.ledger());
-                    openLater(old, from, deadline, backoffNanos, opened, refused);
+                    openLater(old, from, deadline, backoffNanos, opened, updateFailure);
                 } else {
                     opened.complete(new Successor(created.seq(), created.ledger(), true));
                 }
@@ -126,7 +126,7 @@ public final class SegmentLedgers {
         }
     }
 
-    /** Creates a ledger and lists it as the next segment, ahead of a roll. Does not retry. */
+    /** Creates a ledger and adds it to the stream's metadata as the next segment, ahead of a roll. Does not retry. */
     Promise<Successor> prepare() {
         Promise<Successor> prepared = loop.promise();
         Futures.whenDone(create(), loop, (created, failure) -> {
@@ -140,11 +140,11 @@ public final class SegmentLedgers {
             ledger.advanceLastAddConfirmed();
             Promise<StreamMetadata> listed =
                     updates.submit(() -> env.mutations().addNext(created.seq(), ledger.ledger(), env.nowMillis()));
-            Futures.whenDone(listed, loop, (streamMetadata, refused) -> {
+            Futures.whenDone(listed, loop, (streamMetadata, updateFailure) -> {
                 if (streamMetadata == null) {
                     discard(ledger);
                     prepared.completeExceptionally(
-                            refused == null ? new IllegalStateException("no response") : refused);
+                            updateFailure == null ? new IllegalStateException("no response") : updateFailure);
                 } else {
                     prepared.complete(new Successor(created.seq(), ledger, true));
                 }
@@ -154,8 +154,8 @@ public final class SegmentLedgers {
     }
 
     /**
-     * Creates a ledger for the next segment, without listing it. Its custom metadata allows a stream to be
-     * reconstructed from its ledgers. Does not retry.
+     * Creates a ledger for the next segment, without adding it to the stream's metadata. The ledger's custom metadata
+     * allows a stream to be reconstructed from its ledgers. Does not retry.
      */
     Promise<Successor> create() {
         long seq = updates.metadata().nextSeq();
@@ -198,9 +198,9 @@ public final class SegmentLedgers {
     }
 
     /**
-     * Closes the ledger of a segment whose last entry was acknowledged. If the writer's own close fails, for
-     * example because another process fenced the ledger, recovery gives the same end. Fails with NoSuchLedger if the
-     * ledger was deleted, and with HandleClosed after {@link #stop}.
+     * Closes the ledger of a segment whose last entry was acknowledged. If the writer's own close fails, for example
+     * because another process fenced the ledger, the ledger is recovered instead, which closes it at the same last
+     * entry. Fails with NoSuchLedger if the ledger was deleted, and with HandleClosed after {@link #stop}.
      */
     Promise<Void> close(SegmentWriter segment) {
         Promise<Void> closed = loop.promise();
@@ -245,7 +245,7 @@ public final class SegmentLedgers {
      *
      * @return a promise with the failure that an append would get, or with null if the ledger is unchanged
      */
-    Promise<@Nullable LedgerException> findFence(LedgerWriter writer) {
+    Promise<@Nullable LedgerException> checkFencedOrDeleted(LedgerWriter writer) {
         Fragment before = writer.metadata().lastFragment();
         return loop.adopt(env.ledgers().metadata(writer.ledger()))
                 .<@Nullable LedgerException>thenApply(stored -> {
@@ -256,7 +256,7 @@ public final class SegmentLedgers {
                     Fragment last = stored.lastFragment();
                     return last.equals(before) || last.equals(writer.metadata().lastFragment())
                             ? null
-                            : fenced(writer, "has other bookies in its metadata than its writer uses");
+                            : fenced(writer, "has an ensemble in its metadata that differs from the writer's");
                 })
                 .recover(LedgerException.NoSuchLedger.class, deleted -> deleted);
     }
@@ -267,7 +267,7 @@ public final class SegmentLedgers {
     }
 
     /** Whether an operation on a ledger of this writer failed because another process fenced or deleted the ledger. */
-    static boolean takenByOther(@Nullable Throwable failure) {
+    static boolean isFencedOrDeleted(@Nullable Throwable failure) {
         return failure instanceof LedgerException.Fenced
                 || failure instanceof LedgerException.SealedByOther
                 || failure instanceof LedgerException.NoSuchLedger;

@@ -17,8 +17,8 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 
 /**
- * Measures the ledger writer's state machine with a full window. Each operation appends one entry, and delivers the
- * acknowledgements of three bookies for the oldest entry.
+ * Measures the ledger writer's state machine with a full window of unacknowledged entries. Each operation appends one
+ * entry, and delivers the acknowledgements of three bookies for the oldest entry.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -33,7 +33,7 @@ import org.openjdk.jmh.annotations.TearDown;
             LoopThreads.NO_LEAK_DETECTION
         })
 public class AppendWindowBenchmark {
-    static final int GROUP = 64;
+    static final int GROUP_SIZE = 64;
 
     @Param({"1", "1000"})
     public int window = 1000;
@@ -68,18 +68,18 @@ public class AppendWindowBenchmark {
     }
 
     /**
-     * Measures the same path for bookies that support group adds, which acknowledge {@value #GROUP} entries at a time.
+     * Measures the same path for bookies that support group adds, which acknowledge {@value #GROUP_SIZE} entries at a time.
      */
     @Benchmark
-    @OperationsPerInvocation(GROUP)
+    @OperationsPerInvocation(GROUP_SIZE)
     public long appendAndConfirmGroup() {
-        for (int i = 0; i < GROUP; i++) {
+        for (int i = 0; i < GROUP_SIZE; i++) {
             writer.append(body.retain(), 1024, waiter);
         }
-        long oldest = writer.nextEntry() - window - GROUP + 1;
+        long oldest = writer.nextEntry() - window - GROUP_SIZE + 1;
         // The real connection also allocates one array for each group that it sends.
-        long[] entries = new long[GROUP];
-        for (int i = 0; i < GROUP; i++) {
+        long[] entries = new long[GROUP_SIZE];
+        for (int i = 0; i < GROUP_SIZE; i++) {
             entries[i] = oldest + i;
         }
         writer.acknowledge(0, entries);

@@ -41,7 +41,7 @@ public class DigestsBenchmark {
     public int size = 1024;
 
     private final ByteBufAllocator buffers = PooledByteBufAllocator.DEFAULT;
-    private final CRC32C bare = new CRC32C();
+    private final CRC32C plainCrc = new CRC32C();
 
     private EntryDigest digest = EntryDigest.of(DigestType.CRC32C, Password.EMPTY);
     private ByteBuf payload = buffers.buffer(0);
@@ -83,9 +83,9 @@ public class DigestsBenchmark {
     }
 
     @Benchmark
-    public long bareCrc32c() {
-        bare.reset();
-        bare.update(packed.internalNioBuffer(0, end));
-        return bare.getValue();
+    public long plainCrc32c() {
+        plainCrc.reset();
+        plainCrc.update(packed.internalNioBuffer(0, end));
+        return plainCrc.getValue();
     }
 }

@@ -86,7 +86,7 @@ final class HotPaths {
                 () -> group.decodeResponse().status().ordinal());
         DigestsBenchmark digests = new DigestsBenchmark();
         digests.pack();
-        add("crc32c", digests::bareCrc32c);
+        add("crc32c", digests::plainCrc32c);
         add("pack", digests::packEntry);
         add("unpack", digests::unpackEntry);
         AppendWindowBenchmark window = new AppendWindowBenchmark();
@@ -94,7 +94,7 @@ final class HotPaths {
         add("append-window", window::appendAndConfirm);
         AppendWindowBenchmark groups = new AppendWindowBenchmark();
         groups.fill();
-        add("append-window-group", AppendWindowBenchmark.GROUP, groups::appendAndConfirmGroup);
+        add("append-window-group", AppendWindowBenchmark.GROUP_SIZE, groups::appendAndConfirmGroup);
         JournalGroupBenchmark journal = new JournalGroupBenchmark();
         journal.fill();
         add("journal", JournalGroupBenchmark.GROUP, journal::appendAndSync);
@@ -139,7 +139,7 @@ final class HotPaths {
         add("planted-checksums", () -> {
             long sum = codecs.decodeAdd();
             for (int i = 0; i < 20; i++) {
-                sum += digests.bareCrc32c();
+                sum += digests.plainCrc32c();
             }
             return sum;
         });

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the incomplete promises of one loop, and fails them when the loop stops, so that no caller waits forever.
  *
- * <p>The promises form an intrusive doubly linked list, which avoids an allocation for each appended entry. Promises
+ * <p>The promises form an intrusive doubly linked list, which avoids allocating a list node for each promise. Promises
  * created by other threads go onto a lock-free stack first, and are moved to the list when the loop next removes a
  * promise.
  *
@@ -20,7 +20,7 @@ public final class OpenPromises {
     private final Promise<?> sentinel;
     // The stack of promises added by other threads, newest first. Set to the sentinel once the loop has stopped.
     private final AtomicReference<@Nullable Promise<?>> incoming = new AtomicReference<>();
-    private @Nullable RejectedExecutionException ended;
+    private @Nullable RejectedExecutionException stopReason;
 
     public OpenPromises(Loop loop) {
         this.loop = loop;
@@ -32,10 +32,10 @@ public final class OpenPromises {
     /** Tracks {@code promise} until it is removed. If the loop has stopped, fails it immediately. */
     public void add(Promise<?> promise) {
         if (loop.inLoop()) {
-            if (ended == null) {
+            if (stopReason == null) {
                 link(promise);
             } else {
-                promise.completeExceptionally(promise.onLoopEnded(ended));
+                promise.completeExceptionally(promise.onLoopEnded(stopReason));
             }
             return;
         }
@@ -56,7 +56,7 @@ public final class OpenPromises {
 
     /** Stops tracking a promise that is being completed. */
     public void remove(Promise<?> promise) {
-        if (incoming.get() != null && ended == null) {
+        if (incoming.get() != null && stopReason == null) {
             drainIncoming(null);
         }
         unlink(promise);
@@ -67,11 +67,11 @@ public final class OpenPromises {
      * which the stopped loop rejects tasks.
      */
     public void end(RejectedExecutionException reason) {
-        if (ended != null) {
+        if (stopReason != null) {
             return;
         }
         drainIncoming(sentinel);
-        ended = reason;
+        stopReason = reason;
         for (Promise<?> oldest = next(sentinel); oldest != sentinel; oldest = next(sentinel)) {
             unlink(oldest);
             oldest.completeExceptionally(oldest.onLoopEnded(reason));

@@ -55,7 +55,7 @@ public final class Retry<T extends @Nullable Object> {
      * <p>Cancelling the returned promise prevents further attempts; it does not cancel the attempt in flight.
      *
      * @param deadline a time on the clock of {@code loop}
-     * @param isRetryable tests the unwrapped failure; must reject a failure after which a repetition is not safe
+     * @param isRetryable tests the unwrapped failure; must return false if a retry would be unsafe
      * @param operation starts one attempt; an exception that it throws is the failure of that attempt
      * @return a promise that completes on the loop with the outcome of the last attempt, or fails if the loop ends
      */

@@ -11,7 +11,7 @@ import java.util.OptionalLong;
  * @param options which kinds of gaps to skip, and whether to return stored batches
  * @param limit the maximum number of records per page; capped at {@link ServiceLimits#RECORDS_MAX}
  * @param until if present, the reader ends before this offset
- * @param toTail whether the reader ends at the tail that the stream has when the reader is opened
+ * @param toTail whether the reader stops at the stream's tail as of the time when the reader was opened
  */
 public record FollowQuery(StartPosition from, ReaderOptions options, long limit, OptionalLong until, boolean toTail) {
 
