@@ -134,8 +134,8 @@ public final class BookieProcess {
             process.control.execute(() -> process.open(named, host, started));
         } catch (TlsException unusable) {
             started.completeExceptionally(new BookieException.Refused(String.valueOf(unusable.getMessage()), unusable));
-        } catch (BookieException.Refused refused) {
-            started.completeExceptionally(refused);
+        } catch (BookieException.Refused refusal) {
+            started.completeExceptionally(refusal);
         }
         return started;
     }
@@ -179,9 +179,9 @@ public final class BookieProcess {
                     Futures.whenDone(
                             serve(config, replaceSeams.apply(seams(config, host, opened))),
                             control,
-                            (served, refused) -> {
+                            (served, serveFailure) -> {
                                 if (served == null) {
-                                    closeResources(() -> started.completeExceptionally(refused));
+                                    closeResources(() -> started.completeExceptionally(serveFailure));
                                 } else {
                                     server = served;
                                     recovery = startAutoRecovery(config, served, opened);

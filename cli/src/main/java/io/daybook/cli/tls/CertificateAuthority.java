@@ -145,8 +145,8 @@ final class CertificateAuthority {
             write(keyOf(directory), pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
             write(certificateOf(directory), pem("CERTIFICATE", certificate.getEncoded()));
             return new CertificateAuthority(directory, cluster, pair.getPrivate(), certificate);
-        } catch (GeneralSecurityException refused) {
-            throw new IllegalStateException("this JVM cannot create certificates", refused);
+        } catch (GeneralSecurityException failure) {
+            throw new IllegalStateException("this JVM cannot create certificates", failure);
         }
     }
 
@@ -181,8 +181,8 @@ final class CertificateAuthority {
             write(file, pem("PRIVATE KEY", pair.getPrivate().getEncoded()) + pem("CERTIFICATE", issued.getEncoded()));
         } catch (IOException unwritable) {
             throw failed(file, unwritable);
-        } catch (GeneralSecurityException refused) {
-            throw new IllegalStateException("this JVM cannot create certificates", refused);
+        } catch (GeneralSecurityException failure) {
+            throw new IllegalStateException("this JVM cannot create certificates", failure);
         }
         return new Issued(peer, file, until);
     }
@@ -225,8 +225,8 @@ final class CertificateAuthority {
         try {
             return new JcaX509CertificateConverter()
                     .getCertificate(builder.build(new JcaContentSignerBuilder(SIGNATURE).build(signingKey)));
-        } catch (OperatorCreationException refused) {
-            throw new GeneralSecurityException(refused);
+        } catch (OperatorCreationException failure) {
+            throw new GeneralSecurityException(failure);
         }
     }
 

@@ -214,10 +214,10 @@ public final class NettyTransport implements Transport {
     @Override
     public Promise<Conn> connect(Peer to, Loop loop, ConnHandler handler, Duration timeout) {
         if (tls == null && to.tls()) {
-            Promise<Conn> refused = loop.promise();
-            loop.run(() -> refused.completeExceptionally(new TransportException(
+            Promise<Conn> failedConnect = loop.promise();
+            loop.run(() -> failedConnect.completeExceptionally(new TransportException(
                     "cannot connect to %s: it accepts only TLS; set client.tls.mode".formatted(to.address()), null)));
-            return refused;
+            return failedConnect;
         }
         return connect(to.address(), to, loop, handler, timeout);
     }
@@ -376,8 +376,8 @@ public final class NettyTransport implements Transport {
                 return;
             }
             resolverLoop.execute(() -> lookUp(at, callback));
-        } catch (UnknownHostException | RejectedExecutionException refused) {
-            callback.resolved(null, refused);
+        } catch (UnknownHostException | RejectedExecutionException resolveFailure) {
+            callback.resolved(null, resolveFailure);
         }
     }
 

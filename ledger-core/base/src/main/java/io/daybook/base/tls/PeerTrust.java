@@ -41,8 +41,8 @@ final class PeerTrust extends X509ExtendedTrustManager {
                 }
             }
             throw new TlsException("this JVM has no trust manager for X.509 certificates", null);
-        } catch (IOException | GeneralSecurityException refused) {
-            throw new TlsException("the authorities cannot be used: " + refused.getMessage(), refused);
+        } catch (IOException | GeneralSecurityException failure) {
+            throw new TlsException("the authorities cannot be used: " + failure.getMessage(), failure);
         }
     }
 

@@ -81,9 +81,9 @@ public final class TlsContexts implements AutoCloseable {
         TlsContexts contexts;
         try {
             contexts = new TlsContexts(config, clock, files, credentials, loop);
-        } catch (TlsException refused) {
+        } catch (TlsException failure) {
             loop.close();
-            throw refused;
+            throw failure;
         }
         loop.execute(() -> {
             String problem = credentials.validateChain(contexts.now());
@@ -114,8 +114,8 @@ public final class TlsContexts implements AutoCloseable {
             // This comes last, so that nothing changes if building a context fails.
             trust.setAuthorities(credentials.authorities());
             return new Current(files, credentials, server, clientContext);
-        } catch (SSLException | IllegalArgumentException refused) {
-            throw new TlsException("the %s cannot be used: %s".formatted(credentials, refused.getMessage()), refused);
+        } catch (SSLException | IllegalArgumentException failure) {
+            throw new TlsException("the %s cannot be used: %s".formatted(credentials, failure.getMessage()), failure);
         }
     }
 
@@ -195,9 +195,9 @@ public final class TlsContexts implements AutoCloseable {
         if (expiry != null && expiry.isBefore(now)) {
             throw new TlsException("the %s expired at %s".formatted(next, expiry), null);
         }
-        String refused = next.validateChain(now);
-        if (refused != null && before.credentials.validateChain(now) == null) {
-            throw new TlsException("the %s does not chain to a trusted authority: %s".formatted(next, refused), null);
+        String failure = next.validateChain(now);
+        if (failure != null && before.credentials.validateChain(now) == null) {
+            throw new TlsException("the %s does not chain to a trusted authority: %s".formatted(next, failure), null);
         }
         current = contexts(files, next);
         warned = false;

@@ -132,8 +132,8 @@ public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> cha
                         .validate(CertificateFactory.getInstance("X.509").generateCertPath(path), parameters);
             }
             return null;
-        } catch (GeneralSecurityException refused) {
-            return String.valueOf(refused.getMessage());
+        } catch (GeneralSecurityException failure) {
+            return String.valueOf(failure.getMessage());
         }
     }
 

@@ -196,11 +196,11 @@ final class TlsFiles {
                 standaloneCertificates.add((X509Certificate) store.getCertificate(alias));
             }
             return new Store(null, standaloneCertificates);
-        } catch (IOException | GeneralSecurityException refused) {
+        } catch (IOException | GeneralSecurityException failure) {
             throw new TlsException(
                     "%s cannot be opened as PKCS12; is the password in the file that password-file names?"
                             .formatted(file),
-                    refused);
+                    failure);
         } finally {
             Arrays.fill(password, ' ');
         }
