@@ -73,9 +73,17 @@ public final class PlantedProgram extends ClassLoader {
         Map<Path, String> sources = new LinkedHashMap<>();
         for (PlantedBug.Change change : bug.changes()) {
             Path file = find(tree, change.type());
-            sources.put(file, changed(bug, change, sources.containsKey(file) ? sources.get(file) : read(file)));
+            // Some bugs also change a test class, such as the model of the state search. The program has no tests.
+            if (isOnClassPath(file)) {
+                sources.put(file, changed(bug, change, sources.containsKey(file) ? sources.get(file) : read(file)));
+            }
         }
         return compile(bug, sources);
+    }
+
+    private static boolean isOnClassPath(Path source) {
+        String resource = source.toString().replaceFirst(".*/src/\\w+/java/(.*)\\.java$", "$1.class");
+        return PlantedProgram.class.getClassLoader().getResource(resource) != null;
     }
 
     /**
