@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
@@ -105,20 +107,33 @@ public abstract class LoopContract {
 
     @Test
     void runsTimersInTheOrderOfTheirTimes() {
-        List<String> seen = new ArrayList<>();
-        CompletableFuture<Void> last = new CompletableFuture<>();
+        // The thread can be preempted between two calls of schedule, so each timer's time is only known as a range.
+        Map<Integer, Long> earliestNanos = new TreeMap<>();
+        Map<Integer, Long> latestNanos = new TreeMap<>();
+        List<Integer> fired = new ArrayList<>();
+        CompletableFuture<Void> all = new CompletableFuture<>();
 
         await(onLoop(() -> {
-            loop().schedule(Duration.ofMillis(9).toNanos(), () -> {
-                seen.add("late");
-                last.complete(null);
-            });
-            loop().schedule(Duration.ofMillis(1).toNanos(), () -> seen.add("early"));
-            loop().schedule(Duration.ofMillis(4).toNanos(), () -> seen.add("middle"));
+            for (int millis : List.of(9, 1, 4)) {
+                long delayNanos = Duration.ofMillis(millis).toNanos();
+                earliestNanos.put(millis, loop().clock().nanos() + delayNanos);
+                loop().schedule(delayNanos, () -> {
+                    fired.add(millis);
+                    if (fired.size() == 3) {
+                        all.complete(null);
+                    }
+                });
+                latestNanos.put(millis, loop().clock().nanos() + delayNanos);
+            }
         }));
-        await(last);
+        await(all);
 
-        assertThat(seen).containsExactly("early", "middle", "late");
+        assertThat(fired).containsExactlyInAnyOrder(1, 4, 9);
+        for (int i = 1; i < fired.size(); i++) {
+            assertThat(latestNanos.get(fired.get(i)))
+                    .as("timers fired in the order %s", fired)
+                    .isGreaterThanOrEqualTo(earliestNanos.get(fired.get(i - 1)));
+        }
     }
 
     @Test
