@@ -54,6 +54,13 @@ class BlockingAndAsyncContractTest extends ClientContract {
     }
 
     @Test
+    void connectsAsynchronouslyWithoutSettings() {
+        try (Namespace futures = await(Daybook.connectAsync(kind.uri()))) {
+            assertThatFailureOf(futures.open(name + "-missing")).isInstanceOf(StreamException.NotFound.class);
+        }
+    }
+
+    @Test
     void appliesOrRejectsNamespaceSettingInBothApis() {
         Map<String, String> staging = Map.of("client.namespace", "staging", "client.stream-root", "/elsewhere");
         if (kind == ClientKind.PROXY) {
