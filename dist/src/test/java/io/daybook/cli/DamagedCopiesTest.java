@@ -74,7 +74,10 @@ class DamagedCopiesTest {
 
             cluster.restart(1);
             assertThat(problems("cluster", "audit", "--copies", "--repair")).contains("1 are marked for repair");
-            run("cluster", "repair", "--on").assertSucceeded(1);
+            // The repair starts immediately, and the bookies of this JVM log to the same standard error.
+            CommandOutcome enabled = run("cluster", "repair", "--on");
+            assertThat(enabled.code()).isZero();
+            assertThat(enabled.err()).contains("repair is on");
             await().atMost(Duration.ofMinutes(1))
                     .until(() -> run("bookie", "scrub", damaged).code() == ExitCode.OK);
             assertThat(run("cluster", "audit", "--copies").code()).isZero();

@@ -148,10 +148,11 @@ class CommandProcessTest {
         LauncherTest.ScriptResult ledger =
                 LauncherTest.run(directory, "checkout/daybook ledger append --metadata '%s' <&-".formatted(uri));
 
+        assertThat(stream.errors())
+                .endsWith("</dev/null for empty input; stored 0 records in stream closed; resume at line 1\n");
+        assertThat(ledger.errors()).endsWith("</dev/null for empty input\n");
         for (LauncherTest.ScriptResult ran : List.of(stream, ledger)) {
-            assertThat(ran.errors())
-                    .contains("daybook: standard input is closed")
-                    .endsWith("</dev/null for empty input\n");
+            assertThat(ran.errors()).contains("daybook: standard input is closed");
             assertThat(ran.code()).isEqualTo(2);
             assertThat(ran.output()).isEmpty();
         }
