@@ -62,7 +62,7 @@ public record CommandOutcome(int code, byte[] out, String err) {
     /** Asserts that the command succeeded and printed at most {@code errLines} lines on standard error. */
     public CommandOutcome assertSucceeded(int errLines) {
         assertThat(code).as(err).isZero();
-        assertThat(err.lines().toList()).hasSizeLessThanOrEqualTo(errLines);
+        assertThat(messages()).hasSizeLessThanOrEqualTo(errLines);
         return this;
     }
 
@@ -72,12 +72,24 @@ public record CommandOutcome(int code, byte[] out, String err) {
      */
     public CommandOutcome assertFailed(int expected, String... words) {
         assertThat(code).as(err).isEqualTo(expected);
-        assertThat(err.strip()).startsWith("daybook: ").hasLineCount(1);
+        String message = String.join("\n", messages()).strip();
+        assertThat(message).startsWith("daybook: ").hasLineCount(1);
         for (String word : words) {
-            assertThat(err).contains(word);
+            assertThat(message).contains(word);
         }
         assertThat(text()).isEmpty();
         return this;
+    }
+
+    /**
+     * Returns the lines on standard error, without those that depend on timing: progress reports, and the log of
+     * embedded bookies, which share this JVM's standard error.
+     */
+    private List<String> messages() {
+        return err.lines()
+                .filter(line -> !line.matches(".*: [\\d,]+ of [\\d,]+ .*/s.*"))
+                .filter(line -> !line.matches("\\S+Z \\w+ +\\[b\\d+-.*"))
+                .toList();
     }
 
     /** Asserts that every line of standard output is one JSON object, and returns the number of lines. */
