@@ -5,7 +5,7 @@ import io.daybook.base.error.DaybookException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A failure of a bookie. The subclass identifies the cause, and {@link #advice} tells whether a retry can help. */
+/** A failure of a bookie. The subclass identifies the cause, and {@link #advice} shows whether a retry can help. */
 public abstract sealed class BookieException extends DaybookException {
     private static final long serialVersionUID = 1;
 

@@ -169,7 +169,7 @@ final class RecoveryScan {
             return;
         }
         if (next > first) {
-            // Either the response was full or the bookie lacks the next entry. Another read tells which.
+            // Either the response was full or the bookie lacks the next entry. Another read will show which.
             readBulk(next, last, slot, tried);
         } else {
             tryAnotherSlot(first, last, tried | 1L << slot);
