@@ -37,15 +37,22 @@ public final class WriteLoad implements Workload {
     static double measure(LoadRun run, Appenders appenders, Map<String, Object> row) {
         LoadPlan plan = run.plan();
         LoadGate gate = appenders.gate();
+        Timeline timeline = new Timeline(run.clock().nanos());
+        // The monitor reads this count several times per second, which supplies the samples of the timeline.
+        LongSupplier acknowledged = () -> {
+            long total = appenders.acknowledged();
+            timeline.sample(run.clock().nanos(), total);
+            return total;
+        };
         appenders.start();
         run.monitor().begin("warming up", run.target().recordsNoun(), -1);
-        runPhase(run, plan.warmup(), gate, appenders::acknowledged);
+        runPhase(run, plan.warmup(), gate, acknowledged);
         run.monitor().begin("writing", run.target().recordsNoun(), -1);
         Usage before = run.usage();
         long acknowledgedBefore = appenders.acknowledged();
         gate.setMeasuring(true);
-        runPhase(run, plan.duration(), gate, () -> appenders.acknowledged() - acknowledgedBefore);
-        long entries = appenders.acknowledged() - acknowledgedBefore;
+        runPhase(run, plan.duration(), gate, () -> acknowledged.getAsLong() - acknowledgedBefore);
+        long entries = acknowledged.getAsLong() - acknowledgedBefore;
         Usage after = run.usage();
         gate.setMeasuring(false);
         appenders.finish(run.monitor());
@@ -55,6 +62,7 @@ public final class WriteLoad implements Workload {
         // Always 0, because the first error aborts the run.
         row.put("errors", 0);
         after.put(row, before, entries);
+        row.put("timeline", timeline.perSecond());
         return seconds;
     }
 
