@@ -13,10 +13,10 @@ import java.util.List;
  * @param args the program arguments
  */
 public record JavaCommand(List<String> options, String classPath, String main, List<String> args) {
-    private static final List<String> STANDARD_OPTIONS = List.of(
+    /** The options that Netty needs. They are repeated here for a program that runs without its launcher. */
+    private static final List<String> NETTY_OPTIONS = List.of(
             "-Dio.netty.leakDetection.level=disabled",
             "-Dio.netty.tryReflectionSetAccessible=true",
-            // The options that the launcher script also passes.
             "--add-opens=java.base/java.nio=ALL-UNNAMED");
 
     /**
@@ -37,12 +37,13 @@ public record JavaCommand(List<String> options, String classPath, String main, L
     }
 
     /**
-     * Returns a command that runs {@code main} with this process's class path. Daybook's standard JVM options are added
-     * to {@code options}.
+     * Returns a command that runs {@code main} with this process's class path. The JVM options of the launcher come
+     * before {@code options}.
      */
     public static JavaCommand withCurrentClassPath(List<String> options, String main, List<String> args) {
-        List<String> all = new ArrayList<>(options);
-        all.addAll(STANDARD_OPTIONS);
+        List<String> all = new ArrayList<>(NETTY_OPTIONS);
+        all.addAll(LauncherOptions.find().common());
+        all.addAll(options);
         for (String property : INHERITED_PROPERTIES) {
             String value = System.getProperty(property);
             if (value != null) {

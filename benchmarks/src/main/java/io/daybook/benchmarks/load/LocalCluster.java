@@ -3,6 +3,7 @@ package io.daybook.benchmarks.load;
 import io.daybook.benchmarks.child.Child;
 import io.daybook.benchmarks.child.Children;
 import io.daybook.benchmarks.child.JavaCommand;
+import io.daybook.benchmarks.child.LauncherOptions;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,10 +29,6 @@ public final class LocalCluster implements Servers {
         void initialize(String uri);
     }
 
-    /** The JVM options with which the launcher script starts a bookie. */
-    private static final List<String> BOOKIE_JVM_OPTIONS =
-            List.of("-XX:+UseSerialGC", "-Xms112m", "-Xmn48m", "-XX:MetaspaceSize=64m");
-
     /** The environment variables with which the launcher script starts a bookie. */
     private static final Map<String, String> ENVIRONMENT = Map.of(
             "GLIBC_TUNABLES", "glibc.malloc.hugetlb=1:glibc.malloc.mmap_threshold=4194304:glibc.malloc.arena_max=2");
@@ -45,7 +42,7 @@ public final class LocalCluster implements Servers {
     private final Path directory;
     private final String mainClass;
     private final int bookies;
-    private final List<String> bookieOptions = new ArrayList<>(BOOKIE_JVM_OPTIONS);
+    private final List<String> memoryLimits;
     private final Children bookieProcesses = new Children(ENVIRONMENT);
     private final Children zooKeeperProcess = new Children();
 
@@ -78,7 +75,7 @@ public final class LocalCluster implements Servers {
         this.directory = directory;
         this.mainClass = mainClass;
         this.bookies = bookies;
-        bookieOptions.addAll(limits);
+        this.memoryLimits = List.copyOf(limits);
     }
 
     /**
@@ -90,7 +87,7 @@ public final class LocalCluster implements Servers {
         Child zooKeeper = spawn(
                 zooKeeperProcess,
                 "zookeeper",
-                List.of("-XX:+UseSerialGC", "-Xmx256m"),
+                List.of("-Xmx256m"),
                 "zookeeper",
                 "--data",
                 directory.resolve("zookeeper"),
@@ -108,6 +105,8 @@ public final class LocalCluster implements Servers {
         if (cancelled) {
             throw new IOException("the start of the temporary cluster was cancelled");
         }
+        List<String> bookieOptions = new ArrayList<>(LauncherOptions.find().bookie(System.getenv()));
+        bookieOptions.addAll(memoryLimits);
         List<Child> started = new ArrayList<>();
         for (int i = 0; i < bookies; i++) {
             Path bookieDirectory = directory.resolve("bookie-" + i);
