@@ -121,7 +121,8 @@ final class ConfigBuildersTest {
                                 mib(4),
                                 ClientConfig.Wire.V3,
                                 placement,
-                                tls)),
+                                tls,
+                                33)),
                 pair(ReaderConfig.DEFAULT, reader),
                 pair(WriterConfig.DEFAULT, writer),
                 pair(
@@ -143,7 +144,7 @@ final class ConfigBuildersTest {
                         new NamespaceConfig("/root", "name", "address", writer, reader, seconds(1), 4, "localhost:1")),
                 pair(
                         ProxyClientConfig.DEFAULT,
-                        new ProxyClientConfig(Path.of("token"), files, seconds(1), mib(1), mib(2), seconds(2))),
+                        new ProxyClientConfig(Path.of("token"), files, seconds(1), mib(1), mib(2), seconds(2), 33)),
                 pair(
                         ProxyConfig.DEFAULT,
                         new ProxyConfig(

@@ -127,6 +127,7 @@ final class DocsTest {
         String text = Objects.requireNonNullElse(setting.byDefault(), "none: choose one");
         return switch (setting.path()) {
             case "bookie.loops" -> "half the processors, 1 to 16";
+            case "client.loops" -> "the processors, 1 to 16";
             case "bookie.storage.write-cache" -> ofMemory(40, text);
             case "bookie.storage.read-cache", "bookie.storage.index-cache" -> ofMemory(15, text);
             default -> text.isEmpty() ? "empty" : text;

@@ -34,7 +34,8 @@ final class ClusterAccess implements AutoCloseable {
 
     ClusterAccess(MetadataUri uri, ClientConfig config) {
         this.uri = uri;
-        this.config = config;
+        // Repairs and audits use only one loop.
+        this.config = config.toBuilder().loops(1).build();
     }
 
     /**

@@ -12,6 +12,7 @@ import io.daybook.stream.ReadRecord;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
@@ -26,6 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +44,7 @@ public final class StreamLoad implements LoadTarget {
     private final Namespace namespace;
     private final Namespace recoveryNamespace;
     private final LedgerClient ledgers;
-    private final Executor callbackExecutor;
+    private final Function<StreamId, Executor> callbackExecutors;
     private final StreamConfig config;
     private final String prefix;
     private final boolean idempotent;
@@ -56,7 +58,7 @@ public final class StreamLoad implements LoadTarget {
      *
      * @param recoveryNamespace takes over the streams that {@code namespace} wrote; may be the same object
      * @param ledgers deletes the ledgers of deleted streams
-     * @param callbackExecutor the loop on which all futures of {@code namespace} complete
+     * @param callbackExecutors returns the loop on which the appends and reads of a stream complete
      * @param prefix a prefix for stream names that no existing stream uses
      * @param idempotent whether appends carry producer sequence numbers
      * @param noun the word that reports use for a stream
@@ -65,7 +67,7 @@ public final class StreamLoad implements LoadTarget {
             Namespace namespace,
             Namespace recoveryNamespace,
             LedgerClient ledgers,
-            Executor callbackExecutor,
+            Function<StreamId, Executor> callbackExecutors,
             StreamConfig config,
             String prefix,
             boolean idempotent,
@@ -73,7 +75,7 @@ public final class StreamLoad implements LoadTarget {
         this.namespace = namespace;
         this.recoveryNamespace = recoveryNamespace;
         this.ledgers = ledgers;
-        this.callbackExecutor = callbackExecutor;
+        this.callbackExecutors = callbackExecutors;
         this.config = config;
         this.prefix = prefix;
         this.idempotent = idempotent;
@@ -85,11 +87,11 @@ public final class StreamLoad implements LoadTarget {
             Namespace namespace,
             Namespace recoveryNamespace,
             LedgerClient ledgers,
-            Executor callbackExecutor,
+            Function<StreamId, Executor> callbackExecutors,
             StreamConfig config,
             String prefix,
             boolean idempotent) {
-        this(namespace, recoveryNamespace, ledgers, callbackExecutor, config, prefix, idempotent, "stream");
+        this(namespace, recoveryNamespace, ledgers, callbackExecutors, config, prefix, idempotent, "stream");
     }
 
     /** Creates a target whose appends carry no producer sequence numbers. */
@@ -97,10 +99,10 @@ public final class StreamLoad implements LoadTarget {
             Namespace namespace,
             Namespace recoveryNamespace,
             LedgerClient ledgers,
-            Executor callbackExecutor,
+            Function<StreamId, Executor> callbackExecutors,
             StreamConfig config,
             String prefix) {
-        this(namespace, recoveryNamespace, ledgers, callbackExecutor, config, prefix, false);
+        this(namespace, recoveryNamespace, ledgers, callbackExecutors, config, prefix, false);
     }
 
     @Override
@@ -119,11 +121,11 @@ public final class StreamLoad implements LoadTarget {
         return namespace
                 .create(name, config)
                 .thenCompose(stream -> stream.openWriter(WriterOptions.DEFAULT)
-                        .exceptionallyCompose(failure -> deleteAndFail(name, failure)))
-                .thenApply(writer -> {
-                    writers.put(name, writer);
-                    return new OpenStream(name, writer, callbackExecutor, idempotent);
-                });
+                        .exceptionallyCompose(failure -> deleteAndFail(name, failure))
+                        .thenApply(writer -> {
+                            writers.put(name, writer);
+                            return new OpenStream(name, writer, callbackExecutors.apply(stream.id()), idempotent);
+                        }));
     }
 
     /**
@@ -148,7 +150,9 @@ public final class StreamLoad implements LoadTarget {
                         .openReader(id, StartPosition.head())
                         .thenCompose(reader -> {
                             CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-                            callbackExecutor.execute(() -> scan(reader, info.tail(), sink, done));
+                            callbackExecutors
+                                    .apply(reader.stream())
+                                    .execute(() -> scan(reader, info.tail(), sink, done));
                             return done.whenComplete((ended, failure) -> reader.close());
                         }));
     }
@@ -167,7 +171,7 @@ public final class StreamLoad implements LoadTarget {
                                 .formatted(reader.stream(), reader.offset(), READ_TIMEOUT.toSeconds(), tail)));
             } else {
                 deliver(records, sink);
-                callbackExecutor.execute(() -> scan(reader, tail, sink, done));
+                callbackExecutors.apply(reader.stream()).execute(() -> scan(reader, tail, sink, done));
             }
         });
     }
@@ -180,7 +184,7 @@ public final class StreamLoad implements LoadTarget {
 
     @Override
     public Subscription follow(String id, RecordSink sink) {
-        StreamTail tail = new StreamTail(callbackExecutor, sink);
+        StreamTail tail = new StreamTail(callbackExecutors, sink);
         namespace.openReader(id, StartPosition.head()).whenComplete(tail::onOpened);
         return tail;
     }
@@ -255,18 +259,18 @@ public final class StreamLoad implements LoadTarget {
 
     /** Tails one stream. */
     private static final class StreamTail extends LogTail<StreamReader> {
-        private final Executor callbackExecutor;
+        private final Function<StreamId, Executor> callbackExecutors;
         private final RecordSink sink;
 
-        StreamTail(Executor callbackExecutor, RecordSink sink) {
+        StreamTail(Function<StreamId, Executor> callbackExecutors, RecordSink sink) {
             super(StreamReader::close);
-            this.callbackExecutor = callbackExecutor;
+            this.callbackExecutors = callbackExecutors;
             this.sink = sink;
         }
 
         @Override
         void readNext(StreamReader reader) {
-            callbackExecutor.execute(() -> poll(reader));
+            callbackExecutors.apply(reader.stream()).execute(() -> poll(reader));
         }
 
         private void poll(StreamReader reader) {

@@ -80,6 +80,9 @@ final class StreamLoadTest {
 
     private StreamLoad load(CompletableFuture<StreamWriter> writer, Removal removal) {
         LogStream stream = fake(LogStream.class, (self, method, arguments) -> {
+            if (method.getName().equals("id")) {
+                return new StreamId(1);
+            }
             assertThat(method.getName()).isEqualTo("openWriter");
             return writer;
         });
@@ -95,7 +98,7 @@ final class StreamLoadTest {
         LedgerClient unused = fake(LedgerClient.class, (self, method, arguments) -> {
             throw new UnsupportedOperationException(method.getName());
         });
-        return new StreamLoad(namespace, namespace, unused, Runnable::run, StreamConfig.DEFAULT, "p-");
+        return new StreamLoad(namespace, namespace, unused, id -> Runnable::run, StreamConfig.DEFAULT, "p-");
     }
 
     private StreamInfo removed(String name) {

@@ -25,6 +25,7 @@ import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.client.ProxyNamespace;
 import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -35,6 +36,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -302,26 +304,35 @@ abstract class BenchLoad implements Callable<Integer> {
                 try (ProxyNamespace namespace = ProxyNamespace.connect("daybook://" + proxyAddress)
                                 .join();
                         LoadTarget streams =
-                                streams(connection, namespace, namespace, namespace.loop(), "proxied-stream")) {
+                                streams(connection, namespace, namespace, namespace::loop, "proxied-stream")) {
                     return run(streams, plan, cluster, progress);
                 }
             }
             try (Namespace namespace = connection.namespace("/daybook", "bench");
                     Namespace otherNamespace = other.namespace("/daybook", "bench");
-                    LoadTarget streams = streams(connection, namespace, otherNamespace, connection.loop(), "stream")) {
+                    LoadTarget streams = streams(
+                            connection,
+                            namespace,
+                            otherNamespace,
+                            stream -> connection.ledgers().loops().of(stream.value()),
+                            "stream")) {
                 return run(streams, plan, cluster, progress);
             }
         }
     }
 
     private LoadTarget streams(
-            Connection connection, Namespace namespace, Namespace otherNamespace, Executor loop, String targetName) {
+            Connection connection,
+            Namespace namespace,
+            Namespace otherNamespace,
+            Function<StreamId, Executor> loops,
+            String targetName) {
         LedgerClient ledgers = connection.ledgers();
         String prefix = "bench-%x-%s-"
                 .formatted(
                         SystemClock.INSTANCE.millis(), ProcessHandle.current().pid());
         StreamConfig config = namespace.defaults().join().withReplication(load.replication());
-        return new StreamLoad(namespace, otherNamespace, ledgers, loop, config, prefix, numbered, targetName);
+        return new StreamLoad(namespace, otherNamespace, ledgers, loops, config, prefix, numbered, targetName);
     }
 
     private BenchReport run(LoadTarget loadTarget, LoadPlan plan, BenchCluster cluster, BenchProgress progress) {

@@ -1,10 +1,12 @@
 package io.daybook.ledger.client;
 
+import io.daybook.base.Internal;
 import io.daybook.base.config.ConfigProblems;
 import io.daybook.base.config.ConfigSection;
 import io.daybook.base.config.ConfigTree;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
+import io.daybook.base.exec.Loops;
 import io.daybook.base.tls.TlsSettings;
 import io.daybook.ledger.placement.PlacementConfig;
 import io.daybook.ledger.session.EntryLimit;
@@ -22,7 +24,7 @@ import java.util.Objects;
  * @param windowEntries the maximum number of entries in flight per writer
  * @param windowSize the maximum number of bytes in flight per writer
  * @param bookieBudget how many bytes of unacknowledged adds a bookie may lag behind its ensemble before a writer
- *     continues without it; this limits the memory that one slow bookie can hold on each event loop
+ *     continues without it; this limits the memory that one slow bookie can hold for each writer
  * @param readAhead the maximum number of bytes in flight per range read
  * @param hedgeDelay the maximum time that a read waits for one bookie before it is also sent to another (speculative
  *     read)
@@ -33,6 +35,7 @@ import java.util.Objects;
  * @param wire the wire protocol version for adds and reads
  * @param placement how bookies are chosen for a ledger
  * @param tls the encryption of connections to bookies
+ * @param loops the number of event loop threads over which ledgers and streams are spread
  */
 public record ClientConfig(
         Duration addTimeout,
@@ -47,7 +50,8 @@ public record ClientConfig(
         DataSize frameSizeMax,
         Wire wire,
         PlacementConfig placement,
-        TlsSettings tls)
+        TlsSettings tls,
+        int loops)
         implements ClientSettings {
 
     /** The default settings, which are listed in docs/configuration.md. */
@@ -64,8 +68,15 @@ public record ClientConfig(
             DataSize.mebibytes(5),
             Wire.V2,
             PlacementConfig.DEFAULT,
-            TlsSettings.OFF);
+            TlsSettings.OFF,
+            Loops.defaultClientCount());
 
+    /**
+     * Applications use {@link #builder}.
+     *
+     * @hidden
+     */
+    @Internal
     public ClientConfig {
         checkDuration("add-timeout", addTimeout);
         checkDuration("read-timeout", readTimeout);
@@ -77,6 +88,7 @@ public record ClientConfig(
         Objects.requireNonNull(wire, "wire is null");
         Objects.requireNonNull(placement, "placement is null");
         Objects.requireNonNull(tls, "tls is null");
+        Loops.checkClientCount(loops);
         Check.argument(windowEntries >= 1, "window-entries is %s but must be at least 1", windowEntries);
         Check.argument(ensembleChangesMax >= 0, "ensemble-changes-max is %s but must be 0 or more", ensembleChangesMax);
         Check.argument(
@@ -91,6 +103,38 @@ public record ClientConfig(
                 "%s is %s but must be between 0 and 365 days",
                 name,
                 wait);
+    }
+
+    /** Creates a configuration with the default number of loops. New code should use {@link #builder}. */
+    public ClientConfig(
+            Duration addTimeout,
+            Duration readTimeout,
+            int windowEntries,
+            DataSize windowSize,
+            DataSize bookieBudget,
+            DataSize readAhead,
+            Duration hedgeDelay,
+            Duration quarantine,
+            int ensembleChangesMax,
+            DataSize frameSizeMax,
+            Wire wire,
+            PlacementConfig placement,
+            TlsSettings tls) {
+        this(
+                addTimeout,
+                readTimeout,
+                windowEntries,
+                windowSize,
+                bookieBudget,
+                readAhead,
+                hedgeDelay,
+                quarantine,
+                ensembleChangesMax,
+                frameSizeMax,
+                wire,
+                placement,
+                tls,
+                Loops.defaultClientCount());
     }
 
     /**
@@ -200,7 +244,8 @@ public record ClientConfig(
                 section.size("frame-size-max", DEFAULT.frameSizeMax, kib, gib),
                 wire.equals("v3") ? Wire.V3 : Wire.V2,
                 PlacementConfig.from(section.section("placement")),
-                TlsSettings.from(section.section("tls"), false));
+                TlsSettings.from(section.section("tls"), false),
+                section.integer("loops", DEFAULT.loops, 1, Loops.CLIENT_COUNT_MAX));
     }
 
     /** Returns a copy with a different placement policy. */
@@ -257,6 +302,7 @@ public record ClientConfig(
         private Wire wire;
         private PlacementConfig placement;
         private TlsSettings tls;
+        private int loops;
 
         private Builder(ClientConfig from) {
             addTimeout = from.addTimeout;
@@ -272,6 +318,7 @@ public record ClientConfig(
             wire = from.wire;
             placement = from.placement;
             tls = from.tls;
+            loops = from.loops;
         }
 
         /** Sets how long a bookie may take to acknowledge an entry. */
@@ -352,6 +399,12 @@ public record ClientConfig(
             return this;
         }
 
+        /** Sets the number of event loop threads over which ledgers and streams are spread, from 1 to 64. */
+        public Builder loops(int loops) {
+            this.loops = loops;
+            return this;
+        }
+
         /**
          * Returns the configuration. The builder can be used again.
          *
@@ -371,7 +424,8 @@ public record ClientConfig(
                     frameSizeMax,
                     wire,
                     placement,
-                    tls);
+                    tls,
+                    loops);
         }
     }
 }

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The resources that one process needs to reach a cluster: an event loop, a network transport and a ZooKeeper session.
+ * The resources that one process needs to reach a cluster: event loops, a network transport and a ZooKeeper session.
  * They are opened and closed together. Ledger clients that use them must be closed first.
  *
  * <p>Thread safety: safe from any thread.
@@ -35,7 +35,7 @@ public final class Cluster implements AutoCloseable {
 
     private final MetadataUri uri;
     private final ClientConfig config;
-    private final Loops loops;
+    private final NettyLoops threads;
     private final NettyTransport transport;
     private final MetaStore store;
     private final Closing closing;
@@ -43,13 +43,13 @@ public final class Cluster implements AutoCloseable {
     private Cluster(
             MetadataUri uri,
             ClientConfig config,
-            Loops loops,
+            NettyLoops threads,
             NettyTransport transport,
             MetaStore store,
             Closing closing) {
         this.uri = uri;
         this.config = config;
-        this.loops = loops;
+        this.threads = threads;
         this.transport = transport;
         this.store = store;
         this.closing = closing;
@@ -58,7 +58,7 @@ public final class Cluster implements AutoCloseable {
     /**
      * Connects to the metadata store at {@code uri}. Does not check that a cluster has been initialized there.
      *
-     * @return a promise that completes on the new event loop; if the store does not respond, it fails with
+     * @return a promise that completes on the first event loop; if the store does not respond, it fails with
      *     {@code MetaException} and all resources are released
      * @throws TlsException if the TLS files cannot be used
      */
@@ -66,7 +66,7 @@ public final class Cluster implements AutoCloseable {
         NettyVersion.check();
         Objects.requireNonNull(uri, "the metadata URI must not be null");
         Objects.requireNonNull(config, "config must not be null; use ClientConfig.DEFAULT");
-        NettyLoops threads = NettyLoops.start("db-client", 1, SystemClock.INSTANCE);
+        NettyLoops threads = NettyLoops.start("db-client", config.loops(), SystemClock.INSTANCE);
         NettyTransport transport;
         try {
             transport = NettyTransport.open(threads, config.frameSizeMax(), config.tls());
@@ -83,7 +83,7 @@ public final class Cluster implements AutoCloseable {
                 return;
             }
             Closing closing = new Closing("a cluster", List.of(transport::close, store::close, threads::close));
-            if (!opened.complete(new Cluster(uri, config, threads.loops(), transport, store, closing))) {
+            if (!opened.complete(new Cluster(uri, config, threads, transport, store, closing))) {
                 // The caller cancelled the promise.
                 closing.close();
             }
@@ -102,7 +102,7 @@ public final class Cluster implements AutoCloseable {
 
     /** Returns the event loops that the ledger clients use. */
     public Loops loops() {
-        return loops;
+        return threads.loops();
     }
 
     /** Opens a ledger client, which must be closed before this object. */
@@ -113,15 +113,19 @@ public final class Cluster implements AutoCloseable {
     /** Opens a ledger client that runs {@code onClosed} as the last step of closing. */
     Promise<LedgerClient> openLedgers(Runnable onClosed) {
         return LedgerClientFactory.open(
-                config, uri, store, transport, loops, new SecureEntropy(), RecoveryLimits.DEFAULT, onClosed);
+                        config, uri, store, transport, loops(), new SecureEntropy(), RecoveryLimits.DEFAULT, onClosed)
+                .thenApply(client -> {
+                    threads.registerCpuTime(client.metrics(), "daybook.client.loop.cpu.milliseconds");
+                    return client;
+                });
     }
 
     /** Opens the low-level access that repairs and audits need, which must be closed before this object. */
     public Promise<RepairAccess> openRepairs() {
-        return RepairAccess.open(config, uri, store, transport, loops.of(0), new SecureEntropy());
+        return RepairAccess.open(config, uri, store, transport, loops().of(0), new SecureEntropy());
     }
 
-    /** Closes the connections and the ZooKeeper session, and stops the event loop. */
+    /** Closes the connections and the ZooKeeper session, and stops the event loops. */
     @Override
     public void close() {
         closing.close();

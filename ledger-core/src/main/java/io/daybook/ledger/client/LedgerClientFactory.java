@@ -23,6 +23,7 @@ import io.daybook.ledger.metadata.RegisteredBookie;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.placement.Candidates;
 import io.daybook.ledger.placement.PlacementPolicy;
+import io.daybook.ledger.placement.Quarantine;
 import io.daybook.ledger.session.ClientLoop;
 import io.daybook.ledger.session.EntryLimit;
 import io.daybook.ledger.session.ReadMetrics;
@@ -172,21 +173,26 @@ public final class LedgerClientFactory {
                 }
                 LedgerMetadataStore metadata = new LedgerMetadataStore(clusterStore, clusterStore.cluster(), entropy);
                 EntryLimit entryLimit = new EntryLimit(config, registry::members);
+                Quarantine quarantine = ClientLoop.newQuarantine(first.clock(), config);
                 Map<Loop, ClientLoop> clientLoops = new LinkedHashMap<>();
                 for (Loop loop : loops.all()) {
-                    ClientLoop.Connections loopConnections = connections.apply(registry, loop);
-                    clientLoops.put(
+                    ClientLoop clientLoop = newClientLoop(
                             loop,
-                            newClientLoop(
-                                    loop,
-                                    loopConnections,
-                                    metadata,
-                                    registry,
-                                    config,
-                                    entryLimit,
-                                    config.placement().create(entropy),
-                                    metrics,
-                                    recoveryLimits));
+                            connections.apply(registry, loop),
+                            metadata,
+                            registry,
+                            config,
+                            entryLimit,
+                            config.placement().create(entropy),
+                            quarantine,
+                            metrics,
+                            recoveryLimits);
+                    metrics.counter(
+                            "daybook.client.loop.append.bytes",
+                            clientLoop.metrics().appendedBytes::value,
+                            "loop",
+                            Integer.toString(clientLoops.size()));
+                    clientLoops.put(loop, clientLoop);
                 }
                 result.complete(new QuorumLedgerClient(
                         entryLimit,
@@ -210,6 +216,7 @@ public final class LedgerClientFactory {
             ClientConfig config,
             EntryLimit entryLimit,
             PlacementPolicy placement,
+            Quarantine quarantine,
             Metrics metrics,
             RecoveryLimits recoveryLimits) {
         return new ClientLoop(
@@ -219,6 +226,7 @@ public final class LedgerClientFactory {
                 config,
                 entryLimit,
                 placement,
+                quarantine,
                 new CandidateCache(registry),
                 registry::members,
                 new FeatureCache(registry),

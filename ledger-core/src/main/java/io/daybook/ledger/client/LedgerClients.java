@@ -55,10 +55,10 @@ public final class LedgerClients {
     }
 
     /**
-     * Connects to a cluster. The client has its own I/O thread, connections and ZooKeeper session, which
+     * Connects to a cluster. The client has its own I/O threads, connections and ZooKeeper session, which
      * {@link LedgerClient#close} releases.
      *
-     * <p>The future completes on the client's I/O thread. It fails with
+     * <p>The future completes on an I/O thread of the client. It fails with
      * {@link io.daybook.ledger.LedgerException.MetadataFailed} if ZooKeeper is unreachable or holds no cluster at that
      * path.
      *

@@ -70,6 +70,7 @@ public final class RepairAccess implements AutoCloseable {
                         config,
                         new EntryLimit(config, registry::members),
                         new WidestPlacement(entropy),
+                        ClientLoop.newQuarantine(loop.clock(), config),
                         metrics,
                         RecoveryLimits.DEFAULT);
                 opened.complete(new RepairAccess(clusterStore, registry, clientLoop));

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
  * A set of bookies that failed recently and are avoided for a limited time (R46). A bookie that fails again soon after
  * its quarantine expires is quarantined for twice as long, up to a maximum.
  *
- * <p>The set holds at most {@link #MEMBERS_MAX} bookies, and evicts the one whose quarantine ends first. Confined to
- * one loop.
+ * <p>The set holds at most {@link #MEMBERS_MAX} bookies, and evicts the one whose quarantine ends first. Thread-safe,
+ * because the loops of a client share one quarantine.
  */
 public final class Quarantine {
     static final int MEMBERS_MAX = 1024;
@@ -39,7 +39,7 @@ public final class Quarantine {
     /**
      * Quarantines {@code bookie}, or restarts its quarantine. {@code why} appears in messages that explain a placement.
      */
-    public void add(BookieId bookie, String why) {
+    public synchronized void add(BookieId bookie, String why) {
         long now = clock.nanos();
         members.values().removeIf(period -> period.canBeForgotten(now));
         Period last = members.get(bookie);
@@ -54,7 +54,7 @@ public final class Quarantine {
     }
 
     /** Returns whether {@code bookie} is quarantined now. */
-    public boolean contains(BookieId bookie) {
+    public synchronized boolean contains(BookieId bookie) {
         Period period = members.get(bookie);
         return period != null && !period.expired(clock.nanos());
     }
@@ -63,7 +63,7 @@ public final class Quarantine {
      * Returns a new map of the currently quarantined bookies and their reasons, in the form that
      * {@link PlacementPolicy} expects.
      */
-    public Map<BookieId, String> reasons() {
+    public synchronized Map<BookieId, String> reasons() {
         long now = clock.nanos();
         members.values().removeIf(period -> period.canBeForgotten(now));
         Map<BookieId, String> reasons = new TreeMap<>();

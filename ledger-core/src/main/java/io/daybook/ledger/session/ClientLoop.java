@@ -3,6 +3,7 @@ package io.daybook.ledger.session;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PassClock;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.time.Clock;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.metadata.BookieServiceInfo;
@@ -24,8 +25,8 @@ import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 
 /**
- * The client state that all writers, readers and recoveries on one event loop share: the bookie connections, the lists
- * of failed and slow bookies, and the set of open handles.
+ * The client state that all writers, readers and recoveries on one event loop share: the bookie connections, the list
+ * of slow bookies, and the set of open handles.
  *
  * <p>Thread safety: confined to that loop.
  */
@@ -69,6 +70,7 @@ public final class ClientLoop {
             ClientSettings config,
             EntryLimit entryLimit,
             PlacementPolicy placement,
+            Quarantine quarantine,
             Supplier<Candidates> registered,
             Supplier<Membership> membership,
             BiPredicate<BookieId, String> features,
@@ -89,12 +91,19 @@ public final class ClientLoop {
         this.clock = new PassClock(loop);
         this.recoveryLimits = recoveryLimits;
         this.traces = new TraceStore(metadata.notes("traces"), loop);
-        this.quarantine = new Quarantine(
-                loop.clock(), config.quarantine(), config.quarantine().multipliedBy(QUARANTINE_GROWTH));
+        this.quarantine = quarantine;
         this.slowBookies = new Quarantine(loop.clock(), SLOW_BOOKIE_PENALTY);
         this.lacRateLimiter = new LacAnnouncer.RateLimiter(loop);
         this.replicas = new ReplicaSelector(slowBookies, config.hedgeDelay().toNanos());
         this.batcher = new AddBatcher(loop, connections.bookies(), config.addTimeout(), Buffers.POOL);
+    }
+
+    /**
+     * Creates the quarantine of a client. All loops share it, so that a bookie that has failed on one loop is also
+     * avoided on the others.
+     */
+    public static Quarantine newQuarantine(Clock clock, ClientSettings config) {
+        return new Quarantine(clock, config.quarantine(), config.quarantine().multipliedBy(QUARANTINE_GROWTH));
     }
 
     public Loop loop() {

@@ -1,5 +1,6 @@
 package io.daybook.ledger.transport;
 
+import io.daybook.base.exec.ThreadCpuTime;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoEventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
@@ -19,6 +20,7 @@ final class FairEventLoop extends SingleThreadIoEventLoop {
      */
     private static final int ROUNDS = 4;
 
+    private final ThreadCpuTime cpuTime = new ThreadCpuTime();
     private volatile Runnable onEnd = () -> {};
 
     private FairEventLoop(IoEventLoopGroup group, Executor executor, IoHandlerFactory io) {
@@ -30,8 +32,13 @@ final class FairEventLoop extends SingleThreadIoEventLoop {
         onEnd = task;
     }
 
+    ThreadCpuTime cpuTime() {
+        return cpuTime;
+    }
+
     @Override
     protected void run() {
+        cpuTime.attach();
         try {
             super.run();
         } finally {

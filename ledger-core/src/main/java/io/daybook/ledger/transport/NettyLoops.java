@@ -6,6 +6,7 @@ import io.daybook.base.exec.FailureHandler;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Threads;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.base.time.Clock;
 import io.daybook.base.time.Deadline;
 import io.daybook.base.time.SystemClock;
@@ -77,6 +78,14 @@ public final class NettyLoops implements AutoCloseable {
     /** Returns the loops over which ledgers and streams are distributed. */
     public Loops loops() {
         return loops;
+    }
+
+    /** Registers a counter {@code name} with the CPU time of each loop in milliseconds, tagged with its number. */
+    public void registerCpuTime(Metrics metrics, String name) {
+        int index = 0;
+        for (EventExecutor executor : group) {
+            metrics.counter(name, ((FairEventLoop) executor).cpuTime()::millis, "loop", Integer.toString(index++));
+        }
     }
 
     /**

@@ -51,7 +51,8 @@ import java.util.function.UnaryOperator;
  * A handle of one stream, which implements all operations on that stream. The stream was found by name, but operations
  * address it by id, so they never affect a later stream with the same name.
  *
- * <p>Thread safety: the methods of {@link LogStream} may be called from any thread, and run on the namespace's loop.
+ * <p>Thread safety: the methods of {@link LogStream} may be called from any thread. Writers, readers, cursors and
+ * tail queries run on the stream's loop, and changes of metadata run on the main loop.
  *
  * @param nameVersion the version that the name must have for a change to be applied; see {@link Namespace#stream}
  */
@@ -69,12 +70,14 @@ record NamedStream(
 
     @Override
     public CompletableFuture<StreamInfo> describe() {
-        return lifecycle.call(() -> components.readers().describe(id).thenApply(NamedStream::info));
+        return lifecycle.callOn(
+                streamLoop(), () -> components.readers().describe(id).thenApply(NamedStream::info));
     }
 
     @Override
     public CompletableFuture<Long> tail() {
-        return lifecycle.call(() -> components.readers().tail(id).thenApply(Tail::offset));
+        return lifecycle.callOn(
+                streamLoop(), () -> components.readers().tail(id).thenApply(Tail::offset));
     }
 
     @Override
@@ -92,7 +95,7 @@ record NamedStream(
     public CompletableFuture<StreamReader> openReader(StartPosition start, ReaderOptions options) {
         Objects.requireNonNull(start, "start must not be null; use a position such as StartPosition.head()");
         Objects.requireNonNull(options, "options must not be null; use ReaderOptions.DEFAULT");
-        return lifecycle.call(result -> newReader(start, options), StreamReader::close);
+        return lifecycle.callOn(streamLoop(), result -> newReader(start, options), StreamReader::close);
     }
 
     @Override
@@ -182,14 +185,14 @@ record NamedStream(
         return "stream '" + name + "' (" + id + ")";
     }
 
-    /** Opens a writer. Must be called on the loop. */
+    /** Opens a writer. Must be called on the main loop. */
     CompletableFuture<StreamWriter> newWriter(WriterOptions options) {
         return checkClock()
                 .thenCompose(ready -> components.writers().open(id, options))
                 .thenApply(lifecycle::trackWriter);
     }
 
-    /** Opens a reader. Must be called on the loop. */
+    /** Opens a reader. */
     CompletableFuture<StreamReader> newReader(StartPosition start, ReaderOptions options) {
         StreamReaders readers = components.readers();
         CompletableFuture<StreamReader> opened = start.kind() == StartPosition.Kind.CURSOR
@@ -199,7 +202,7 @@ record NamedStream(
     }
 
     /**
-     * Acquires a cursor. Must be called on the loop.
+     * Acquires a cursor. Must be called on the main loop.
      *
      * @param resumedEpoch if present, the lease epoch that the cursor must still have
      * @param call the application's future; the acquisition stops if that future is cancelled or times out
@@ -208,16 +211,27 @@ record NamedStream(
             String cursor, CursorOptions options, OptionalLong resumedEpoch, CompletableFuture<?> call) {
         StreamName cursorName = new StreamName(cursor);
         String holder = components.instances().newHolderId();
-        return directory().metadata(id).thenCompose(metadata -> {
-            Supplier<CompletableFuture<Long>> start = () -> options.start().kind() == StartPosition.Kind.HEAD
-                    ? loop().completed(metadata.head())
-                    : offsetOf(options.start());
-            Promise<StreamCursor> acquired = new CursorAcquisition(
-                            components.cursors(), id, cursorName, options, holder, resumedEpoch, start, loop())
-                    .start();
-            call.whenComplete((value, failure) -> acquired.cancel(false));
-            return acquired.thenApply(lifecycle::trackCursor);
-        });
+        Loop streamLoop = streamLoop();
+        return directory()
+                .metadata(id)
+                .thenCompose(metadata -> Async.on(streamLoop, () -> {
+                    Supplier<CompletableFuture<Long>> start =
+                            () -> options.start().kind() == StartPosition.Kind.HEAD
+                                    ? streamLoop.completed(metadata.head())
+                                    : offsetOf(options.start());
+                    Promise<StreamCursor> acquired = new CursorAcquisition(
+                                    components.cursors(),
+                                    id,
+                                    cursorName,
+                                    options,
+                                    holder,
+                                    resumedEpoch,
+                                    start,
+                                    streamLoop)
+                            .start();
+                    call.whenComplete((value, failure) -> acquired.cancel(false));
+                    return acquired.thenApply(lifecycle::trackCursor);
+                }));
     }
 
     private CompletableFuture<StreamInfo> changeAndDescribe(Supplier<CompletableFuture<Void>> change) {
@@ -230,14 +244,17 @@ record NamedStream(
         if (position.kind() != StartPosition.Kind.CURSOR || cursor == null) {
             return components.readers().resolve(id, position);
         }
-        return components.cursors().read(id, new StreamName(cursor), loop()).thenApply(found -> {
-            if (found == null) {
-                throw StreamException.NotFound.ofCursor(
-                        "the stream has no cursor '%s'; a cursor is created when a consumer first opens it"
-                                .formatted(cursor));
-            }
-            return found.value().getOffset();
-        });
+        return components
+                .cursors()
+                .read(id, new StreamName(cursor), streamLoop())
+                .thenApply(found -> {
+                    if (found == null) {
+                        throw StreamException.NotFound.ofCursor(
+                                "the stream has no cursor '%s'; a cursor is created when a consumer first opens it"
+                                        .formatted(cursor));
+                    }
+                    return found.value().getOffset();
+                });
     }
 
     /**
@@ -321,6 +338,10 @@ record NamedStream(
 
     private StreamDirectory directory() {
         return components.directory();
+    }
+
+    private Loop streamLoop() {
+        return components.loops().of(id.value());
     }
 
     private Loop loop() {

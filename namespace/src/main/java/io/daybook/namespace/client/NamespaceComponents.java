@@ -1,6 +1,7 @@
 package io.daybook.namespace.client;
 
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Loops;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.namespace.metadata.CursorNodes;
@@ -10,12 +11,13 @@ import io.daybook.namespace.ownership.Instances;
 import io.daybook.namespace.retention.RecordDeletion;
 import io.daybook.stream.reader.StreamReaders;
 import io.daybook.stream.writer.StreamWriters;
+import java.util.List;
 
 /**
  * The components that a namespace shares with its {@link NamedStream} handles.
  *
  * @param instances registers this process, and finds the others
- * @param directory creates, finds, changes and deletes streams
+ * @param directories create, find, change and delete streams; one for each loop
  * @param names lists stream names
  * @param cursors stores cursors
  * @param deletion executes truncate and force-close
@@ -23,11 +25,11 @@ import io.daybook.stream.writer.StreamWriters;
  * @param writers opens writers
  * @param readers opens readers, and resolves positions
  * @param ledgers the client for the ledgers of the streams
- * @param loop the loop on which the calls of the namespace run
+ * @param loops the loops over which streams are spread
  */
 record NamespaceComponents(
         Instances instances,
-        StreamDirectory directory,
+        List<StreamDirectory> directories,
         NameListing names,
         CursorNodes cursors,
         RecordDeletion deletion,
@@ -35,4 +37,14 @@ record NamespaceComponents(
         StreamWriters writers,
         StreamReaders readers,
         LedgerClient ledgers,
-        Loop loop) {}
+        Loops loops) {
+    /** Returns the main loop, which runs the calls that list or change streams. */
+    Loop loop() {
+        return loops.of(0);
+    }
+
+    /** Returns the directory of the main loop. */
+    StreamDirectory directory() {
+        return directories.get(0);
+    }
+}

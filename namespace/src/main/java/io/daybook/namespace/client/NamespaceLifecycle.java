@@ -2,6 +2,7 @@ package io.daybook.namespace.client;
 
 import io.daybook.base.exec.Closing;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
 import io.daybook.namespace.ownership.Instances;
@@ -39,7 +40,8 @@ final class NamespaceLifecycle {
     private static final Duration LOOP_RESPONSE_TIMEOUT = Duration.ofSeconds(3);
 
     private final Instances instances;
-    private final Loop loop;
+    private final Loops loops;
+    private final Loop mainLoop;
     private final Closing closing;
     private final Set<Promise<?>> pendingCalls = ConcurrentHashMap.newKeySet();
     private final Set<StreamWriter> writers = ConcurrentHashMap.newKeySet();
@@ -54,27 +56,39 @@ final class NamespaceLifecycle {
     /** @param closeAfter the resources to close after the namespace, in this order */
     NamespaceLifecycle(NamespaceComponents components, List<Runnable> closeAfter) {
         this.instances = components.instances();
-        this.loop = components.loop();
+        this.loops = components.loops();
+        this.mainLoop = components.loop();
         List<Runnable> steps =
                 new ArrayList<>(List.of(this::closeHandles, components.clock()::close, this::deregister));
         steps.addAll(closeAfter);
         this.closing = new Closing("a namespace", steps);
     }
 
-    /** Runs a call whose result holds no resources. See {@link #call(Function, Consumer)}. */
+    /** Runs a call on the main loop, if its result holds no resources. */
     <T> CompletableFuture<T> call(Supplier<CompletableFuture<? extends T>> operation) {
-        return call(result -> operation.get(), unclaimed -> {});
+        return callOn(mainLoop, operation);
+    }
+
+    /** Runs a call on {@code loop}, if its result holds no resources. */
+    <T> CompletableFuture<T> callOn(Loop loop, Supplier<CompletableFuture<? extends T>> operation) {
+        return callOn(loop, result -> operation.get(), unclaimed -> {});
+    }
+
+    /** Runs a call on the main loop. See {@link #callOn(Loop, Function, Consumer)}. */
+    <T> CompletableFuture<T> call(
+            Function<CompletableFuture<T>, CompletableFuture<? extends T>> operation, Consumer<T> discard) {
+        return callOn(mainLoop, operation, discard);
     }
 
     /**
-     * Runs a call of the application on the loop. The returned future fails with the unwrapped failure of the
+     * Runs a call of the application on {@code loop}. The returned future fails with the unwrapped failure of the
      * operation, or with Closed if the namespace is closed first.
      *
      * @param operation starts the call; it receives the returned future, so that it can react to a cancellation
      * @param discard releases the result if the caller has stopped waiting for it
      */
-    <T> CompletableFuture<T> call(
-            Function<CompletableFuture<T>, CompletableFuture<? extends T>> operation, Consumer<T> discard) {
+    <T> CompletableFuture<T> callOn(
+            Loop loop, Function<CompletableFuture<T>, CompletableFuture<? extends T>> operation, Consumer<T> discard) {
         if (closed) {
             return CompletableFuture.failedFuture(closedFailure(Outcome.NOT_APPLIED));
         }
@@ -145,9 +159,10 @@ final class NamespaceLifecycle {
         }));
         cursors.forEach(cursor -> releases.add(cursor.release()));
         CompletableFuture<Void> released = CompletableFuture.allOf(releases.toArray(new CompletableFuture<?>[0]));
-        Deadline deadline = Deadline.after(loop.clock(), CLOSE_TIMEOUT);
+        Deadline deadline = Deadline.after(mainLoop.clock(), CLOSE_TIMEOUT);
         while (!await(released, LOOP_RESPONSE_TIMEOUT)) {
-            if (deadline.expired(loop.clock()) || !isLoopResponsive()) {
+            if (deadline.expired(mainLoop.clock())
+                    || !loops.all().stream().allMatch(NamespaceLifecycle::isResponsive)) {
                 LOG.warn("a namespace was closed before its writers and cursors were released; "
                         + "the streams will be recovered, and the leases of the cursors will expire");
                 writers.forEach(writer -> unlessLoopEnded(writer::abort));
@@ -158,13 +173,13 @@ final class NamespaceLifecycle {
 
     private void deregister() {
         pendingCalls.forEach(call -> call.completeExceptionally(closedFailure(Outcome.UNKNOWN)));
-        if (isLoopResponsive()) {
+        if (isResponsive(mainLoop)) {
             unlessLoopEnded(() -> await(instances.close(), CLOSE_TIMEOUT));
         }
     }
 
     /** Returns false if the loop has ended or is blocked in a callback, in which case waiting for it is futile. */
-    private boolean isLoopResponsive() {
+    private static boolean isResponsive(Loop loop) {
         try {
             return await(CompletableFuture.runAsync(() -> {}, loop), LOOP_RESPONSE_TIMEOUT);
         } catch (RejectedExecutionException loopEnded) {

@@ -93,7 +93,7 @@ public final class Namespaces {
     }
 
     /**
-     * Connects to a namespace. The namespace gets its own I/O thread and connections, which {@link Namespace#close}
+     * Connects to a namespace. The namespace gets its own I/O threads and connections, which {@link Namespace#close}
      * closes.
      *
      * @param uri the URI of the cluster, such as {@code zk+hierarchical://127.0.0.1:2181/ledgers}
@@ -294,14 +294,16 @@ public final class Namespaces {
         Loop loop = loops.of(0);
         StreamNodes streamNodes = new StreamNodes(store, layout, config.recordSegmentsMax());
         Instances instances = new Instances(store, layout, entropy, loop, config.address(), config.adminAddress());
-        StreamDirectory directory = new StreamDirectory(store, layout, streamNodes, entropy, loop);
+        List<StreamDirectory> directories = loops.all().stream()
+                .map(each -> new StreamDirectory(store, layout, streamNodes, entropy, each))
+                .toList();
         ClusterClock clusterClock = ClusterClock.create(store, layout.root(), "writer", clock, loop, ledgers.metrics());
         StreamWriters writers = new StreamWriters(
                 streamNodes, ledgers, instances, config.writer(), loops, entropy, clusterClock, allocator);
         StreamReaders readers = new StreamReaders(streamNodes, ledgers, config.reader(), loops, writers::committedTail);
         NamespaceComponents components = new NamespaceComponents(
                 instances,
-                directory,
+                directories,
                 new NameListing(store, layout, loop),
                 new CursorNodes(store, layout),
                 new RecordDeletion(
@@ -310,7 +312,7 @@ public final class Namespaces {
                 writers,
                 readers,
                 ledgers,
-                loop);
+                loops);
         StoredNamespace namespace = new StoredNamespace(components, closeAfter);
         return instances.register(config.openTimeout()).thenApply(registered -> namespace);
     }

@@ -34,7 +34,9 @@ import org.slf4j.LoggerFactory;
  * The {@link Namespace} of a client that talks directly to the metadata store and the bookies. An operation on one
  * stream resolves the name once, and is then executed by a {@link NamedStream}.
  *
- * <p>Thread safety: all methods may be called from any thread, and run on the namespace's loop.
+ * <p>Thread safety: all methods may be called from any thread, and run on the main loop. The exception is
+ * {@link #open}, which a proxy calls for every request without a stream id: it runs on the loop that the name
+ * hashes to.
  */
 final class StoredNamespace implements Namespace {
     private static final Logger LOG = LoggerFactory.getLogger(StoredNamespace.class);
@@ -81,7 +83,11 @@ final class StoredNamespace implements Namespace {
 
     @Override
     public CompletableFuture<LogStream> open(String name) {
-        return withStream(name, CompletableFuture::completedFuture);
+        Objects.requireNonNull(name, "the stream name must not be null");
+        int index = components.loops().indexOf(name.hashCode());
+        return lifecycle.callOn(
+                components.loops().all().get(index),
+                () -> resolve(components.directories().get(index), new StreamName(name)));
     }
 
     @Override
@@ -233,11 +239,12 @@ final class StoredNamespace implements Namespace {
             Consumer<T> discard) {
         Objects.requireNonNull(name, "the stream name must not be null");
         return lifecycle.call(
-                call -> resolve(new StreamName(name)).thenCompose(stream -> operation.apply(stream, call)), discard);
+                call -> resolve(directory, new StreamName(name)).thenCompose(stream -> operation.apply(stream, call)),
+                discard);
     }
 
-    private Promise<NamedStream> resolve(StreamName name) {
-        return directory.find(name).thenApply(id -> {
+    private Promise<NamedStream> resolve(StreamDirectory lookups, StreamName name) {
+        return lookups.find(name).thenApply(id -> {
             if (id == null) {
                 throw StreamDirectory.notFound(name);
             }

@@ -166,7 +166,7 @@ class NamespacesTest {
 
             assertThatThrownBy(() -> awaitWithTimeout(second))
                     .hasCauseInstanceOf(IllegalStateException.class)
-                    .hasMessageContaining("db-client-0")
+                    .hasMessageContaining("db-client-")
                     .hasMessageContaining("thenCompose");
             assertThat(awaitWithTimeout(writer.append(LogRecord.of("third"))).firstOffset())
                     .isEqualTo(2);

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 final class ScriptedProxy implements AutoCloseable {
     private final AtomicLong nanos = new AtomicLong();
     private final Server server;
-    private final ProxyPool pool;
+    private final ProxyPools pools;
 
     ScriptedProxy(BindableService service) {
         this(service, ProxyClientConfig.DEFAULT);
@@ -35,7 +35,7 @@ final class ScriptedProxy implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        pool = new ProxyPool(List.of(address()), config, new Clock() {
+        pools = new ProxyPools(List.of(address()), config, new Clock() {
             @Override
             public long nanos() {
                 return nanos.get();
@@ -53,12 +53,12 @@ final class ScriptedProxy implements AutoCloseable {
     }
 
     ProxyPool pool() {
-        return pool;
+        return pools.main();
     }
 
     /** Starts {@code operation} on the client's loop and waits for its result. */
     <T> T call(Supplier<CompletableFuture<T>> operation) {
-        return Awaiting.real(pool.loop().call(operation, unwanted -> {}));
+        return Awaiting.real(pool().loop().call(operation, unwanted -> {}));
     }
 
     void advanceClock(Duration time) {
@@ -72,7 +72,7 @@ final class ScriptedProxy implements AutoCloseable {
 
     @Override
     public void close() {
-        pool.close();
+        pools.close();
         server.shutdownNow();
     }
 }

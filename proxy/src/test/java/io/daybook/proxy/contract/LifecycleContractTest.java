@@ -52,9 +52,9 @@ class LifecycleContractTest extends ClientContract {
             StreamWriter writer = await(small.async().openWriter(name));
             List<LogRecord> large = List.of(LogRecord.of(new byte[5_000]));
 
-            // On the client's thread, nothing can be sent between these calls.
-            List<CompletableFuture<?>> results = await(onClientThread(
-                    small.async(),
+            // On the stream's thread, nothing can be sent between these calls.
+            List<CompletableFuture<?>> results = await(onStreamThread(
+                    await(small.async().open(name)),
                     () -> List.of(
                             writer.append(large, AppendOptions.DEFAULT),
                             writer.append(large, AppendOptions.DEFAULT),
@@ -75,7 +75,12 @@ class LifecycleContractTest extends ClientContract {
 
     /** Runs {@code stage} on the thread that completes the futures of {@code client}. */
     private <T> CompletableFuture<T> onClientThread(Namespace client, Supplier<T> stage) {
-        StreamReader idle = await(await(client.create(newName())).openReader(StartPosition.head()));
+        return onStreamThread(await(client.create(newName())), stage);
+    }
+
+    /** Runs {@code stage} on the loop of an empty stream. */
+    private static <T> CompletableFuture<T> onStreamThread(LogStream stream, Supplier<T> stage) {
+        StreamReader idle = await(stream.openReader(StartPosition.head()));
         CompletableFuture<T> result = idle.next().handle((records, closed) -> stage.get());
         idle.close();
         return result;

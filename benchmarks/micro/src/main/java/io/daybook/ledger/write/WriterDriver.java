@@ -69,6 +69,7 @@ public final class WriterDriver {
                 ClientConfig.DEFAULT,
                 new EntryLimit(ClientConfig.DEFAULT, () -> Membership.UNKNOWN),
                 new RandomPlacement(new SecureEntropy()),
+                ClientLoop.newQuarantine(loop.clock(), ClientConfig.DEFAULT),
                 () -> new Candidates(bookies, List.of()),
                 () -> Membership.UNKNOWN,
                 (bookie, feature) -> true,

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * without a response are resent in a new session, possibly to another proxy, until the retry timeout. Such a request is
  * <em>in doubt</em> if the failed session may have stored it.
  *
- * <p>Thread safety: confined to the client's loop.
+ * <p>Thread safety: confined to the loop of its pool.
  */
 final class AppendPipeline {
     /**

@@ -1,10 +1,7 @@
 package io.daybook.proxy.client;
 
-import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Promise;
-import io.daybook.base.exec.Threads;
 import io.daybook.base.seam.HostPort;
-import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsContexts;
 import io.daybook.base.tls.TlsCredentials;
 import io.daybook.stream.StreamException;
@@ -19,7 +16,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -29,16 +25,16 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the gRPC channels of one client, and owns them. Each new channel uses the certificates that are in the TLS
+ * Creates the gRPC channels of one loop, and owns them. Each new channel uses the certificates that are in the TLS
  * files at that time, and gRPC verifies the proxy's host name.
  *
- * <p>Thread safety: {@link #open} must be called on the client's loop.
+ * <p>Thread safety: {@link #open} must be called on the loop.
  */
 final class ChannelSource {
     private static final int CONNECT_TIMEOUT_MILLIS = 3_200;
     private static final long KEEPALIVE_SECONDS = 10;
     private static final long IDLE_TIMEOUT_SECONDS = 60;
-    private static final Duration TERMINATION_TIMEOUT = Duration.ofSeconds(2);
+
     private static final long TERMINATION_POLL_NANOS = 1_000_000;
 
     /**
@@ -53,15 +49,23 @@ final class ChannelSource {
     private final ProxyClientLoop loop;
     private final @Nullable TlsContexts tls;
     private final List<String> tlsVersions;
-    private final ExecutorService blockingWork = Threads.singleThread("db-proxy-client-connect");
+    private final ExecutorService blockingWork;
     private final List<ManagedChannel> channels = new ArrayList<>();
     private volatile boolean closed;
 
-    /** Reads the TLS files, if there are any. Throws TlsException if they cannot be used. */
-    ChannelSource(ProxyClientLoop loop, @Nullable TlsConfig files) {
+    /**
+     * Creates a source that borrows {@code tls} and {@code blockingWork}, which all loops of a client share.
+     *
+     * @param tls the certificates, or null for plaintext
+     * @param oldTlsVersions whether to allow TLS 1.2
+     * @param blockingWork resolves host names
+     */
+    ChannelSource(
+            ProxyClientLoop loop, @Nullable TlsContexts tls, boolean oldTlsVersions, ExecutorService blockingWork) {
         this.loop = loop;
-        this.tls = files == null ? null : TlsContexts.open(files, "db-proxy-client");
-        this.tlsVersions = files != null && files.oldVersions() ? List.of("TLSv1.3", "TLSv1.2") : List.of("TLSv1.3");
+        this.tls = tls;
+        this.tlsVersions = oldTlsVersions ? List.of("TLSv1.3", "TLSv1.2") : List.of("TLSv1.3");
+        this.blockingWork = blockingWork;
     }
 
     /** Returns the prefix of the URLs that this client can connect to. */
@@ -129,20 +133,13 @@ final class ChannelSource {
         return closed;
     }
 
-    /** Closes all channels, the loop and the helper threads. Must not be called on the loop. */
-    void close() {
+    /** Closes all channels. The promise completes when they have terminated. */
+    Promise<Void> shutDown() {
         closed = true;
-        Promise<Void> terminated = loop.submit(result -> {
+        return loop.submit(result -> {
             channels.forEach(ManagedChannel::shutdownNow);
             completeWhenTerminated(result);
         });
-        // A channel that is still connecting or shutting down submits tasks to the loop, so the loop must outlive it.
-        loop.await(Futures.own(terminated), TERMINATION_TIMEOUT);
-        loop.close();
-        blockingWork.shutdownNow();
-        if (tls != null) {
-            tls.close();
-        }
     }
 
     /** Polls the channels, because gRPC has no callback for their termination. */

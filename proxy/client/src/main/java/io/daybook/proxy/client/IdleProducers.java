@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * remembers a limited number of producers, and an application that opens a writer per request would otherwise reach
  * that limit.
  *
- * <p>Thread safety: confined to the client's loop.
+ * <p>Thread safety: thread-safe. All loops of a client share one pool, so that its size limit applies to the client.
  */
 final class IdleProducers {
     private static final int PRODUCERS_MAX = 10_000;
@@ -21,7 +21,7 @@ final class IdleProducers {
     private int size;
 
     /** Adds a producer, with the sequence number of its next request. It must have no request in flight or in doubt. */
-    void add(StreamId stream, ProducerSequence next) {
+    synchronized void add(StreamId stream, ProducerSequence next) {
         byStream.computeIfAbsent(stream, id -> new ArrayDeque<>(1)).push(next);
         if (++size > PRODUCERS_MAX) {
             take(byStream.keySet().iterator().next());
@@ -30,7 +30,7 @@ final class IdleProducers {
 
     /** Removes and returns the most recently used producer of {@code stream}, or returns null. */
     @Nullable
-    ProducerSequence take(StreamId stream) {
+    synchronized ProducerSequence take(StreamId stream) {
         ArrayDeque<ProducerSequence> producers = byStream.get(stream);
         if (producers == null) {
             return null;

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The outcome of a transport failure is NOT_APPLIED only if the call was never assigned to an established
  * connection. Otherwise it is UNKNOWN.
  *
- * <p>Thread safety: confined to the client's loop. The listener is never called from inside a method of this class.
+ * <p>Thread safety: confined to one loop. The listener is never called from inside a method of this class.
  */
 final class ProxyCall<Q, R> extends ClientCall<Q, R> {
     private static final String FAILURE_TRAILER = "daybook-failure-bin";

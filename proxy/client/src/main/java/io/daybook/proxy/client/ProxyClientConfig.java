@@ -6,6 +6,7 @@ import io.daybook.base.config.ConfigSection;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.config.Secret;
 import io.daybook.base.error.Check;
+import io.daybook.base.exec.Loops;
 import io.daybook.base.time.SystemClock;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsMode;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param queueSizeMax how many bytes of appends one writer holds before it rejects more with Throttled
  * @param targetBatchSize the size up to which appends are combined into one request
  * @param linger the longest time that a partial batch waits while requests are in flight; zero waits for a response
+ * @param loops the number of event loop threads over which streams are spread
  */
 public record ProxyClientConfig(
         @Nullable Path tokenFile,
@@ -38,7 +40,8 @@ public record ProxyClientConfig(
         Duration retryTimeout,
         DataSize queueSizeMax,
         DataSize targetBatchSize,
-        Duration linger) {
+        Duration linger,
+        int loops) {
     private static final Duration DURATION_MAX = Duration.ofDays(365);
 
     /** Plaintext, without a token. */
@@ -53,6 +56,7 @@ public record ProxyClientConfig(
     public ProxyClientConfig {
         Check.positive("retryTimeout", retryTimeout);
         Check.notNegative("linger", linger);
+        Loops.checkClientCount(loops);
         Check.argument(
                 retryTimeout.compareTo(DURATION_MAX) <= 0 && linger.compareTo(DURATION_MAX) <= 0,
                 "retryTimeout and linger must not exceed 365 days, but are %s and %s",
@@ -69,7 +73,14 @@ public record ProxyClientConfig(
      */
     @Deprecated
     public ProxyClientConfig(@Nullable Path tokenFile, @Nullable TlsConfig tls) {
-        this(tokenFile, tls, Duration.ofMinutes(1), DataSize.mebibytes(64), DataSize.kibibytes(128), Duration.ZERO);
+        this(
+                tokenFile,
+                tls,
+                Duration.ofMinutes(1),
+                DataSize.mebibytes(64),
+                DataSize.kibibytes(128),
+                Duration.ZERO,
+                Loops.defaultClientCount());
     }
 
     /**
@@ -90,7 +101,8 @@ public record ProxyClientConfig(
                 proxy.duration("retry-timeout", giveUp, millisecond, DURATION_MAX),
                 stream.size("queue-size-max", DEFAULT.queueSizeMax, kibibyte, DataSize.gibibytes(1)),
                 stream.size("target-batch-size", DEFAULT.targetBatchSize, kibibyte, DataSize.mebibytes(4)),
-                stream.duration("linger", DEFAULT.linger, Duration.ZERO, Duration.ofSeconds(10)));
+                stream.duration("linger", DEFAULT.linger, Duration.ZERO, Duration.ofSeconds(10)),
+                client.integer("loops", DEFAULT.loops, 1, Loops.CLIENT_COUNT_MAX));
     }
 
     private static @Nullable Path tokenFile(ConfigSection proxy) {
@@ -171,6 +183,7 @@ public record ProxyClientConfig(
         private DataSize queueSizeMax;
         private DataSize targetBatchSize;
         private Duration linger;
+        private int loops;
 
         private Builder(ProxyClientConfig from) {
             tokenFile = from.tokenFile;
@@ -179,6 +192,7 @@ public record ProxyClientConfig(
             queueSizeMax = from.queueSizeMax;
             targetBatchSize = from.targetBatchSize;
             linger = from.linger;
+            loops = from.loops;
         }
 
         /**
@@ -248,12 +262,23 @@ public record ProxyClientConfig(
         }
 
         /**
+         * Sets the number of event loop threads over which streams are spread.
+         *
+         * @param loops the number, from 1 to 64
+         * @return this builder
+         */
+        public Builder loops(int loops) {
+            this.loops = loops;
+            return this;
+        }
+
+        /**
          * Returns the configuration. The builder can be used again.
          *
          * @throws IllegalArgumentException if a value is out of range
          */
         public ProxyClientConfig build() {
-            return new ProxyClientConfig(tokenFile, tls, retryTimeout, queueSizeMax, targetBatchSize, linger);
+            return new ProxyClientConfig(tokenFile, tls, retryTimeout, queueSizeMax, targetBatchSize, linger, loops);
         }
     }
 }

@@ -1,11 +1,12 @@
 package io.daybook.proxy.client;
 
-import io.daybook.base.exec.FailureHandler;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.TaskLoop;
+import io.daybook.base.exec.ThreadCpuTime;
 import io.daybook.base.exec.Threads;
+import io.daybook.base.metrics.Timer;
 import io.daybook.base.time.Clock;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -15,6 +16,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -23,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The event loop of one proxy client. Its daemon thread serves the sockets and runs all tasks, so that a request
+ * An event loop of a proxy client. Its daemon thread serves the sockets and runs all tasks, so that a request
  * changes threads only once. Waiting for a promise on this thread fails immediately, as on the loops of the direct
  * client.
  *
@@ -31,7 +33,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ProxyClientLoop extends TaskLoop {
     private static final Logger LOG = LoggerFactory.getLogger(ProxyClientLoop.class);
-    private static final String NAME = "db-proxy-client";
+    static final String NAME = "db-proxy-client";
     private static final long STOP_TIMEOUT_SECONDS = 5;
 
     /**
@@ -40,34 +42,38 @@ final class ProxyClientLoop extends TaskLoop {
      */
     private static final int TASK_ROUNDS = 4;
 
+    private final ThreadCpuTime cpuTime = new ThreadCpuTime();
     private final Runnable drain = this::drain;
     private final SingleThreadIoEventLoop events;
     private volatile boolean ended;
 
-    ProxyClientLoop(Clock clock) {
-        super(NAME, clock);
+    ProxyClientLoop(int index, ThreadFactory threads, Clock clock) {
+        super(NAME + "-" + index, clock);
         // An event loop group is not used, because its shutdown starts a non-daemon thread that keeps the JVM alive.
-        events =
-                new SingleThreadIoEventLoop(
-                        null, Threads.factory(NAME, FailureHandler.logging()), NioIoHandler.newFactory()) {
-                    @Override
-                    protected boolean runAllTasks(long timeoutNanos) {
-                        return runScheduledAndExecutorTasks(TASK_ROUNDS);
-                    }
+        events = new SingleThreadIoEventLoop(null, threads, NioIoHandler.newFactory()) {
+            @Override
+            protected boolean runAllTasks(long timeoutNanos) {
+                return runScheduledAndExecutorTasks(TASK_ROUNDS);
+            }
 
-                    @Override
-                    protected void run() {
-                        try {
-                            super.run();
-                        } finally {
-                            onEnd();
-                        }
-                    }
-                };
+            @Override
+            protected void run() {
+                cpuTime.attach();
+                try {
+                    super.run();
+                } finally {
+                    onEnd();
+                }
+            }
+        };
     }
 
     static StreamException closedFailure(Outcome outcome) {
         return new StreamException.Closed(outcome, "the connection to the proxies was closed; open another");
+    }
+
+    ThreadCpuTime cpuTime() {
+        return cpuTime;
     }
 
     EventLoopGroup events() {
@@ -135,7 +141,7 @@ final class ProxyClientLoop extends TaskLoop {
     @Override
     public void execute(Runnable task) {
         if (ended) {
-            throw new RejectedExecutionException(NAME + " is closed");
+            throw new RejectedExecutionException(name() + " is closed");
         }
         if (submitted.put(task)) {
             events.execute(drain);
@@ -182,7 +188,7 @@ final class ProxyClientLoop extends TaskLoop {
 
     private void onEnd() {
         ended = true;
-        promises.end(new RejectedExecutionException(NAME + " is closed"));
+        promises.end(new RejectedExecutionException(name() + " is closed"));
     }
 
     /** Runs the queued tasks, closes the sockets and waits for the thread to end. Must not be called on the loop. */
@@ -191,7 +197,7 @@ final class ProxyClientLoop extends TaskLoop {
     void close() {
         events.shutdownGracefully(0, STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         if (!events.terminationFuture().awaitUninterruptibly(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-            LOG.warn("{} does not stop because a stage blocks it; run slow stages on your own executor", NAME);
+            LOG.warn("{} does not stop because a stage blocks it; run slow stages on your own executor", name());
         }
     }
 

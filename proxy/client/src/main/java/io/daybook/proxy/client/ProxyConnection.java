@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * up to two minutes has passed, even if the proxy is back. Replacing the channel leaves all backoff to the callers, and
  * repeats the DNS lookup.
  *
- * <p>Thread safety: confined to the client's loop.
+ * <p>Thread safety: confined to one loop.
  */
 final class ProxyConnection extends Channel {
     private static final Duration REQUEST_TIMEOUT = Duration.ofMinutes(1);

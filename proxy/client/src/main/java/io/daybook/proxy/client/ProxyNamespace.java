@@ -21,7 +21,6 @@ import io.daybook.proxy.wire.Messages;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;
-import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
@@ -38,6 +37,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -47,6 +47,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,8 +55,8 @@ import org.slf4j.LoggerFactory;
  * The streams of a cluster, reached through its proxies. Several writers may append to one stream concurrently; the
  * proxy that owns the stream orders their records.
  *
- * <p>Thread safety: all public methods may be called from any thread. Futures complete on the client's loop, which owns
- * all state.
+ * <p>Thread safety: all public methods may be called from any thread. The writers, readers, cursors and handles of a
+ * stream run on that stream's loop. Calls by name start and complete on the main loop.
  */
 public final class ProxyNamespace implements Namespace {
     /** The prefix of URIs that name proxies. */
@@ -65,20 +66,24 @@ public final class ProxyNamespace implements Namespace {
     private static final int PAGE_NAMES_MAX = 1_000;
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
+    private final ProxyPools pools;
+    // The pool and the loop for calls by name.
     private final ProxyPool pool;
     private final ProxyClientLoop loop;
     private final Closing closing;
-    private final IdleProducers idleProducers = new IdleProducers();
-    private final Set<ProxyWriter> writers = new HashSet<>();
-    private final Set<ProxyReader> readers = new HashSet<>();
-    private final Set<ProxyCursor> cursors = new HashSet<>();
+    private final Map<ProxyPool, OpenHandles> handles;
+    // Confined to the main loop.
     private final Set<ProxyWatch> watches = new HashSet<>();
     private volatile boolean closed;
 
-    private ProxyNamespace(ProxyPool pool) {
-        this.pool = pool;
+    private ProxyNamespace(ProxyPools pools) {
+        IdleProducers idleProducers = new IdleProducers();
+        this.pools = pools;
+        this.handles = pools.all().stream()
+                .collect(Collectors.toUnmodifiableMap(each -> each, each -> new OpenHandles(each, idleProducers)));
+        this.pool = pools.main();
         this.loop = pool.loop();
-        this.closing = new Closing("a proxy client", List.of(this::closeHandles, pool::close));
+        this.closing = new Closing("a proxy client", List.of(this::closeHandles, pools::close));
     }
 
     /** Connects in plaintext and without a token. Applications use {@code Daybook.connectAsync}. */
@@ -95,7 +100,7 @@ public final class ProxyNamespace implements Namespace {
     public static CompletableFuture<Namespace> connect(String uri, ProxyClientConfig config) {
         List<HostPort> addresses = parse(uri);
         NettyVersion.check();
-        return new ProxyNamespace(new ProxyPool(addresses, config, SystemClock.INSTANCE)).probe();
+        return new ProxyNamespace(new ProxyPools(addresses, config, SystemClock.INSTANCE)).probe();
     }
 
     /** Checks that a proxy responds, by reading the default stream configuration. That call needs no permission. */
@@ -131,25 +136,49 @@ public final class ProxyNamespace implements Namespace {
         return addresses;
     }
 
-    /** Returns the thread on which futures complete. */
+    /** Returns the thread on which the futures of calls by name complete. */
     public Executor loop() {
         return loop;
     }
 
+    /** Returns the thread on which the futures of a stream's writers, readers and cursors complete. */
+    public Executor loop(StreamId stream) {
+        return pools.of(stream).loop();
+    }
+
     @Override
     public Metrics metrics() {
-        return pool.metrics().registry;
+        return pools.metrics();
     }
 
-    /** Starts {@code operation} on the loop, unless this client is closed. */
-    <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation) {
-        return call(operation, discard -> {});
+    private <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation) {
+        return call(pool, operation, discard -> {});
     }
 
-    private <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation, Consumer<T> discard) {
+    /** Starts {@code operation} on the loop of {@code stream}, unless this client is closed. */
+    <T> CompletableFuture<T> call(StreamId stream, Supplier<CompletableFuture<T>> operation) {
+        return call(pools.of(stream), operation, discard -> {});
+    }
+
+    private <T> CompletableFuture<T> call(
+            ProxyPool caller, Supplier<CompletableFuture<T>> operation, Consumer<T> discard) {
         return closed
                 ? CompletableFuture.failedFuture(ProxyClientLoop.closedFailure(Outcome.NOT_APPLIED))
-                : loop.call(operation, discard);
+                : caller.loop().call(operation, discard);
+    }
+
+    /** Opens a writer, reader or cursor on the loop of {@code stream}. The result completes on the loop of {@code caller}. */
+    private <T> CompletableFuture<T> openHandle(
+            ProxyPool caller, StreamId stream, Function<OpenHandles, CompletableFuture<T>> open) {
+        ProxyPool owner = pools.of(stream);
+        return caller.loop().adopt(owner.loop().<T>submit(result -> {
+            checkOpen();
+            result.follow(open.apply(handlesOf(owner)));
+        }));
+    }
+
+    private OpenHandles handlesOf(ProxyPool owner) {
+        return Objects.requireNonNull(handles.get(owner));
     }
 
     private <T> CompletableFuture<T> admin(BiConsumer<AdminStub, StreamObserver<T>> request) {
@@ -169,7 +198,8 @@ public final class ProxyNamespace implements Namespace {
     }
 
     private StreamCalls calls(Stream found) {
-        return new StreamCalls(pool, new StreamId(found.getId()), found.getName());
+        StreamId id = new StreamId(found.getId());
+        return new StreamCalls(pools.of(id), id, found.getName());
     }
 
     private LogStream handle(Stream found) {
@@ -323,22 +353,22 @@ public final class ProxyNamespace implements Namespace {
     @Override
     public CompletableFuture<StreamCursor> openCursor(String name, String cursor, CursorOptions options) {
         checkNotNull(name);
-        return openCursor(() -> lookUp(name, true).thenApply(this::calls), cursor, options);
+        return openCursor(pool, () -> lookUp(name, true).thenApply(this::calls), cursor, options);
     }
 
+    /** Opens a cursor. {@code stream} runs on the loop of {@code caller}, and the result completes there. */
     CompletableFuture<StreamCursor> openCursor(
-            Supplier<CompletableFuture<StreamCalls>> stream, String name, CursorOptions options) {
+            ProxyPool caller, Supplier<CompletableFuture<StreamCalls>> stream, String name, CursorOptions options) {
         Objects.requireNonNull(options, "options must not be null");
         CompletableFuture<ProxyCursor> created = new CompletableFuture<>();
         CompletableFuture<StreamCursor> opened = call(
-                () -> stream.get().thenCompose(calls -> {
-                    checkOpen();
-                    ProxyCursor cursor = new ProxyCursor(pool, calls, new StreamName(name).value(), options);
-                    cursors.add(cursor);
-                    cursor.closed().whenComplete((released, failure) -> cursors.remove(cursor));
-                    created.complete(cursor);
-                    return cursor.open();
-                }),
+                caller,
+                () -> stream.get()
+                        .thenCompose(calls -> openHandle(caller, calls.id(), open -> {
+                            ProxyCursor cursor = open.newCursor(calls, name, options);
+                            created.complete(cursor);
+                            return cursor.open();
+                        })),
                 StreamCursor::close);
         // If the caller has cancelled, stop waiting for the current holder, so that the cursor is not acquired later.
         opened.whenComplete((cursor, failure) -> {
@@ -356,24 +386,21 @@ public final class ProxyNamespace implements Namespace {
     @Override
     public CompletableFuture<StreamWriter> openWriter(String name, WriterOptions options) {
         checkNotNull(name);
-        return openWriter(() -> info(name), options);
+        return openWriter(pool, () -> info(name), options);
     }
 
-    CompletableFuture<StreamWriter> openWriter(Supplier<CompletableFuture<StreamInfo>> stream, WriterOptions options) {
+    /** Opens a writer. {@code stream} runs on the loop of {@code caller}, and the result completes there. */
+    CompletableFuture<StreamWriter> openWriter(
+            ProxyPool caller, Supplier<CompletableFuture<StreamInfo>> stream, WriterOptions options) {
         Objects.requireNonNull(options, "options must not be null");
-        return call(() -> stream.get().thenApply(info -> newWriter(info, options)), StreamWriter::close);
-    }
-
-    private StreamWriter newWriter(StreamInfo info, WriterOptions options) {
-        checkOpen();
-        if (info.sealed()) {
-            throw new StreamException.SealedStream(
-                    "stream %s is sealed at offset %d".formatted(info.name(), info.tail()));
-        }
-        ProxyWriter writer = new ProxyWriter(pool, idleProducers, info, options);
-        writers.add(writer);
-        writer.closed().whenComplete((ended, failure) -> writers.remove(writer));
-        return writer;
+        return call(
+                caller,
+                () -> stream.get()
+                        .thenCompose(info -> openHandle(
+                                caller,
+                                info.id(),
+                                open -> CompletableFuture.completedFuture(open.newWriter(info, options)))),
+                StreamWriter::close);
     }
 
     @Override
@@ -384,26 +411,23 @@ public final class ProxyNamespace implements Namespace {
     @Override
     public CompletableFuture<StreamReader> openReader(String name, StartPosition start, ReaderOptions options) {
         checkNotNull(name);
-        return openReader(() -> lookUp(name, true).thenApply(this::calls), start, options);
+        return openReader(pool, () -> lookUp(name, true).thenApply(this::calls), start, options);
     }
 
+    /** Opens a reader. {@code stream} runs on the loop of {@code caller}, and the result completes there. */
     CompletableFuture<StreamReader> openReader(
-            Supplier<CompletableFuture<StreamCalls>> stream, StartPosition start, ReaderOptions options) {
+            ProxyPool caller,
+            Supplier<CompletableFuture<StreamCalls>> stream,
+            StartPosition start,
+            ReaderOptions options) {
         Objects.requireNonNull(start, "start must not be null");
         Objects.requireNonNull(options, "options must not be null");
-        return call(() -> stream.get().thenCompose(calls -> newReader(calls, start, options)), StreamReader::close);
-    }
-
-    private CompletableFuture<StreamReader> newReader(StreamCalls stream, StartPosition start, ReaderOptions options) {
-        checkOpen();
-        PositionToken token = start.token();
-        if (token != null && !token.stream().equals(stream.id())) {
-            throw new StreamException.Invalid(
-                    "the position token belongs to stream %s, not to %s".formatted(token.stream(), stream.id()));
-        }
-        ProxyReader reader = new ProxyReader(pool, stream, start, options, readers::remove);
-        readers.add(reader);
-        return reader.open();
+        return call(
+                caller,
+                () -> stream.get()
+                        .thenCompose(calls ->
+                                openHandle(caller, calls.id(), open -> open.openReader(calls, start, options))),
+                StreamReader::close);
     }
 
     private static void checkNotNull(String name) {
@@ -424,18 +448,14 @@ public final class ProxyNamespace implements Namespace {
 
     /** Waits until earlier appends and commits are stored and the cursors are released. */
     private void closeHandles() {
-        Promise<Void> finished = loop.submit(result -> {
-            watches.forEach(ProxyWatch::close);
-            readers.forEach(ProxyReader::close);
-            List<CompletableFuture<Void>> ending = new ArrayList<>();
-            writers.forEach(writer -> ending.add(writer.close()));
-            cursors.forEach(cursor -> ending.add(cursor.release()));
-            result.follow(CompletableFuture.allOf(ending.toArray(CompletableFuture<?>[]::new)));
-        });
-        loop.await(Futures.own(finished), CLOSE_TIMEOUT);
+        loop.post(() -> watches.forEach(ProxyWatch::close));
+        CompletableFuture<Void> finished = CompletableFuture.allOf(pools.all().stream()
+                .map(each -> Futures.own(each.loop().call(handlesOf(each)::close, none -> {})))
+                .toArray(CompletableFuture<?>[]::new));
+        loop.await(finished, CLOSE_TIMEOUT);
         if (!finished.isDone()) {
             LOG.warn("the proxy client was closed before all appends and commits were acknowledged");
-            loop.post(() -> writers.forEach(ProxyWriter::abort));
+            pools.all().forEach(each -> each.loop().post(handlesOf(each)::abortWriters));
         }
     }
 }

@@ -1,17 +1,18 @@
 package io.daybook.proxy.client;
 
+import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.HostPort;
-import io.daybook.base.time.Clock;
 import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamOwner;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections of one client to proxies: to the proxies in its URI, and to any proxy that a redirect names. The pool
+ * The connections of one loop to proxies: to the proxies in its URI, and to any proxy that a redirect names. The pool
  * also holds the loop, configuration and token that all calls share.
  *
  * <p>Thread safety: the methods that choose a proxy must be called on the loop. The accessors may be called from any
@@ -23,22 +24,27 @@ final class ProxyPool {
     private final ProxyClientLoop loop;
     private final ChannelSource channels;
     private final BearerToken token;
-    private final ProxyClientMetrics metrics = new ProxyClientMetrics();
+    private final ProxyClientMetrics metrics;
     private final Map<HostPort, ProxyConnection> connections = new HashMap<>();
-    private int preferred;
+    // The index of the preferred address. All loops share it, so that only one of them has to find a proxy dead.
+    private final AtomicInteger preferred;
 
-    /** Creates a pool that connects on demand. Throws TlsException if the TLS files cannot be used. */
-    ProxyPool(List<HostPort> addresses, ProxyClientConfig config, Clock clock) {
+    /** Creates a pool that connects on demand. */
+    ProxyPool(
+            List<HostPort> addresses,
+            AtomicInteger preferred,
+            ProxyClientConfig config,
+            BearerToken token,
+            ProxyClientLoop loop,
+            ChannelSource channels,
+            ProxyClientMetrics metrics) {
         this.addresses = List.copyOf(addresses);
+        this.preferred = preferred;
         this.config = config;
-        this.token = new BearerToken(config.tokenFile(), clock);
-        this.loop = new ProxyClientLoop(clock);
-        try {
-            this.channels = new ChannelSource(loop, config.tls());
-        } catch (RuntimeException unusable) {
-            loop.close();
-            throw unusable;
-        }
+        this.token = token;
+        this.loop = loop;
+        this.channels = channels;
+        this.metrics = metrics;
     }
 
     ProxyClientLoop loop() {
@@ -64,13 +70,14 @@ final class ProxyPool {
 
     /** Returns the preferred proxy, which stays the same until {@link #avoid} is called for it. */
     ProxyConnection preferredProxy() {
-        return connectionTo(addresses.get(preferred));
+        return connectionTo(addresses.get(preferred.get()));
     }
 
     /** Prefers the next proxy if {@code failed} is the preferred one. */
     void avoid(ProxyConnection failed) {
-        if (preferredProxy() == failed) {
-            preferred = (preferred + 1) % addresses.size();
+        int current = preferred.get();
+        if (connectionTo(addresses.get(current)) == failed) {
+            preferred.compareAndSet(current, (current + 1) % addresses.size());
         }
     }
 
@@ -108,8 +115,8 @@ final class ProxyPool {
         return channels.isClosed();
     }
 
-    /** Closes all connections and stops all threads. Must not be called on the loop. */
-    void close() {
-        channels.close();
+    /** Closes all connections. The promise completes when they have terminated. */
+    Promise<Void> shutDown() {
+        return channels.shutDown();
     }
 }

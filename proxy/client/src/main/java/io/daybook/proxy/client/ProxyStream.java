@@ -33,17 +33,17 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
 
     @Override
     public CompletableFuture<StreamInfo> describe() {
-        return namespace.call(calls::describe);
+        return namespace.call(id(), calls::describe);
     }
 
     @Override
     public CompletableFuture<Long> tail() {
-        return namespace.call(() -> calls.describe().thenApply(StreamInfo::tail));
+        return namespace.call(id(), () -> calls.describe().thenApply(StreamInfo::tail));
     }
 
     @Override
     public CompletableFuture<StreamWriter> openWriter(WriterOptions options) {
-        return namespace.openWriter(calls::describe, options);
+        return namespace.openWriter(calls.pool(), calls::describe, options);
     }
 
     @Override
@@ -53,61 +53,61 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
 
     @Override
     public CompletableFuture<StreamReader> openReader(StartPosition start, ReaderOptions options) {
-        return namespace.openReader(this::verifyExists, start, options);
+        return namespace.openReader(calls.pool(), this::verifyExists, start, options);
     }
 
     @Override
     public CompletableFuture<StreamCursor> openCursor(String cursor, CursorOptions options) {
-        return namespace.openCursor(this::verifyExists, cursor, options);
+        return namespace.openCursor(calls.pool(), this::verifyExists, cursor, options);
     }
 
     @Override
     public CompletableFuture<List<CursorInfo>> cursors() {
-        return namespace.call(calls::cursors);
+        return namespace.call(id(), calls::cursors);
     }
 
     @Override
     public CompletableFuture<Boolean> deleteCursor(String cursor) {
-        return namespace.call(() -> calls.deleteCursor(new StreamName(cursor).value()));
+        return namespace.call(id(), () -> calls.deleteCursor(new StreamName(cursor).value()));
     }
 
     @Override
     public CompletableFuture<StreamInfo> delete() {
-        return namespace.call(() -> calls.delete(name));
+        return namespace.call(id(), () -> calls.delete(name));
     }
 
     @Override
     public CompletableFuture<Void> rename(String next) {
-        return namespace.call(() -> calls.rename(name, new StreamName(next).value()));
+        return namespace.call(id(), () -> calls.rename(name, new StreamName(next).value()));
     }
 
     @Override
     public CompletableFuture<StreamInfo> configure(UnaryOperator<StreamConfig> change) {
         Objects.requireNonNull(change, "change must not be null");
-        return namespace.call(() -> calls.configure(change));
+        return namespace.call(id(), () -> calls.configure(change));
     }
 
     @Override
     public CompletableFuture<StreamInfo> truncate(StartPosition before) {
         Objects.requireNonNull(before, "before must not be null");
-        return namespace.call(() -> calls.truncate(before));
+        return namespace.call(id(), () -> calls.truncate(before));
     }
 
     @Override
     public CompletableFuture<Long> truncationOffset(long beforeMillis, OptionalLong callerMillis) {
-        return namespace.call(() -> calls.truncationOffset(beforeMillis, callerMillis));
+        return namespace.call(id(), () -> calls.truncationOffset(beforeMillis, callerMillis));
     }
 
     /** {@code options} do not apply: the proxy that owns the stream seals it. */
     @Override
     public CompletableFuture<StreamInfo> seal(WriterOptions options) {
         Objects.requireNonNull(options, "options must not be null");
-        return namespace.call(calls::seal);
+        return namespace.call(id(), calls::seal);
     }
 
     @Override
     public CompletableFuture<StreamInfo> forceClose(long sequence) {
-        return namespace.call(() -> calls.forceClose(sequence));
+        return namespace.call(id(), () -> calls.forceClose(sequence));
     }
 
     /**

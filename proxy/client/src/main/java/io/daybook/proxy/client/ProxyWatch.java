@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * Notifies a listener when streams are created, renamed or deleted. It reconnects until it is closed. Each new session
  * starts with a notification, which covers any changes that were missed.
  *
- * <p>Thread safety: {@link #close} may be called from any thread. All state is confined to the client's loop.
+ * <p>Thread safety: {@link #close} may be called from any thread. All state is confined to the loop of its pool.
  */
 final class ProxyWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ProxyWatch.class);

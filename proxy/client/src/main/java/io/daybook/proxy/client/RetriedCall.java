@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * retry timeout. The number of attempts with an unknown outcome is limited, because the request itself may be the cause
  * of the failures.
  *
- * <p>Thread safety: confined to the client's loop.
+ * <p>Thread safety: confined to the loop of its pool.
  */
 final class RetriedCall<T> {
     private static final int REDIRECTS_MAX = 4;

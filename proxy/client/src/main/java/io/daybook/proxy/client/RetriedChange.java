@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  * A retried request that changes a stream. It remembers whether any attempt had an unknown outcome. A proxy that did
  * not respond can still apply its copy of the request at any later time, so every request must be idempotent.
  *
- * <p>Thread safety: confined to the client's loop.
+ * <p>Thread safety: confined to the loop of its pool.
  */
 final class RetriedChange<T> {
     /**

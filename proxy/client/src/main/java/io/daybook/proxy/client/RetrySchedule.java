@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * Tracks a series of consecutive failures, and decides when to retry and when to give up. Logs one warning if the
  * failures continue for five seconds.
  *
- * <p>Thread safety: confined to the client's loop.
+ * <p>Thread safety: confined to the loop of its pool.
  */
 final class RetrySchedule {
     private static final Logger LOG = LoggerFactory.getLogger(RetrySchedule.class);

@@ -44,7 +44,7 @@ import java.util.function.UnaryOperator;
  * The unary gRPC calls for one stream. Requests carry the stream's id and its latest known name, and are retried with
  * the new name if the stream was renamed.
  *
- * <p>Thread safety: calls must be made on the client's loop. {@link #id} and {@link #name} may be called from any
+ * <p>Thread safety: calls must be made on the loop of its pool. {@link #id} and {@link #name} may be called from any
  * thread.
  */
 final class StreamCalls {
@@ -56,6 +56,10 @@ final class StreamCalls {
         this.pool = pool;
         this.id = id;
         this.name = name;
+    }
+
+    ProxyPool pool() {
+        return pool;
     }
 
     StreamId id() {

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * producer, the requests use an <em>anonymous producer</em>, which has a random id, and get consecutive sequence
  * numbers.
  *
- * <p>Thread safety: confined to the client's loop.
+ * <p>Thread safety: confined to one loop.
  */
 final class WaitingAppends {
     /** The {@link Batch#sequence} of a request for which the application has named a producer. */
