@@ -4,6 +4,8 @@ import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.time.SystemClock;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.HostProvider;
@@ -18,6 +20,8 @@ final class ZxidClient extends ZooKeeper {
     /** Limits the response that lists the children of one node. */
     private static final int RESPONSE_BYTES_MAX = 64 << 20;
 
+    private static final Executor NEXT_POLL = CompletableFuture.delayedExecutor(2, TimeUnit.MILLISECONDS, Runnable::run);
+
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     ZxidClient(String servers, int sessionTimeoutMillis, Watcher watcher, HostProvider hosts) throws IOException {
@@ -25,7 +29,7 @@ final class ZxidClient extends ZooKeeper {
     }
 
     private static ZKClientConfig config() {
-        ZKClientConfig config = new ZKClientConfig();
+        ZKClientConfig config = new Config();
         config.setProperty(ZKConfig.JUTE_MAXBUFFER, Integer.toString(RESPONSE_BYTES_MAX));
         // ZooKeeperWatches registers all watches again after a reconnection.
         config.setProperty(ZKClientConfig.DISABLE_AUTO_WATCH_RESET, "true");
@@ -36,9 +40,22 @@ final class ZxidClient extends ZooKeeper {
         return cnxn.getLastZxid();
     }
 
-    /** Returns a future that completes when {@link #close} has ended the session or given up. */
+    /** Returns a future that completes when {@link #close} has ended the session or given up. Call it after closing. */
     CompletableFuture<Void> closed() {
+        pollState();
         return closed;
+    }
+
+    /**
+     * ZooKeeper's client sleeps for 100 ms between the end of the session and the return of its close method. Only its
+     * state shows the end earlier.
+     */
+    private void pollState() {
+        if (!getState().isAlive()) {
+            closed.complete(null);
+        } else if (!closed.isDone()) {
+            NEXT_POLL.execute(this::pollState);
+        }
     }
 
     /**
@@ -58,5 +75,19 @@ final class ZxidClient extends ZooKeeper {
             }
             thread.close();
         });
+    }
+
+    /**
+     * ZooKeeper's client configuration. Copying the system properties into it initializes TLS and reads the JDK's trust
+     * store, which is slow, so that step is skipped if none of ZooKeeper's properties is set.
+     */
+    private static final class Config extends ZKClientConfig {
+        @Override
+        protected void handleBackwardCompatibility() {
+            if (System.getProperties().stringPropertyNames().stream()
+                    .anyMatch(name -> name.startsWith("zookeeper.") || name.equals(JGSS_NATIVE))) {
+                super.handleBackwardCompatibility();
+            }
+        }
     }
 }
