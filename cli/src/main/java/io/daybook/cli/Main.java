@@ -67,6 +67,8 @@ public final class Main extends CommandGroup {
     public static void main(String[] args) {
         // Scripts parse the output, so numbers and names must be formatted the same way in every locale.
         Locale.setDefault(Locale.ROOT);
+        // Otherwise picocli searches for Groovy, which opens every jar on the class path.
+        System.setProperty("picocli.disable.closures", "true");
         StandardInput.install();
         StandardOutput.install();
         System.exit(execute(args));
@@ -82,26 +84,19 @@ public final class Main extends CommandGroup {
                 return ExitCode.USAGE;
             }
         }
-        return commandLine(args.length == 0 ? "" : args[0]).execute(args);
+        return commandLine(List.of(args)).execute(args);
     }
 
     /** Returns the model of all commands, with their converters and exception handlers. */
     static CommandLine commandLine() {
-        return commandLine("");
+        return commandLine(List.of());
     }
 
-    /**
-     * Returns a model with only the top-level command {@code name}, or with all commands if none has that name.
-     * Building the model of all commands would be a large part of a short command's run time.
-     */
-    private static CommandLine commandLine(String name) {
+    /** Returns a model with the commands that are needed to run {@code arguments}. */
+    private static CommandLine commandLine(List<String> arguments) {
         FailureReporter reporter = new FailureReporter();
-        List<Class<?>> named = COMMANDS.stream()
-                .filter(command -> !command.equals(HelpCommand.class)
-                        && command.getAnnotation(Command.class).name().equals(name))
-                .toList();
         CommandLine program = new CommandLine(new Main());
-        (named.isEmpty() ? COMMANDS : named).forEach(program::addSubcommand);
+        CommandTree.addSubcommands(program, COMMANDS, arguments);
         // Disable picocli's @file arguments: '@orders' is a name, even if a file called 'orders' exists.
         program.setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 class MainTest {
@@ -136,6 +137,47 @@ class MainTest {
                 assertThat(command.getUsageMessage()).contains("Example");
             }
         });
+    }
+
+    @Test
+    void printsTheSameHelpFromThePartialModelAsFromTheWholeModel() {
+        List<CommandLine> commands = new ArrayList<>();
+        collect(Main.commandLine(), commands);
+
+        assertThat(commands).allSatisfy(command -> {
+            String words = command.getCommandSpec().qualifiedName() + " --help";
+            CommandOutcome help = CommandOutcome.daybook(words.substring("daybook ".length()).split(" "));
+            assertThat(help.assertSucceeded(0).text()).isEqualTo(command.getUsageMessage());
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "--version",
+                "-h -V",
+                "-h stream",
+                "--version stream list",
+                "stream -V",
+                "stream -h list",
+                "stream lisst",
+                "stream configure -h",
+                "stream cursor",
+                "stream cursor sett",
+                "stream list create",
+                "stream list --metdata x",
+                "stream list stream",
+                "stream help",
+                "bookie inspect --version"
+            })
+    void respondsWithThePartialModelAsWithTheWholeModel(String words) {
+        int code = Main.commandLine().execute(words.split(" "));
+
+        CommandOutcome partial = CommandOutcome.daybook(words.split(" "));
+
+        assertThat(partial.code()).isEqualTo(code);
+        assertThat(partial.text()).isEqualTo(out.toString(StandardCharsets.UTF_8));
+        assertThat(partial.err()).isEqualTo(err.toString(StandardCharsets.UTF_8));
     }
 
     private static void collect(CommandLine command, List<CommandLine> into) {

@@ -1,0 +1,66 @@
+package io.daybook.cli;
+
+import ch.qos.logback.classic.ClassicConstants;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
+import ch.qos.logback.classic.spi.Configurator;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.spi.ContextAwareBase;
+
+/**
+ * Configures the program's log. Logback finds this class as a service. It is used instead of a {@code logback.xml},
+ * because loading the XML parser would slow down the start of every command. A file that is named by the system
+ * property {@code logback.configurationFile} replaces this configuration.
+ */
+public final class LogConfigurator extends ContextAwareBase implements Configurator {
+    private static final String PATTERN = "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{0}: %msg%n";
+
+    @Override
+    public ExecutionStatus configure(LoggerContext logs) {
+        if (System.getProperty(ClassicConstants.CONFIG_FILE_PROPERTY) != null) {
+            return ExecutionStatus.INVOKE_NEXT_IF_ANY;
+        }
+        Logger root = logs.getLogger(Logger.ROOT_LOGGER_NAME);
+        root.addAppender(standardError(logs));
+        root.setLevel(chosenLevel("WARN"));
+        // The launcher sets daybook.deletions.level for servers.
+        logs.getLogger("io.daybook.deletions")
+                .setLevel(chosenLevel(System.getProperty("daybook.deletions.level", "WARN")));
+
+        logs.getLogger("org.apache.zookeeper").setLevel(Level.ERROR);
+        // Logs a stack trace for every unreachable server. Commands report connection failures themselves.
+        logs.getLogger("org.apache.zookeeper.client").setLevel(Level.OFF);
+        // Repeats the changes of the session, which Daybook logs itself.
+        logs.getLogger("org.apache.curator").setLevel(Level.ERROR);
+        // Logs a hex dump of plaintext sent to a TLS port, which may contain a token.
+        logs.getLogger("com.linecorp.armeria.server.HttpServerPipelineConfigurator")
+                .setLevel(Level.ERROR);
+        // At DEBUG, these log whole requests, including tokens and records.
+        logs.getLogger("com.linecorp.armeria.logging.traffic").setLevel(Level.INFO);
+        logs.getLogger("io.grpc.netty").setLevel(Level.WARN);
+        return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
+    }
+
+    private static Level chosenLevel(String defaultLevel) {
+        String level = System.getProperty("DAYBOOK_LOG_LEVEL", System.getenv("DAYBOOK_LOG_LEVEL"));
+        return Level.toLevel(level == null || level.isEmpty() ? defaultLevel : level);
+    }
+
+    /** Results go to standard output, so logs go to standard error. */
+    private static ConsoleAppender<ILoggingEvent> standardError(LoggerContext logs) {
+        PatternLayoutEncoder encoder = new PatternLayoutEncoder();
+        encoder.setContext(logs);
+        encoder.setPattern(PATTERN);
+        encoder.start();
+        ConsoleAppender<ILoggingEvent> appender = new ConsoleAppender<>();
+        appender.setContext(logs);
+        appender.setName("stderr");
+        appender.setTarget("System.err");
+        appender.setEncoder(encoder);
+        appender.start();
+        return appender;
+    }
+}
