@@ -109,6 +109,7 @@
     <dependency.plugin.version>3.9.0</dependency.plugin.version>
     <deploy.plugin.version>3.1.4</deploy.plugin.version>
     <enforcer.plugin.version>3.6.3</enforcer.plugin.version>
+    <exec.plugin.version>3.6.4</exec.plugin.version>
     <flatten.plugin.version>1.8.0</flatten.plugin.version><!-- 1.9 needs Maven 3.9 -->
     <install.plugin.version>3.1.4</install.plugin.version>
     <jar.plugin.version>3.5.0</jar.plugin.version>

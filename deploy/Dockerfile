@@ -4,7 +4,7 @@ FROM eclipse-temurin:17-jre
 # The Helm chart and compose.yaml use the same user id.
 RUN useradd --system --uid 10001 --create-home --home-dir /var/lib/daybook daybook
 ADD daybook-*.tar.gz /opt/
-RUN ln -s /opt/daybook-*/bin/daybook /usr/local/bin/daybook
+RUN ln -s /opt/daybook-*/bin/daybook /usr/local/bin/daybook && daybook --archive-classes
 
 USER 10001
 WORKDIR /var/lib/daybook

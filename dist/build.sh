@@ -38,12 +38,13 @@ stale() {
     [ ! -f "$stamp" ] || read -r lib <"$stamp"
     [ -n "$lib" ] && [ -d "$app/$lib" ] || return 0
     changed=$(cd "$root" && {
-        find pom.xml .mvn -newer "$stamp" -print
+        set -- pom.xml .mvn
         for module in */pom.xml */*/pom.xml; do
             module=${module%/pom.xml}
-            [ ! -d "$module/src/main" ] || find "$module/pom.xml" "$module/src/main" -newer "$stamp" -print
+            [ ! -d "$module/src/main" ] || set -- "$@" "$module/pom.xml" "$module/src/main"
         done
-    } | head -n 1)
+        find "$@" -newer "$stamp" -print
+    })
     [ -n "$changed" ]
 }
 
@@ -105,13 +106,19 @@ build() {
     archive_classes
 }
 
-# Creates a class data sharing (CDS) archive, because class loading dominates startup time. The JVM silently ignores the
-# archive if the Java version or the jars have changed.
+# Records the classes that common commands load, and creates the class archive from them. The program also runs without
+# an archive, so a failure is only reported.
 archive_classes() {
     jars=$app/$lib
     class_path
-    archive=$jars/classes.jsa
-    "$java" "-XX:ArchiveClassesAtExit=$archive" io.daybook.cli.ClassArchiveWarmup >>"$log" 2>&1 </dev/null || rm -f "$archive"
+    name_archive
+    if ! "$java" "@$conf/jvm.options" -XX:TieredStopAtLevel=1 "-Djava.library.path=$jars/native" \
+        "-XX:DumpLoadedClassList=$jars/classes.new" io.daybook.cli.ClassArchiveWarmup >>"$log" 2>&1 </dev/null; then
+        say "the training run for the class archive failed, so commands start more slowly; see $log"
+        return
+    fi
+    mv "$jars/classes.new" "$jars/classes.list"
+    create_archive || say "cannot create the class archive, so commands start more slowly; see $archive.log"
 }
 
 # Prints the slowest classes, the failed and skipped tests and the totals, from Surefire's reports.
@@ -234,7 +241,8 @@ if [ "${1:-}" = bench ] && [ "${2:-}" = compare ]; then
     esac
 fi
 
-if stale; then
+# The class archive may be created in the background, which must not start a build.
+if stale && ! { [ "${1:-}" = --archive-classes ] && [ -n "$lib" ]; }; then
     if [ -n "$lib" ] && [ -d "$app/$lib" ] && ! why=$(find_maven 2>&1); then
         # Maven is unavailable, for example in a container image that the checkout was copied into.
         say "the program is older than its sources but cannot be rebuilt: ${why#daybook: }"

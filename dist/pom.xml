@@ -253,6 +253,34 @@
             </executions>
           </plugin>
           <plugin>
+            <!-- Records the classes that commands load. The class archive itself fits only one JVM, so the launcher creates it. -->
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <version>${exec.plugin.version}</version>
+            <executions>
+              <execution>
+                <id>class-list</id>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <phase>package</phase>
+                <configuration>
+                  <executable>${java.home}/bin/java</executable>
+                  <workingDirectory>${project.build.directory}/stage/lib</workingDirectory>
+                  <arguments>
+                    <argument>@${project.basedir}/../deploy/conf/jvm.options</argument>
+                    <argument>-XX:TieredStopAtLevel=1</argument>
+                    <argument>-XX:DumpLoadedClassList=classes.list</argument>
+                    <argument>-Djava.library.path=${project.build.directory}/stage/lib/native</argument>
+                    <argument>-cp</argument>
+                    <argument>*</argument>
+                    <argument>io.daybook.cli.ClassArchiveWarmup</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-assembly-plugin</artifactId>
             <version>${assembly.plugin.version}</version>

@@ -146,7 +146,8 @@ class MainTest {
 
         assertThat(commands).allSatisfy(command -> {
             String words = command.getCommandSpec().qualifiedName() + " --help";
-            CommandOutcome help = CommandOutcome.daybook(words.substring("daybook ".length()).split(" "));
+            CommandOutcome help =
+                    CommandOutcome.daybook(words.substring("daybook ".length()).split(" "));
             assertThat(help.assertSucceeded(0).text()).isEqualTo(command.getUsageMessage());
         });
     }

@@ -103,15 +103,6 @@ class LauncherTest {
     }
 
     @Test
-    void ignoresAnInvalidClassArchive() throws Exception {
-        ScriptResult ran =
-                run("echo another >checkout/dist/target/app/lib.1/classes.jsa && checkout/daybook --version");
-
-        assertThat(ran.errors()).isEmpty();
-        assertThat(ran.output()).startsWith("daybook ").hasLineCount(1);
-    }
-
-    @Test
     void runsThePreviousBuildIfItCannotRebuild() throws Exception {
         ScriptResult ran = run("""
                 touch checkout/pom.xml && touch -d 2001-01-01 checkout/dist/target/app/stamp
@@ -151,6 +142,27 @@ class LauncherTest {
                         line -> assertThat(line).contains("conf/jvm.options", "conf/bookie.options"),
                         line -> assertThat(line).contains("conf/jvm.options").doesNotContain("bookie.options"),
                         line -> assertThat(line).contains("conf/jvm.options").doesNotContain("bookie.options"));
+    }
+
+    @Test
+    void tunesTheJvmOnlyForShortCommandsAndKeepsTheUsersChoice() throws Exception {
+        ScriptResult ran = run("""
+                mkdir -p jdk/bin && echo 'JAVA_VERSION="17.0.1"' >jdk/release
+                printf '#!/bin/sh\\necho "$@"\\n' >jdk/bin/java && chmod +x jdk/bin/java
+                export JAVA_HOME=$PWD/jdk DAYBOOK_JAVA_OPTS=
+                for command in '' --version 'stream list' 'stream read --help'; do checkout/daybook $command; done
+                for command in 'stream read a' 'stream append a' dev 'proxy start' 'bench write'; do
+                    checkout/daybook $command
+                done
+                JAVA_TOOL_OPTIONS='-XX:+UseZGC -XX:-TieredCompilation' checkout/daybook --version
+                DAYBOOK_JAVA_OPTS='@more.options -XX:-TieredCompilation' checkout/daybook --version
+                """);
+
+        assertThat(ran.output().lines().limit(4))
+                .allSatisfy(line -> assertThat(line).contains("TieredStopAtLevel=1", "UseSerialGC"));
+        assertThat(ran.output().lines().skip(4))
+                .hasSize(7)
+                .allSatisfy(line -> assertThat(line).doesNotContain("TieredStopAtLevel", "UseSerialGC"));
     }
 
     @Test

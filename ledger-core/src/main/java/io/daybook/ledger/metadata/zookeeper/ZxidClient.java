@@ -20,7 +20,8 @@ final class ZxidClient extends ZooKeeper {
     /** Limits the response that lists the children of one node. */
     private static final int RESPONSE_BYTES_MAX = 64 << 20;
 
-    private static final Executor NEXT_POLL = CompletableFuture.delayedExecutor(2, TimeUnit.MILLISECONDS, Runnable::run);
+    private static final Executor NEXT_POLL =
+            CompletableFuture.delayedExecutor(2, TimeUnit.MILLISECONDS, Runnable::run);
 
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
