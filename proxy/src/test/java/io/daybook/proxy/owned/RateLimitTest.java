@@ -22,7 +22,7 @@ class RateLimitTest {
         int refused = 0;
         for (int i = from; i < from + count; i++) {
             int number = i;
-            refused += limit.admit(BYTES, () -> passed.add(number)) ? 0 : 1;
+            refused += limit.admit("key", BYTES, () -> passed.add(number)) ? 0 : 1;
         }
         return refused;
     }
@@ -30,7 +30,8 @@ class RateLimitTest {
     @Test
     void admitsBurstThenDelaysInOrderThenRejects() {
         // This rate allows ten requests per second.
-        RateLimit limit = new RateLimit(10_000, loop);
+        TokenBuckets buckets = new TokenBuckets(10_000, loop.clock());
+RateLimit limit = new RateLimit(buckets, loop);
         int[] refused = new int[1];
         loop.execute(() -> refused[0] = offer(limit, 0, 40));
         world.runFor(Duration.ofMillis(1));
@@ -41,7 +42,7 @@ class RateLimitTest {
         assertThat(passed).hasSize(31).isSorted();
 
         world.runFor(Duration.ofSeconds(10));
-        assertThat(limit.isIdle()).isTrue();
+        assertThat(buckets.removeIdle()).isZero();
         loop.execute(() -> refused[0] = offer(limit, 40, 20));
         world.runFor(Duration.ofMillis(1));
         assertThat(passed).hasSize(51);
@@ -49,7 +50,7 @@ class RateLimitTest {
 
     @Test
     void admitsEverythingWithoutLimit() {
-        RateLimit limit = new RateLimit(0, loop);
+        RateLimit limit = new RateLimit(new TokenBuckets(0, loop.clock()), loop);
         assertThat(offer(limit, 0, 1_000)).isZero();
         assertThat(passed).hasSize(1_000);
     }

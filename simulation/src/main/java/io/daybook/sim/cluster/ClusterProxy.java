@@ -57,7 +57,7 @@ final class ClusterProxy {
                     address -> cluster.proxy(address).streams(),
                     () -> node.alive() && generation == thisGeneration);
             streams = new OwnedStreams(
-                    client.namespace(), Limits.idle(idleRelease), address(), links, node.loop("proxy"));
+                    client.namespace(), Limits.idle(idleRelease), address(), links, client.loops());
             startJanitor(client);
         });
     }

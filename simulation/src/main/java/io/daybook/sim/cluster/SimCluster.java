@@ -47,17 +47,29 @@ final class SimCluster {
     private static final Duration CONNECT_BACKOFF = Duration.ofMillis(500);
 
     private final SimWorld world;
-    private final ClusterLayout layout;
+    private final int clientLoops;
+private final ClusterLayout layout;
     private final NamespaceConfig namespaceConfig;
     private final List<ClusterBookie> bookies = new ArrayList<>();
     private final List<ClusterProxy> proxies = new ArrayList<>();
 
     /** The clients of one process. */
-    record Client(MetaStore store, LedgerClient ledgers, Namespace namespace, Loop loop) {}
+    record Client(MetaStore store, LedgerClient ledgers, Namespace namespace, Loops loops) {
+/** Returns the main loop. */
+Loop loop() {
+return loops.of(0);
+}
+}
 
     /** Initializes the cluster and starts all servers. */
     SimCluster(SimWorld world) {
-        this.world = world;
+this(world, 1 + world.random("loops").below(3));
+}
+
+/** Starts a cluster whose clients and proxies have {@code clientLoops} loops each. */
+SimCluster(SimWorld world, int clientLoops) {
+this.world = world;
+this.clientLoops = clientLoops;
         SimRandom random = world.random("cluster");
         SimNode installer = world.node("installer");
         this.layout = world.await(
@@ -149,12 +161,12 @@ final class SimCluster {
     }
 
     private void connect(SimNode node, CompletableFuture<Client> connected) {
-        Loops loops = node.loops("client", 1);
+        Loops loops = node.loops("client", clientLoops);
         Loop loop = loops.of(0);
         LedgerClients.open(ClientConfig.DEFAULT, URI, node.metaStore(), node.transport(), loops, node.entropy())
                 .thenCompose(ledgers -> SameClusterStore.open(node.metaStore(), URI, loop)
                         .thenCompose(store -> openNamespace(node, store, ledgers, loops)
-                                .thenApply(namespace -> new Client(store, ledgers, namespace, loop)))
+                                .thenApply(namespace -> new Client(store, ledgers, namespace, loops)))
                         .whenComplete((client, failure) -> {
                             if (failure != null) {
                                 ledgers.close();

@@ -1,5 +1,7 @@
 package io.daybook.sim.stream;
 
+import io.daybook.proxy.memory.ProxyMemory;
+import io.daybook.base.exec.Loops;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
@@ -65,6 +67,7 @@ final class ProxyRun {
     ProxyRun(SimWorld sim) {
         this.sim = sim;
         this.world = new StreamWorld(sim);
+world.loopCount = 1 + sim.random("loops").below(3);
         this.random = sim.random("story");
     }
 
@@ -73,7 +76,7 @@ final class ProxyRun {
         world.await(reading.create(
                 "s",
                 StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE)));
-        SharedTails tails = new SharedTails(reading, sim.node("reader").loop("proxy"));
+        SharedTails tails = new SharedTails(reading, world.loops("reader"), ProxyMemory.of(ProxyMemory.affordable(), sim.node("reader").clock()));
         follow(tails);
         if (random.flip()) {
             world.ledgers.forgetFences();
@@ -125,15 +128,14 @@ final class ProxyRun {
         if (!sim.node(proxy).alive()) {
             sim.node(proxy).restart();
         }
-        SimNode node = sim.node(proxy);
-        Loop loop = node.loop("proxy");
+        Loops loops = world.loops(proxy);
         world.open(proxy)
-                .thenAccept(namespace -> loop.run(() -> {
+                .thenAccept(namespace -> loops.of(0).run(() -> {
                     Duration idle = random.flip() ? Duration.ofMillis(300) : Duration.ofMinutes(10);
                     Limits limits = new Limits(
                             idle, random.flip() ? 0 : 5_000, random.flip() ? 0 : 10_000, random.flip() ? 0 : 4_000);
                     OwnedStreams other =
-                            proxies.put(proxy, new OwnedStreams(namespace, limits, proxy, links(proxy), loop));
+                            proxies.put(proxy, new OwnedStreams(namespace, limits, proxy, links(proxy), loops));
                     if (other != null) {
                         // Two instances of this proxy were starting concurrently.
                         other.close();

@@ -41,7 +41,10 @@ final class StreamWorld {
     // Linearizable reads fail for the paths that end with this suffix.
     String unreadable = "nothing";
 
-    StreamWorld(SimWorld sim) {
+    // The number of loops of each process that is started from now on.
+int loopCount = 2;
+
+StreamWorld(SimWorld sim) {
         this.sim = sim;
         this.ledgers = new SimLedgers(sim);
     }
@@ -73,7 +76,7 @@ final class StreamWorld {
 
     private CompletableFuture<Namespace> open(String name, Runnable afterWrite) {
         SimNode node = sim.node(name);
-        Loops loops = node.loops("stream", 2);
+        Loops loops = loops(name);
         return Namespaces.open(
                 config.withAddress(name),
                 new ForwardingMetaStore(node.metaStore()) {
@@ -151,7 +154,12 @@ final class StreamWorld {
         await(nodes.replace(change.apply(current.value()), current.version(), loop));
     }
 
-    NamespaceLayout layout() {
+    /** Returns the loops of the namespace in the process {@code name}. */
+Loops loops(String name) {
+return sim.node(name).loops("stream", loopCount);
+}
+
+NamespaceLayout layout() {
         return NamespaceLayout.of(config.streamRoot(), config.namespace());
     }
 }

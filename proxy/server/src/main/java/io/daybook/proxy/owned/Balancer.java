@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * Balances the append load between proxies. Once a minute, a proxy whose load is well above the mean hands one stream
  * to the least loaded proxy.
  *
- * <p>Thread safety: the rounds run on the loop. {@link #start} and {@link #close} may be called from any thread.
+ * <p>Thread safety: the rounds run on the main loop. {@link #start} and {@link #close} may be called from any thread.
  */
 final class Balancer {
     private static final Logger LOG = LoggerFactory.getLogger(Balancer.class);
@@ -28,13 +28,13 @@ final class Balancer {
     // Below this load, a proxy never counts as overloaded.
     private static final long BYTES_PER_SECOND_MIN = 1 << 20;
 
-    private final OwnershipTable table;
+    private final OwnershipTables tables;
     private final Placement placement;
     private final StreamTransfers transfers;
     private final PeriodicTask rounds;
 
-    Balancer(OwnershipTable table, Placement placement, StreamTransfers transfers, Loop loop) {
-        this.table = table;
+    Balancer(OwnershipTables tables, Placement placement, StreamTransfers transfers, Loop loop) {
+        this.tables = tables;
         this.placement = placement;
         this.transfers = transfers;
         this.rounds = new PeriodicTask(loop, "load balancing", INTERVAL, this::balance);
@@ -59,10 +59,7 @@ final class Balancer {
     }
 
     private Promise<Void> balance() {
-        List<Load> loads = table.measureLoad();
-        return placement
-                .states(table::state)
-                .thenAccept(states -> choose(loads, states).ifPresent(this::move));
+        return tables.collect(OwnershipTable::measureLoad).thenCompose(loads -> placement.states(tables::state).thenAccept(states -> choose(loads, states).ifPresent(this::move)));
     }
 
     private void move(Move move) {

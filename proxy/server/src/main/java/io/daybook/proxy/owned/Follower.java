@@ -41,7 +41,7 @@ final class Follower implements StreamReader {
     private static final long TIME_SLICE_NANOS = 200_000_000;
     private static final Duration WAIT_MAX = Duration.ofDays(1);
 
-    private final SharedTails tails;
+    private final TailShard tails;
     private final LogStream stream;
     private final ReaderOptions options;
     private final Reservation readerMemory;
@@ -57,7 +57,7 @@ final class Follower implements StreamReader {
     private long openedNanos;
     private long lastUsedNanos;
 
-    private SharedTails.@Nullable FollowedStream joined;
+    private TailShard.@Nullable FollowedStream joined;
     private @Nullable Read current;
     private @Nullable TailWaiter tailWaiter;
     private @Nullable StreamException closeReason;
@@ -73,14 +73,13 @@ final class Follower implements StreamReader {
      * @param responseMemory the memory for responses, or null if the records are not sent to a client
      */
     Follower(
-            SharedTails tails,
+            TailShard tails,
             LogStream stream,
             long offset,
             ReaderOptions options,
             @Nullable StreamReader privateReader,
             Reservation readerMemory,
-            @Nullable ResponseMemory responseMemory,
-            Loop loop) {
+            @Nullable ResponseMemory responseMemory) {
         this.tails = tails;
         this.stream = stream;
         this.offset = offset;
@@ -88,7 +87,7 @@ final class Follower implements StreamReader {
         this.privateReader = privateReader;
         this.readerMemory = readerMemory;
         this.responseMemory = responseMemory;
-        this.loop = loop;
+        this.loop = tails.loop();
         loop.execute(() -> {
             if (closeReason == null) {
                 openedNanos = loop.clock().nanos();
@@ -198,8 +197,8 @@ final class Follower implements StreamReader {
 
     // ---- the shared tail
 
-    private SharedTails.FollowedStream followed() {
-        SharedTails.FollowedStream followed = joined;
+    private TailShard.FollowedStream followed() {
+        TailShard.FollowedStream followed = joined;
         if (followed == null) {
             followed = tails.join(stream.id(), options.stored());
             joined = followed;

@@ -17,9 +17,7 @@ public record Limits(Duration idleRelease, long streamRate, long totalRate, long
         this(idleRelease, streamRate, totalRate, 0);
     }
 
-    boolean hasRateLimit() {
-        return streamRate > 0 || totalRate > 0 || callerRate > 0;
-    }
+    
 
     /** Returns limits with the given idle timeout and without rate limits. */
     public static Limits idle(Duration release) {

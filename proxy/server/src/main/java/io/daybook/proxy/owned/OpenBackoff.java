@@ -45,13 +45,13 @@ final class OpenBackoff {
     }
 
     /**
-     * Returns the failure to report while {@code stream} is in backoff, or null. If {@code id} is not 0, only failures
-     * of the stream with that id count.
+     * Returns the failure to report while {@code stream} is in backoff, or null. Only failures of the stream with
+     * this {@code id} count.
      */
     @Nullable
     StreamException pendingFailure(String stream, long id) {
         Entry entry = entries.get(stream);
-        if (entry == null || entry.untilNanos() <= clock.nanos() || (id != 0 && id != entry.id())) {
+        if (entry == null || entry.untilNanos() <= clock.nanos() || id != entry.id()) {
             return null;
         }
         long millis = (entry.untilNanos() - clock.nanos()) / 1_000_000 + 1;

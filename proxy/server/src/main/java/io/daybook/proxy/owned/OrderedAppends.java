@@ -21,13 +21,11 @@ import org.jspecify.annotations.Nullable;
  * A session of ordered appends. The appends go to this proxy's writer, or are forwarded to the owner of the stream if
  * the client cannot reach that owner.
  *
- * <p>If the session knows only the name of its stream, the first request resolves the name to an id. All later requests
- * use that id.
- *
  * <p>No request may be stored after an earlier one has failed. A request is therefore pipelined behind another only if
  * a rejection of the earlier request guarantees that the later one is rejected too.
  *
- * <p>Thread safety: the methods of {@link Appends} may be called from any thread. All state is confined to the loop.
+ * <p>Thread safety: the methods of {@link Appends} may be called from any thread. All state is confined to the
+ * stream's loop.
  */
 final class OrderedAppends implements Appends {
     private static final int REROUTES_MAX = 4;
@@ -46,12 +44,12 @@ final class OrderedAppends implements Appends {
     private int reroutes;
     // Whether a request has failed. No further request is sent until the failure has been handled.
     private boolean stopped;
-    private boolean identifying;
+    
     private boolean ended;
 
     /**
      * Creates a session.
-     *
+     * @param target a target that has an id
      * @param hops how many proxies have already forwarded the session
      */
     OrderedAppends(OwnedStreams streams, OtherProxies proxies, String self, Target target, int hops, Loop loop) {
@@ -144,9 +142,6 @@ final class OrderedAppends implements Appends {
             if (ended) {
                 waiting.remove();
                 next.response.completeExceptionally(earlierAppendFailed());
-            } else if (target.id() == 0) {
-                identify();
-                return;
             } else if (stopped || before != null && !next.mayPipelineBehind(before)) {
                 return;
             } else {
@@ -156,23 +151,7 @@ final class OrderedAppends implements Appends {
         }
     }
 
-    private void identify() {
-        if (identifying) {
-            return;
-        }
-        identifying = true;
-        loop.<Target>adopt(streams.identify(target, 0))
-                .onComplete(
-                        identified -> {
-                            target = identified;
-                            sendWaiting();
-                        },
-                        failure -> {
-                            ended = true;
-                            waiting.remove().response.completeExceptionally(failure);
-                            sendWaiting();
-                        });
-    }
+    
 
     private void send(Request request) {
         inFlight.add(request);
@@ -192,7 +171,7 @@ final class OrderedAppends implements Appends {
                 }));
     }
 
-    private static StreamException earlierAppendFailed() {
+    static StreamException earlierAppendFailed() {
         return new StreamException.Closed(
                 Outcome.NOT_APPLIED, "an earlier append of this session has failed; start a new session");
     }

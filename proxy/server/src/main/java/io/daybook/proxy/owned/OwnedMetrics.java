@@ -9,7 +9,7 @@ import io.daybook.stream.Records;
 import io.daybook.stream.StoredBatch;
 import org.jspecify.annotations.Nullable;
 
-/** The metrics of a proxy's owned streams and followers. Confined to the proxy's loop. */
+/** The metrics of the owned streams and followers on one loop. Confined to that loop. */
 final class OwnedMetrics {
     private final Counter delivered;
     private final Timer handOvers;
@@ -27,7 +27,7 @@ final class OwnedMetrics {
     final Counter overStreamRate;
     final Counter overCallerRate;
     final Counter overTotalRate;
-    final Counter tooManyWaiting;
+    
 
     OwnedMetrics(Metrics metrics) {
         this.delivered = metrics.counter("daybook.proxy.delivered.bytes");
@@ -39,7 +39,7 @@ final class OwnedMetrics {
         this.overStreamRate = refused(metrics, "stream-rate");
         this.overCallerRate = refused(metrics, "caller-rate");
         this.overTotalRate = refused(metrics, "total-rate");
-        this.tooManyWaiting = refused(metrics, "waiting");
+        
     }
 
     private static Counter refused(Metrics metrics, String limit) {

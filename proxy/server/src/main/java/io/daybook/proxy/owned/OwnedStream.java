@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The first state is OFFERING, or OPENING if this proxy was asked to take the stream. Requests wait in all states
  * except OWNED and RELEASED. {@link OwnershipTable} makes all transitions.
  *
- * <p>Thread safety: confined to the loop of {@link OwnedStreams}.
+ * <p>Thread safety: confined to the loop of its table.
  */
 final class OwnedStream {
     enum State {
@@ -39,8 +39,7 @@ final class OwnedStream {
 
     State state;
 
-    /** The id of the stream, or 0 while it is unknown. */
-    long id;
+    final long id;
 
     /** The writer of the stream. It is null unless the state is OWNED. */
     @Nullable

@@ -1,5 +1,6 @@
 package io.daybook.proxy.owned;
 
+import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
@@ -34,73 +35,73 @@ import org.jspecify.annotations.Nullable;
  * owner, unless {@link Placement} prefers another proxy. The stream is released when it has had no request for
  * {@link Limits#idleRelease}.
  *
- * <p>Writers are cached by stream name, but a request is served only by a writer whose stream id matches the request's.
- * If a request has no id, its name is first resolved in the metadata store, because the cache may not yet reflect a
- * deletion or rename. A request with an id needs no such read, because deleting a stream fences its writer.
+ * <p>Each loop has a {@link StreamShard}, and a request goes to the shard that its stream id hashes to. If a request
+ * has no id, its name is first resolved in the metadata store, because a cache may not yet reflect a deletion or
+ * rename. A request with an id needs no such read, because deleting a stream fences its writer. The rate limits and the
+ * limit on waiting requests apply to all shards together. Placement, balancing and drains run on the main loop, which
+ * is the first.
  *
- * <p>Thread safety: public methods may be called from any thread. All state is confined to the loop.
+ * <p>Thread safety: all methods may be called from any thread.
  */
 public final class OwnedStreams implements AutoCloseable {
     private static final Duration CLEANUP_INTERVAL_MAX = Duration.ofSeconds(1);
-    // Maximum number of requests that wait for one stream.
-    private static final int WAITING_MAX = 10_000;
-    // Maximum number of requests, over all streams, that wait for their stream name to be resolved.
-    private static final int RESOLVING_MAX = 100_000;
-    // Maximum size of all waiting requests together.
-    private static final long WAITING_BYTES_MAX = 64 << 20;
+    
+private final Namespace namespace;
+private final Loops loops;
+private final String self;
+private final OtherProxies proxies;
+private final Placement placement;
+private final WaitingBudget waiting;
+private final List<StreamShard> shards;
+private final OwnershipTables tables;
+private final StreamTransfers transfers;
+private final Balancer balancer;
+private final PeriodicTask cleanup;
+private final NameChanges nameChanges;
 
-    private final Namespace namespace;
+/** Creates a service that runs on one loop, and starts its background tasks. */
+public OwnedStreams(Namespace namespace, Limits limits, String self, OtherProxies proxies, Loop loop) {
+this(namespace, limits, self, proxies, new Loops(List.of(loop)));
+}
 
-    private final Loop loop;
-    private final String self;
-    private final OtherProxies proxies;
-    private final Placement placement;
-    private final OwnershipTable table;
-    private final StreamTransfers transfers;
-    private final Balancer balancer;
-    private final PeriodicTask cleanup;
-    private final Quotas quotas;
-    private final OwnedMetrics metrics;
-
-    private final NameChanges nameChanges;
-    private final StreamRequests requests;
-    // Requests that wait for their stream name to be resolved again, because their stream id differs from the id of the
-    // cached writer. The key is built by recheckKey().
-    private final TreeMap<String, List<StreamTask<?>>> rechecking = new TreeMap<>();
-    // The number of requests that wait for their stream name to be resolved.
-    private int resolving;
-    // The size of the requests that wait for a name to be resolved or for a stream to be acquired.
-    private long waitingBytes;
-
-    /**
+/**
      * Creates the service and starts its background tasks.
      *
      * @param self the URL of this proxy, under which {@code namespace} is registered
+     * @param loops the loops of {@code namespace}, so that a request runs on the loop of its stream's writer
      */
-    public OwnedStreams(Namespace namespace, Limits limits, String self, OtherProxies proxies, Loop loop) {
-        this.namespace = namespace;
-        this.requests = new StreamRequests(namespace);
-
-        this.self = self;
-        this.proxies = proxies;
-        this.loop = loop;
-        this.metrics = new OwnedMetrics(namespace.metrics());
-        this.quotas = new Quotas(limits, loop, metrics);
-        this.placement = new Placement(namespace, self, proxies, loop);
-        this.table = new OwnershipTable(namespace, self, placement, metrics, loop);
-        this.transfers = new StreamTransfers(table, placement, proxies, loop);
-        this.nameChanges = new NameChanges(namespace, loop, table::releaseRenamed);
-        this.balancer = new Balancer(table, placement, transfers, loop);
-        Duration interval = Collections.min(List.of(limits.idleRelease().dividedBy(2), CLEANUP_INTERVAL_MAX));
-        this.cleanup = new PeriodicTask(loop, "the release of idle streams", () -> interval, () -> {
-            quotas.removeIdle();
-            table.releaseIdle(limits.idleRelease());
-            return loop.completed(null);
-        });
-        placement.start();
-        balancer.start();
-        cleanup.start(interval);
-    }
+public OwnedStreams(Namespace namespace, Limits limits, String self, OtherProxies proxies, Loops loops) {
+Loop main = loops.of(0);
+this.namespace = namespace;
+this.self = self;
+this.proxies = proxies;
+this.loops = loops;
+this.placement = new Placement(namespace, self, proxies, main);
+this.waiting = new WaitingBudget(namespace.metrics());
+Quotas.Rates rates = new Quotas.Rates(limits, main.clock());
+List<OwnershipTable> allTables = new ArrayList<>();
+List<StreamShard> allShards = new ArrayList<>();
+for (Loop loop : loops.all()) {
+OwnedMetrics metrics = new OwnedMetrics(namespace.metrics());
+OwnershipTable table = new OwnershipTable(namespace, self, placement, metrics, loop);
+allTables.add(table);
+allShards.add(new StreamShard(table, new Quotas(rates, loop, metrics), waiting, new StreamRequests(namespace)));
+}
+this.shards = List.copyOf(allShards);
+this.tables = new OwnershipTables(allTables, loops);
+this.transfers = new StreamTransfers(tables, namespace, self, placement, proxies, main);
+this.nameChanges = new NameChanges(namespace, main, () -> tables.forEach(OwnershipTable::releaseRenamed));
+this.balancer = new Balancer(tables, placement, transfers, main);
+Duration interval = Collections.min(List.of(limits.idleRelease().dividedBy(2), CLEANUP_INTERVAL_MAX));
+this.cleanup = new PeriodicTask(main, "the release of idle streams", () -> interval, () -> {
+rates.removeIdle();
+tables.forEach(table -> table.releaseIdle(limits.idleRelease()));
+return main.completed(null);
+});
+placement.start();
+balancer.start();
+cleanup.start(interval);
+}
 
     /**
      * The stream that a request addresses, with details about the caller.
@@ -160,27 +161,11 @@ public final class OwnedStreams implements AutoCloseable {
         if (stream.id() != 0) {
             return CompletableFuture.completedFuture(stream);
         }
-        return Async.on(loop, () -> {
-            if (waitingBytes + bytes > WAITING_BYTES_MAX || resolving == RESOLVING_MAX) {
-                throw tooManyWaiting(stream);
-            }
-            waitingBytes += bytes;
-            resolving++;
-            return loop.<LogStream>adopt(namespace.open(stream.name()))
-                    .whenComplete((found, failure) -> {
-                        waitingBytes -= bytes;
-                        resolving--;
-                    })
-                    .thenApply(found -> stream.withId(found.id().value()));
-        });
-    }
-
-    private StreamException tooManyWaiting(Target stream) {
-        metrics.tooManyWaiting.increment();
-        return new StreamException.Throttled(
-                "too many requests are waiting for stream %s to become writable; retry shortly"
-                        .formatted(stream.name()));
-    }
+        if (!waiting.tryReserveLookup(bytes)) {
+return CompletableFuture.failedFuture(waiting.reject(stream.name()));
+}
+return namespace.open(stream.name()).whenComplete((found, failure) -> waiting.releaseLookup(bytes)).thenApply(found -> stream.withId(found.id().value()));
+}
 
     /** Appends as {@link StreamWriter#append} does. Also fails with Owned if another process owns the stream. */
     public CompletableFuture<AppendResult> append(Target stream, List<LogRecord> records, AppendOptions options) {
@@ -211,7 +196,8 @@ public final class OwnedStreams implements AutoCloseable {
      * @param hops how many proxies have already forwarded the session
      */
     public Appends openSession(Target stream, int hops) {
-        return new OrderedAppends(this, proxies, self, stream, hops, loop);
+        Function<Target, Appends> open = target -> new OrderedAppends(this, proxies, self, target, hops, loops.of(target.id()));
+return stream.id() != 0 ? open.apply(stream) : new AppendsByName(() -> identify(stream, 0), loops, open);
     }
 
     /** Calls {@link StreamWriter#lastSequence} on the stream's writer. */
@@ -248,134 +234,11 @@ public final class OwnedStreams implements AutoCloseable {
 
     private <T> CompletableFuture<T> submit(
             Target stream, long bytes, boolean mayRetry, Function<StreamWriter, CompletableFuture<T>> step) {
-        Promise<T> result = loop.promise();
-        StreamTask<T> request = new StreamTask<>(stream, bytes, mayRetry, step, result);
-        loop.run(() -> quotas.admit(stream, bytes, () -> identifyAndServe(request), result::completeExceptionally));
-        return result;
-    }
-
-    private <T> void identifyAndServe(StreamTask<T> request) {
-        if (request.target().id() != 0 || table.closed) {
-            serve(request);
-            return;
-        }
-        loop.<Target>adopt(identify(request.target(), request.bytes()))
-                .onComplete(target -> serve(request.withTarget(target)), request.response()::completeExceptionally);
-    }
-
-    private <T> void serve(StreamTask<T> request) {
-        if (table.closed) {
-            request.response()
-                    .completeExceptionally(new StreamException.Closed(
-                            Outcome.NOT_APPLIED, "this proxy is stopping; use another proxy"));
-            return;
-        }
-        List<StreamTask<?>> earlier = rechecking.isEmpty() ? null : rechecking.get(recheckKey(request.target()));
-        if (earlier != null) {
-            awaitRecheck(request, earlier);
-            return;
-        }
-        Target target = request.target();
-        OwnedStream existing = table.get(target.name());
-        StreamException backoff = existing == null ? table.backoffFailure(target.name(), target.id()) : null;
-        if (backoff != null) {
-            request.response().completeExceptionally(backoff);
-            return;
-        }
-        OwnedStream owned = existing == null ? table.acquire(target, OwnedStream.State.OFFERING) : existing;
-        if (owned.writer != null) {
-            serve(request, owned, owned.writer);
-        } else if (waitingBytes + request.bytes() > WAITING_BYTES_MAX || owned.waiters.size() == WAITING_MAX) {
-            request.response().completeExceptionally(tooManyWaiting(request.target()));
-        } else {
-            waitingBytes += request.bytes();
-            owned.waiters.add(() -> {
-                waitingBytes -= request.bytes();
-                StreamWriter writer = owned.writer;
-                Throwable refusal = owned.failure;
-                if (refusal != null && owned.id == request.target().id()) {
-                    request.response().completeExceptionally(refusal);
-                } else if (writer != null) {
-                    serve(request, owned, writer);
-                } else {
-                    // Start again: either no proxy accepted the hand-over, or the failure concerns another stream with
-                    // the same name.
-                    serve(request);
-                }
-            });
-        }
-    }
-
-    private <T> void serve(StreamTask<T> request, OwnedStream owned, StreamWriter writer) {
-        Target target = request.target();
-        if (target.id() != writer.stream().value()) {
-            recheck(request, owned);
-            return;
-        }
-        owned.requestsInFlight++;
-        owned.appendedBytes += request.bytes();
-        CompletableFuture<T> done = request.operation()
-                .apply(writer)
-                .exceptionallyCompose(failure -> Refusals.failAfterOwnershipCheck(writer, Futures.cause(failure)));
-        onLoop(done, (result, failure) -> {
-            owned.requestsInFlight--;
-            owned.lastUsedNanos = loop.clock().nanos();
-            if (failure == null) {
-                request.response().complete(result);
-            } else if (request.mayRetry() && Refusals.ownershipEnded(failure)) {
-                table.release(owned);
-                serve(request.withoutRetry());
-            } else {
-                request.response().completeExceptionally(failure);
-            }
-        });
-    }
-
-    /**
-     * Resolves the name to find out whether the request or the cached writer is out of date. Later requests for the
-     * same stream wait behind this one, so that they keep their order.
-     */
-    private void recheck(StreamTask<?> request, OwnedStream cached) {
-        Target target = request.target();
-        List<StreamTask<?>> queue = rechecking.get(recheckKey(target));
-        if (queue != null) {
-            awaitRecheck(request, queue);
-            return;
-        }
-        List<StreamTask<?>> waiting = new ArrayList<>(List.of(request));
-        waitingBytes += request.bytes();
-        rechecking.put(recheckKey(target), waiting);
-        onLoop(requests.open(target.name(), target.id()), (found, failure) -> {
-            rechecking.remove(recheckKey(target));
-            waiting.forEach(each -> waitingBytes -= each.bytes());
-            if (failure == null) {
-                table.release(cached);
-                waiting.forEach(this::serve);
-            } else {
-                Throwable refusal =
-                        failure instanceof StreamException.NotFound ? StreamRequests.replaced(target.name()) : failure;
-                waiting.forEach(each -> each.response().completeExceptionally(refusal));
-            }
-        });
-    }
-
-    private void awaitRecheck(StreamTask<?> request, List<StreamTask<?>> queue) {
-        if (waitingBytes + request.bytes() > WAITING_BYTES_MAX || queue.size() == WAITING_MAX) {
-            request.response().completeExceptionally(tooManyWaiting(request.target()));
-        } else {
-            waitingBytes += request.bytes();
-            queue.add(request);
-        }
-    }
-
-    private static String recheckKey(Target target) {
-        return target.id() + " " + target.name();
-    }
-
-    private <T extends @Nullable Object> void onLoop(
-            CompletableFuture<T> future, BiConsumer<@Nullable T, @Nullable Throwable> next) {
-        Futures.whenDone(future, loop, (value, failure) -> loop.run(() -> next.accept(value, failure)));
-    }
+        if (stream.id() == 0) {
+return Futures.own(identify(stream, bytes).thenCompose(target -> submit(target, bytes, mayRetry, step)));
+}
+return shards.get(loops.indexOf(stream.id())).submit(stream, bytes, mayRetry, step);
+}
 
     /** Returns the operations that move streams between this proxy and others. */
     public StreamTransfers transfers() {
@@ -384,20 +247,17 @@ public final class OwnedStreams implements AutoCloseable {
 
     /** Returns the sorted names of the streams that this proxy owns. */
     public CompletableFuture<List<String>> ownedNames() {
-        return Async.on(
-                loop,
-                () -> loop.completed(
-                        table.owned().stream().map(stream -> stream.name).toList()));
+        return tables.collect(table -> table.owned().stream().map(stream -> stream.name).toList()).thenApply(names -> names.stream().distinct().sorted().toList());
     }
 
     /** Returns the state of this proxy. */
     public CompletableFuture<ProxyState> state() {
-        return Async.on(loop, () -> loop.completed(table.state()));
+        return tables.state();
     }
 
     /** Returns the states of all proxies that respond, this one first. */
     public CompletableFuture<List<ProxyState>> states() {
-        return Async.on(loop, () -> placement.states(table::state));
+        return placement.states(tables::state);
     }
 
     /**
@@ -406,8 +266,8 @@ public final class OwnedStreams implements AutoCloseable {
      */
     @Override
     public void close() {
-        loop.run(() -> {
-            table.closed = true;
+        tables.forEach(table -> {
+table.closed = true;
             table.owned().forEach(table::release);
         });
         placement.close();

@@ -22,10 +22,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The streams that this proxy owns or is acquiring, by name. This class acquires, hands over and releases streams;
- * {@link OwnedStream} lists the state transitions.
+ * The streams of one loop that this proxy owns or is acquiring, by name. This class acquires, hands over and releases
+ * streams; {@link OwnedStream} lists the state transitions.
  *
- * <p>Thread safety: confined to the loop of {@link OwnedStreams}.
+ * <p>Thread safety: confined to its {@link #loop}.
  */
 final class OwnershipTable {
     /** How long to wait for an owner that is a direct client and not a proxy. Such a writer may finish soon. */
@@ -64,7 +64,11 @@ final class OwnershipTable {
         this.measuredNanos = loop.clock().nanos();
     }
 
-    /** Returns the entry of a stream, or null if there is none. The entry is never in state RELEASED. */
+    Loop loop() {
+return loop;
+}
+
+/** Returns the entry of a stream, or null if there is none. The entry is never in state RELEASED. */
     @Nullable
     OwnedStream get(String name) {
         return streams.get(name);
@@ -117,7 +121,7 @@ final class OwnershipTable {
                 .filter(proxy -> !proxy.equals(target.unreachableProxy()))
                 .toList();
         return placement
-                .offer(stream.name, reachable, false)
+                .offer(stream.name, reachable, false, loop)
                 .thenAccept(acceptor -> {
                     if (!acceptor.isEmpty() || draining) {
                         throw acceptor.isEmpty() ? Refusals.draining() : Refusals.ownedBy(acceptor);
@@ -136,12 +140,9 @@ final class OwnershipTable {
     private Promise<StreamWriter> open(Target target, OwnedStream stream) {
         stream.state = State.OPENING;
         Promise<StreamWriter> opened = loop.<LogStream>adopt(
-                        new StreamRequests(namespace).open(stream.name, target.id()))
-                .recoverWith(StreamException.NotFound.class, missing -> failMissingStream(missing, target.id()))
-                .thenCompose(found -> {
-                    stream.id = found.id().value();
-                    return openWriter(found, target.presumedDead() ? target.unreachableProxy() : "");
-                });
+                        new StreamRequests(namespace).open(stream.name, stream.id))
+.recoverWith(StreamException.NotFound.class, missing -> failMissingStream(missing, stream.id))
+.thenCompose(found -> openWriter(found, target.presumedDead() ? target.unreachableProxy() : ""));
         return opened.whenComplete((writer, thrown) -> {
             Throwable failure = thrown == null ? null : Futures.cause(thrown);
             if (failure instanceof StreamException.Owned other
@@ -175,9 +176,7 @@ final class OwnershipTable {
      * writer would report, and otherwise NotFound.
      */
     private Promise<LogStream> failMissingStream(StreamException.NotFound missing, long id) {
-        return id == 0
-                ? loop.failed(missing)
-                : loop.adopt(namespace.find(new StreamId(id))).thenCompose(renamed -> loop.failed(missing));
+        return loop.adopt(namespace.find(new StreamId(id))).thenCompose(renamed -> loop.failed(missing));
     }
 
     private void onOpened(OwnedStream stream, StreamWriter writer) {
@@ -225,7 +224,7 @@ final class OwnershipTable {
         stream.writer = null;
         long startNanos = loop.clock().nanos();
         Promise<String> result = loop.promise();
-        Promise<String> offered = close(writer).thenCompose(released -> placement.offer(stream.name, candidates, true));
+        Promise<String> offered = close(writer).thenCompose(released -> placement.offer(stream.name, candidates, true, loop));
         Futures.whenDone(offered, loop, (acceptor, failure) -> {
             metrics.recordHandOver(acceptor, loop.clock().nanos() - startNanos);
             onReleased(stream, acceptor == null || acceptor.isEmpty() ? failure : Refusals.ownedBy(acceptor));
@@ -298,7 +297,7 @@ final class OwnershipTable {
         return loads;
     }
 
-    /** Returns the state of this proxy, with the load that was last measured. */
+    /** Returns this table's part of the proxy's state, with the load that was last measured. */
     ProxyState state() {
         return new ProxyState(self, streams.size(), bytesPerSecond, draining);
     }

@@ -1,5 +1,7 @@
 package io.daybook.proxy.owned;
 
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.Map;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
@@ -23,7 +25,7 @@ import java.util.stream.Stream;
  * rendezvous hashing of the proxy URL and the stream name. All proxies therefore compute the same order, and a proxy
  * that joins or leaves affects only its own streams.
  *
- * <p>Thread safety: confined to the loop, except {@link #start} and {@link #close}.
+ * <p>Thread safety: all methods may be called from any thread. The list of proxies is refreshed on the main loop.
  */
 final class Placement {
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(5);
@@ -33,9 +35,9 @@ final class Placement {
     private final String self;
     private final OtherProxies proxies;
     private final Loop loop;
-    private final TreeMap<String, Long> skippedUntilNanos = new TreeMap<>();
+    private final Map<String, Long> skippedUntilNanos = new ConcurrentSkipListMap<>();
     // The URLs of the other registered proxies.
-    private List<String> others = List.of();
+    private volatile List<String> others = List.of();
     private final PeriodicTask refreshes;
 
     /**
@@ -93,22 +95,23 @@ final class Placement {
      * string if none has. Fails with Owned if some process already owns the stream.
      *
      * @param handedOver see {@link OtherProxies#take}
+     * @param caller the current loop, on which the promise completes
      */
-    Promise<String> offer(String stream, List<String> candidates, boolean handedOver) {
+Promise<String> offer(String stream, List<String> candidates, boolean handedOver, Loop caller) {
         if (candidates.isEmpty()) {
-            return loop.completed("");
+            return caller.completed("");
         }
         String proxy = candidates.get(0);
-        return loop.adopt(proxies.take(proxy, stream, handedOver))
+        return caller.adopt(proxies.take(proxy, stream, handedOver))
                 .thenApply(taken -> proxy)
                 .recoverWith(Exception.class, failure -> {
                     if (failure instanceof StreamException.Owned) {
-                        return loop.failed(failure);
+                        return caller.failed(failure);
                     }
                     if (failure instanceof StreamException known && known.outcome() == Outcome.UNKNOWN) {
                         skippedUntilNanos.put(proxy, loop.clock().nanos() + UNRESPONSIVE_BACKOFF.toNanos());
                     }
-                    return offer(stream, candidates.subList(1, candidates.size()), handedOver);
+                    return offer(stream, candidates.subList(1, candidates.size()), handedOver, caller);
                 });
     }
 
@@ -116,16 +119,14 @@ final class Placement {
      * Refreshes the list of proxies. Completes with the state of this proxy, followed by the states of the other
      * proxies that respond.
      */
-    Promise<List<ProxyState>> states(Supplier<ProxyState> ownState) {
+    Promise<List<ProxyState>> states(Supplier<Promise<ProxyState>> ownState) {
         return refresh()
                 .thenCompose(refreshed -> Async.map(
                         loop,
                         others(),
                         Integer.MAX_VALUE,
                         other -> proxies.state(other).exceptionally(unreachable -> null)))
-                .thenApply(states -> Stream.concat(
-                                Stream.of(ownState.get()), states.stream().filter(Objects::nonNull))
-                        .toList());
+                .thenCompose(states -> ownState.get().thenApply(own -> Stream.concat(Stream.of(own), states.stream().filter(Objects::nonNull)).toList()));
     }
 
     private static List<String> sorted(String stream, List<String> proxies) {

@@ -1,5 +1,7 @@
 package io.daybook.proxy.owned;
 
+import io.daybook.stream.StreamId;
+import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Loop;
 import io.daybook.namespace.Namespace;
 import io.daybook.stream.Records;
@@ -10,9 +12,19 @@ import io.daybook.stream.Records;
  * @param namespace the namespace that the proxy serves
  * @param owned the streams that this proxy owns
  * @param tails the readers that followers share
- * @param loop the loop for timers
+ * @param loops the loops of the namespace
  */
-public record ProxyComponents(Namespace namespace, OwnedStreams owned, SharedTails tails, Loop loop) {
+public record ProxyComponents(Namespace namespace, OwnedStreams owned, SharedTails tails, Loops loops) {
+/** Returns the main loop, for work that does not belong to one stream. */
+public Loop loop() {
+return loops.of(0);
+}
+
+/** Returns the loop of a stream's writer, readers and cursors. */
+public Loop loop(StreamId stream) {
+return loops.of(stream.value());
+}
+
 
     /** Returns the service for requests that need no owner. */
     public StreamRequests streams() {
@@ -20,7 +32,7 @@ public record ProxyComponents(Namespace namespace, OwnedStreams owned, SharedTai
     }
 
     /** Counts records that a client receives without following the stream. */
-    public void countDelivered(Records records) {
-        tails.delivered(records);
+    public void countDelivered(StreamId stream, Records records) {
+tails.delivered(stream, records);
     }
 }

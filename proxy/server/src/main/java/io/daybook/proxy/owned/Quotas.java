@@ -1,5 +1,6 @@
 package io.daybook.proxy.owned;
 
+import io.daybook.base.time.Clock;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.metrics.Counter;
 import io.daybook.proxy.owned.OwnedStreams.Target;
@@ -8,24 +9,39 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Applies the append rate limits: per caller, per stream, and for the whole proxy.
+ * Applies the append rate limits to the requests of one loop: per caller, per stream, and for the whole proxy.
  *
  * <p>Thread safety: confined to the loop.
  */
 final class Quotas {
-    private final Limits limits;
-    private final Loop loop;
-    private final OwnedMetrics metrics;
-    private final TreeMap<String, RateLimit> streams = new TreeMap<>();
-    private final TreeMap<String, RateLimit> callers = new TreeMap<>();
-    private final RateLimit total;
+    private static final String TOTAL_KEY = "";
 
-    Quotas(Limits limits, Loop loop, OwnedMetrics metrics) {
-        this.limits = limits;
-        this.loop = loop;
-        this.metrics = metrics;
-        this.total = new RateLimit(limits.totalRate(), loop);
-    }
+private final boolean limited;
+private final OwnedMetrics metrics;
+private final RateLimit streams;
+private final RateLimit callers;
+private final RateLimit total;
+
+/** The measured rates of a proxy, which the quotas of all loops share. Thread-safe. */
+record Rates(TokenBuckets streams, TokenBuckets callers, TokenBuckets total) {
+Rates(Limits limits, Clock clock) {
+this(new TokenBuckets(limits.streamRate(), clock), new TokenBuckets(limits.callerRate(), clock), new TokenBuckets(limits.totalRate(), clock));
+}
+
+/** Forgets idle streams and callers. */
+void removeIdle() {
+streams.removeIdle();
+callers.removeIdle();
+}
+}
+
+Quotas(Rates rates, Loop loop, OwnedMetrics metrics) {
+this.limited = !(rates.streams().isUnlimited() && rates.callers().isUnlimited() && rates.total().isUnlimited());
+this.metrics = metrics;
+this.streams = new RateLimit(rates.streams(), loop);
+this.callers = new RateLimit(rates.callers(), loop);
+this.total = new RateLimit(rates.total(), loop);
+}
 
     /**
      * Runs {@code step} now or after a delay, or calls {@code reject} if the delay would be too long. The requests of
@@ -33,53 +49,46 @@ final class Quotas {
      * bytes is never delayed.
      */
     void admit(Target target, long bytes, Runnable step, Consumer<StreamException> reject) {
-        if (bytes == 0 || !limits.hasRateLimit()) {
+        if (bytes == 0 || !limited) {
             step.run();
             return;
         }
         String name = target.name();
-        RateLimit stream = streams.computeIfAbsent(name, none -> new RateLimit(limits.streamRate(), loop));
-        RateLimit caller = callers.computeIfAbsent(target.caller(), none -> new RateLimit(limits.callerRate(), loop));
+        String caller = target.caller();
         String subject = "the append rate of stream %s".formatted(name);
         Consumer<StreamException> refundCaller = refusal -> {
-            caller.refund(bytes);
+            callers.refund(caller, bytes);
             reject.accept(refusal);
         };
         Consumer<StreamException> refundStream = refusal -> {
-            stream.refund(bytes);
+            streams.refund(name, bytes);
             refundCaller.accept(refusal);
         };
-        Runnable checkTotal = () -> applyLimit(total, bytes, step, refundStream, metrics.overTotalRate, subject);
+        Runnable checkTotal = () -> applyLimit(total, TOTAL_KEY, bytes, step, refundStream, metrics.overTotalRate, subject);
         Runnable checkStream =
-                () -> applyLimit(stream, bytes, checkTotal, refundCaller, metrics.overStreamRate, subject);
+                () -> applyLimit(streams, name, bytes, checkTotal, refundCaller, metrics.overStreamRate, subject);
         // Check the caller's limit first, so that a caller that exceeds its own limit does not use up the shared
         // limits.
-        applyLimit(
-                caller,
+        applyLimit(callers, caller,
                 bytes,
                 checkStream,
                 reject,
                 metrics.overCallerRate,
-                "the append rate of %s".formatted(target.caller()));
+                "the append rate of %s".formatted(caller));
     }
 
     private static void applyLimit(
-            RateLimit limit,
-            long bytes,
+            RateLimit limit, String key, long bytes,
             Runnable step,
             Consumer<StreamException> reject,
             Counter refused,
             String subject) {
-        if (!limit.admit(bytes, step)) {
+        if (!limit.admit(key, bytes, step)) {
             refused.increment();
             reject.accept(new StreamException.Throttled(
                     "%s exceeds a rate limit of this proxy; retry shortly".formatted(subject)));
         }
     }
 
-    /** Removes the limiters of idle streams and callers. */
-    void removeIdle() {
-        streams.values().removeIf(RateLimit::isIdle);
-        callers.values().removeIf(RateLimit::isIdle);
-    }
+    
 }

@@ -2,71 +2,48 @@ package io.daybook.proxy.owned;
 
 import io.daybook.base.exec.Loop;
 import java.util.ArrayDeque;
+import java.util.TreeMap;
 
 /**
- * Limits a rate in bytes per second, and allows a burst of two seconds at that rate. Requests above the rate are
- * delayed, and keep their order. A request that would have to wait for more than one second is rejected.
+ * Delays the requests of one loop as its {@link TokenBuckets} require. Requests with the same key keep their order.
  *
  * <p>Thread safety: confined to the loop.
  */
 final class RateLimit {
-    private static final double NANOS_PER_SECOND = 1e9;
-    private static final long BURST_NANOS = 2_000_000_000;
-    private static final long WAIT_NANOS_MAX = 1_000_000_000;
-    // The fixed cost of a request, which is charged in addition to its content.
-    private static final int REQUEST_BYTES = 256;
-
-    private final long bytesPerSecond;
+    private final TokenBuckets buckets;
     private final Loop loop;
-    private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
-    // The time at which all admitted bytes would have been sent at the configured rate.
-    private long busyUntilNanos;
+    // The delayed requests by key. No queue is empty.
+    private final TreeMap<String, ArrayDeque<Runnable>> waiting = new TreeMap<>();
 
-    /**
-     * Creates a limiter.
-     *
-     * @param bytesPerSecond the rate, or 0 for no limit
-     */
-    RateLimit(long bytesPerSecond, Loop loop) {
-        this.bytesPerSecond = bytesPerSecond;
+    RateLimit(TokenBuckets buckets, Loop loop) {
+        this.buckets = buckets;
         this.loop = loop;
-        this.busyUntilNanos = loop.clock().nanos();
     }
 
     /** Runs {@code step} now or after a delay. Returns false, and does nothing, if the delay would be too long. */
-    boolean admit(long bytes, Runnable step) {
-        if (bytesPerSecond == 0) {
+    boolean admit(String key, long bytes, Runnable step) {
+        long wait = buckets.isUnlimited() ? 0 : buckets.reserve(key, bytes);
+        if (wait == TokenBuckets.REJECTED) {
+            return false;
+        }
+        if (wait == 0 && !waiting.containsKey(key)) {
             step.run();
             return true;
         }
-        long now = loop.clock().nanos();
-        long wait = Math.max(busyUntilNanos, now) - now - BURST_NANOS;
-        if (wait > WAIT_NANOS_MAX) {
-            return false;
-        }
-        busyUntilNanos = Math.max(busyUntilNanos, now) + cost(bytes);
-        if (wait <= 0 && waiting.isEmpty()) {
-            step.run();
-        } else {
-            waiting.add(step);
-            loop.schedule(Math.max(0, wait), () -> waiting.remove().run());
-        }
+        ArrayDeque<Runnable> queue = waiting.computeIfAbsent(key, first -> new ArrayDeque<>());
+        queue.add(step);
+        loop.schedule(wait, () -> {
+            Runnable next = queue.remove();
+            if (queue.isEmpty()) {
+                waiting.remove(key);
+            }
+            next.run();
+        });
         return true;
     }
 
-    /** Refunds the bytes of an admitted request that another limiter has rejected. */
-    void refund(long bytes) {
-        if (bytesPerSecond > 0) {
-            busyUntilNanos -= cost(bytes);
-        }
-    }
-
-    private long cost(long bytes) {
-        return (long) ((bytes + REQUEST_BYTES) * NANOS_PER_SECOND / bytesPerSecond);
-    }
-
-    /** Returns whether this limiter is in the same state as a new one, so that it can be discarded. */
-    boolean isIdle() {
-        return waiting.isEmpty() && busyUntilNanos <= loop.clock().nanos();
+    /** Refunds the bytes of an admitted request that another limit has rejected. */
+    void refund(String key, long bytes) {
+        buckets.refund(key, bytes);
     }
 }

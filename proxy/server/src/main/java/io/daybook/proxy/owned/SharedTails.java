@@ -1,5 +1,7 @@
 package io.daybook.proxy.owned;
 
+import java.util.concurrent.atomic.AtomicLong;
+import io.daybook.base.exec.Loops;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
@@ -26,81 +28,60 @@ import org.jspecify.annotations.Nullable;
 /**
  * Opens readers for clients that follow streams. The followers of a stream share one read of its newest records.
  *
- * <p>Thread safety: public methods are safe from any thread. All other state is confined to the loop.
+ * <p>Thread safety: all methods may be called from any thread. A follower runs on the loop that its stream's id hashes
+ * to, in that loop's {@link TailShard}.
  */
 public final class SharedTails implements AutoCloseable {
     private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(30);
 
     private final Namespace namespace;
-    private final Loop loop;
-    private final OwnedMetrics metrics;
-    private final ProxyMemory memory;
-    private final long bufferedBytesMax;
-    private final TreeMap<String, FollowedStream> streams = new TreeMap<>();
-    private final Set<Follower> followers = new LinkedHashSet<>();
-    private long bufferedBytes;
-    private boolean closed;
+    private final Loops loops;
+private final ProxyMemory memory;
+private final List<TailShard> shards;
 
-    /** Creates an instance with the default memory budgets for this JVM's heap. */
-    public SharedTails(Namespace namespace, Loop loop) {
-        this(namespace, loop, ProxyMemory.of(ProxyMemory.affordable(), loop.clock()));
-    }
+/** Creates an instance on one loop, with the default memory budgets for this JVM's heap. */
+public SharedTails(Namespace namespace, Loop loop) {
+this(namespace, loop, ProxyMemory.of(ProxyMemory.affordable(), loop.clock()));
+}
 
-    /**
-     * Creates an instance with the default memory budgets, except for the shared tails.
+/**
+     * Creates an instance on one loop, with the default memory budgets, except for the shared tails.
      *
      * @param bufferMax the limit for the buffered records of all streams together
      */
-    public SharedTails(Namespace namespace, Loop loop, DataSize bufferMax) {
-        this(namespace, loop, ProxyMemory.of(ProxyMemory.affordable(), loop.clock()), bufferMax);
-    }
+public SharedTails(Namespace namespace, Loop loop, DataSize bufferMax) {
+this(namespace, new Loops(List.of(loop)), ProxyMemory.of(ProxyMemory.affordable(), loop.clock()), bufferMax);
+}
 
-    public SharedTails(Namespace namespace, Loop loop, ProxyMemory memory) {
-        this(namespace, loop, memory, memory.sharedTails());
-    }
+/** Creates an instance on one loop. */
+public SharedTails(Namespace namespace, Loop loop, ProxyMemory memory) {
+this(namespace, new Loops(List.of(loop)), memory);
+}
 
-    private SharedTails(Namespace namespace, Loop loop, ProxyMemory memory, DataSize bufferMax) {
-        this.namespace = namespace;
-        this.loop = loop;
-        this.memory = memory;
-        this.bufferedBytesMax = bufferMax.bytes();
-        this.metrics = new OwnedMetrics(namespace.metrics());
-    }
-
-    /**
-     * A stream that has followers. Its shared tail is null until a follower needs one, and becomes null again when the
-     * shared tail ends.
+/**
+     * Creates an instance whose budgets apply to all loops together.
+     *
+     * @param loops the loops of {@code namespace}, so that a follower runs on the loop of its stream's readers
      */
-    final class FollowedStream implements SharedTail.EndListener {
-        private final String key;
-        private @Nullable SharedTail tail;
-        private @Nullable Throwable failure;
-        private int followers;
+public SharedTails(Namespace namespace, Loops loops, ProxyMemory memory) {
+this(namespace, loops, memory, memory.sharedTails());
+}
 
-        private FollowedStream(String key) {
-            this.key = key;
-        }
+private SharedTails(Namespace namespace, Loops loops, ProxyMemory memory, DataSize bufferMax) {
+this.namespace = namespace;
+this.loops = loops;
+this.memory = memory;
+TailShard.Budget budget = new TailShard.Budget(bufferMax.bytes(), new AtomicLong(), loops.all().size(), this::shrinkAll);
+this.shards = loops.all().stream().map(loop -> new TailShard(loop, new OwnedMetrics(namespace.metrics()), budget)).toList();
+}
 
-        /**
-         * Returns why the current followers cannot continue, or null. Later followers of the stream are not affected.
-         */
-        @Nullable
-        Throwable failure() {
-            return failure;
-        }
+private void shrinkAll() {
+shards.forEach(TailShard::shrinkLater);
+}
 
-        @Override
-        public void failed(Throwable cause) {
-            failure = cause;
-            streams.remove(key, this);
-        }
-
-        @Override
-        public void ended() {
-            tail = null;
-            metrics.tails.add(-1);
-        }
-    }
+private TailShard shard(StreamId stream) {
+return shards.get(loops.indexOf(stream.value()));
+}
 
     /** Returns the budgets that reads are charged to. */
     public ProxyMemory memory() {
@@ -125,14 +106,16 @@ public final class SharedTails implements AutoCloseable {
      */
     public CompletableFuture<StreamReader> open(
             LogStream stream, StartPosition start, ReaderOptions options, @Nullable ResponseMemory response) {
-        Reservation readerMemory = memory.readers().newReservation();
+        TailShard shard = shard(stream.id());
+Loop loop = shard.loop();
+Reservation readerMemory = memory.readers().newReservation();
         CompletableFuture<StreamReader> opened = readerMemory
                 .reserve(ProxyMemory.READER_BYTES, OPEN_TIMEOUT, loop)
                 .thenCompose(granted -> granted
                         ? TailWait.openReader(stream, start, options, loop)
                         : CompletableFuture.failedFuture(readerMemory.rejection()))
                 .<StreamReader>thenApply(reader ->
-                        new Follower(this, stream, reader.offset(), options, reader, readerMemory, response, loop))
+                        new Follower(shard, stream, reader.offset(), options, reader, readerMemory, response))
                 .whenComplete((follower, failure) -> {
                     if (failure != null) {
                         readerMemory.close();
@@ -147,39 +130,18 @@ public final class SharedTails implements AutoCloseable {
      */
     public StreamReader follow(
             LogStream stream, long offset, ReaderOptions options, @Nullable ResponseMemory response) {
-        return new Follower(
-                this, stream, offset, options, null, memory.readers().newReservation(), response, loop);
+        return new Follower(shard(stream.id()), stream, offset, options, null, memory.readers().newReservation(), response);
     }
 
     /** Fails all followers with Unavailable, including those opened later, so that their clients reconnect. */
     @Override
     public void close() {
-        loop.run(() -> {
-            closed = true;
-            List.copyOf(followers).forEach(follower -> follower.close(stopping()));
-        });
+        shards.forEach(TailShard::close);
     }
 
-    private static StreamException stopping() {
-        return new StreamException.Unavailable(
-                Outcome.NOT_APPLIED, "this proxy is stopping; reconnect to continue reading", null);
-    }
-
-    void onFollowerOpened(Follower follower) {
-        if (closed) {
-            follower.close(stopping());
-        } else {
-            followers.add(follower);
-        }
-    }
-
-    void closed(Follower follower) {
-        followers.remove(follower);
-    }
-
-    /** Counts records that a client receives. Safe from any thread. */
-    void delivered(Records records) {
-        loop.run(() -> metrics.delivered(records));
+    /** Counts records of {@code stream} that a client receives. */
+void delivered(StreamId stream, Records records) {
+shard(stream).delivered(records);
     }
 
     /** Returns the end of the stream as far as a reader from {@link #open} knows it. */
@@ -187,60 +149,4 @@ public final class SharedTails implements AutoCloseable {
         return reader instanceof Follower follower ? follower.tail() : reader.offset();
     }
 
-    /**
-     * Returns the key of a shared tail. Followers that want stored batches get a separate shared tail, so that batches
-     * are decoded only if some follower wants records.
-     */
-    private static String key(StreamId id, boolean stored) {
-        return stored ? id + " stored" : id.toString();
-    }
-
-    FollowedStream join(StreamId id, boolean stored) {
-        FollowedStream followed = streams.computeIfAbsent(key(id, stored), FollowedStream::new);
-        followed.followers++;
-        metrics.followers.add(1);
-        return followed;
-    }
-
-    void leave(FollowedStream followed) {
-        metrics.followers.add(-1);
-        if (--followed.followers == 0) {
-            streams.remove(followed.key, followed);
-            SharedTail tail = followed.tail;
-            if (tail != null) {
-                tail.close();
-                metrics.tails.add(-1);
-            }
-        }
-    }
-
-    /** Returns the shared tail of a followed stream, and opens it if necessary. */
-    SharedTail tail(FollowedStream followed, LogStream stream, boolean stored) {
-        SharedTail existing = followed.tail;
-        if (existing != null) {
-            return existing;
-        }
-        SharedTail created = new SharedTail(stream, stored, loop, this::onSizeChange, followed);
-        metrics.tails.add(1);
-        followed.tail = created;
-        return created;
-    }
-
-    /**
-     * Accounts for a change in the size of a shared tail. Above the limit, shrinks the largest tails until the total is
-     * at most 7/8 of the limit, so that shrinking is rarely needed.
-     */
-    private void onSizeChange(long deltaBytes) {
-        bufferedBytes += deltaBytes;
-        if (bufferedBytes <= bufferedBytesMax) {
-            return;
-        }
-        for (long bytesMax = SharedTail.BUFFER_BYTES_MAX / 2;
-                bufferedBytes > bufferedBytesMax / 8 * 7 && bytesMax > 0;
-                bytesMax /= 2) {
-            for (FollowedStream each : streams.values()) {
-                bufferedBytes -= each.tail == null ? 0 : each.tail.shrink(bytesMax);
-            }
-        }
-    }
 }

@@ -22,9 +22,7 @@ record StreamTask<T>(
         Function<StreamWriter, CompletableFuture<T>> operation,
         Promise<T> response) {
 
-    StreamTask<T> withTarget(Target next) {
-        return new StreamTask<>(next, bytes, mayRetry, operation, response);
-    }
+    
 
     StreamTask<T> withoutRetry() {
         return new StreamTask<>(target, bytes, false, operation, response);

@@ -1,5 +1,8 @@
 package io.daybook.proxy.owned;
 
+import io.daybook.namespace.Namespace;
+import io.daybook.stream.LogStream;
+import java.util.stream.Stream;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -14,7 +17,8 @@ import java.util.function.Supplier;
 /**
  * Moves streams between this proxy and others: single streams on request, or all of them when this proxy is drained.
  *
- * <p>Thread safety: all methods may be called from any thread. The work runs on the loop of {@link OwnedStreams}.
+ * <p>Thread safety: all methods may be called from any thread. Operations start and complete on the main loop, and
+ * change the ownership of a stream on that stream's loop.
  */
 public final class StreamTransfers {
     /**
@@ -23,13 +27,22 @@ public final class StreamTransfers {
      */
     private static final int DRAIN_PARALLELISM = 2;
 
-    private final OwnershipTable table;
-    private final Placement placement;
-    private final OtherProxies proxies;
-    private final Loop loop;
+    private final OwnershipTables tables;
+private final Namespace namespace;
+private final String self;
+private final Placement placement;
+private final OtherProxies proxies;
+private final Loop loop;
+// Confined to the main loop. Each table has a copy for its own loop.
+private boolean draining;
 
-    StreamTransfers(OwnershipTable table, Placement placement, OtherProxies proxies, Loop loop) {
-        this.table = table;
+/** A stream, and the table on whose loop it may be accessed. */
+private record Entry(OwnershipTable table, OwnedStream stream) {}
+
+StreamTransfers(OwnershipTables tables, Namespace namespace, String self, Placement placement, OtherProxies proxies, Loop loop) {
+this.tables = tables;
+this.namespace = namespace;
+this.self = self;
         this.placement = placement;
         this.proxies = proxies;
         this.loop = loop;
@@ -38,41 +51,53 @@ public final class StreamTransfers {
     /** Becomes the owner of a stream that has none. This is the receiving side of {@link OtherProxies#take}. */
     public Promise<Void> take(String name, boolean handedOver) {
         return run(() -> {
-            OwnedStream existing = table.get(name);
-            StreamException backoff = table.backoffFailure(name, 0);
-            boolean offered = existing != null && existing.isOffered();
-            if (backoff != null || table.closed || table.draining || (offered && !handedOver)) {
-                throw backoff != null ? backoff : Refusals.draining();
-            }
-            OwnedStream stream = existing != null ? existing : table.acquire(Target.named(name), State.OPENING);
-            if (stream.state == State.OWNED) {
-                return loop.completed(null);
-            }
-            Promise<Void> settled = loop.promise();
-            stream.waiters.add(() -> settled.complete(null));
-            // If this proxy was itself offering the stream, that offer started before the hand-over and its outcome is
-            // out of date. Try again in that case.
-            return settled.thenCompose(done -> offered ? take(name, true) : onTaken(stream, handedOver));
-        });
-    }
+if (draining) {
+throw Refusals.draining();
+}
+// The id of the stream selects its loop.
+return loop.<LogStream>adopt(namespace.open(name)).thenCompose(found -> {
+Target target = Target.named(name).withId(found.id().value());
+OwnershipTable table = tables.of(target.id());
+return Async.on(table.loop(), () -> take(table, target, handedOver));
+});
+});
+}
 
-    private Promise<Void> onTaken(OwnedStream stream, boolean handedOver) {
-        if (stream.writer == null) {
-            return loop.failed(stream.failure == null ? Refusals.draining() : stream.failure);
-        }
-        if (handedOver) {
-            // Open a segment now, so that it is ready when the redirected clients arrive.
-            stream.writer.barrier();
-        }
-        return loop.completed(null);
-    }
+private static Promise<Void> take(OwnershipTable table, Target target, boolean handedOver) {
+OwnedStream existing = table.get(target.name());
+StreamException backoff = table.backoffFailure(target.name(), target.id());
+boolean offered = existing != null && existing.isOffered();
+if (backoff != null || table.closed || table.draining || (offered && !handedOver)) {
+throw backoff != null ? backoff : Refusals.draining();
+}
+OwnedStream stream = existing != null ? existing : table.acquire(target, State.OPENING);
+if (stream.state == State.OWNED) {
+return table.loop().completed(null);
+}
+Promise<Void> settled = table.loop().promise();
+stream.waiters.add(() -> settled.complete(null));
+// If this proxy was itself offering the stream, that offer started before the hand-over and its outcome is out
+// of date. Try again in that case.
+return settled.thenCompose(done -> offered ? take(table, target, true) : onTaken(stream, handedOver, table.loop()));
+}
+
+private static Promise<Void> onTaken(OwnedStream stream, boolean handedOver, Loop streamLoop) {
+if (stream.writer == null) {
+return streamLoop.failed(stream.failure == null ? Refusals.draining() : stream.failure);
+}
+if (handedOver) {
+// Open a segment now, so that it is ready when the redirected clients arrive.
+stream.writer.barrier();
+}
+return streamLoop.completed(null);
+}
 
     /** Becomes the owner of a stream. If another proxy owns it, that proxy is asked to hand it over. */
     public Promise<Void> fetch(String name) {
         return run(() -> take(name, true).recoverWith(StreamException.Owned.class, other -> {
             String owner = other.owner().address();
             return Redirects.isProxy(owner)
-                    ? proxies.give(owner, name, table.state().address())
+                    ? proxies.give(owner, name, self)
                     : loop.failed(other);
         }));
     }
@@ -85,16 +110,23 @@ public final class StreamTransfers {
         return run(() -> placement
                 .refresh()
                 .thenCompose(refreshed -> {
-                    OwnedStream stream = table.get(name);
-                    if (!placement.others().contains(to)) {
-                        throw unavailable("no proxy of this cluster is at %s".formatted(to));
-                    }
-                    if (stream == null || stream.state != State.OWNED) {
-                        throw unavailable(
-                                "this proxy does not own stream %s at the moment; retry shortly".formatted(name));
-                    }
-                    return table.handOver(stream, List.of(to));
-                })
+if (!placement.others().contains(to)) {
+throw unavailable("no proxy of this cluster is at %s".formatted(to));
+}
+return tables.collect(table -> Stream.ofNullable(table.get(name)).map(stream -> new Entry(table, stream)).toList());
+})
+.thenCompose(found -> {
+if (found.isEmpty()) {
+throw notOwned(name);
+}
+Entry entry = found.get(0);
+return Async.on(entry.table().loop(), () -> {
+if (entry.stream().state != State.OWNED) {
+throw notOwned(name);
+}
+return entry.table().handOver(entry.stream(), List.of(to));
+});
+})
                 .thenAccept(acceptor -> {
                     if (acceptor.isEmpty()) {
                         throw unavailable("the proxy at %s does not accept streams at the moment".formatted(to));
@@ -109,35 +141,44 @@ public final class StreamTransfers {
      */
     public Promise<Void> drain() {
         return run(() -> {
-            table.draining = true;
-            return placement
-                    .refresh()
-                    .thenCompose(refreshed -> Async.forEachWhile(
-                            loop, table.owned(), DRAIN_PARALLELISM, () -> table.draining, this::handOverIfOwned));
-        });
-    }
+            setDraining(true);
+return placement.refresh()
+.thenCompose(refreshed -> tables.collect(table -> table.owned().stream().map(stream -> new Entry(table, stream)).toList()))
+.thenCompose(owned -> Async.forEachWhile(loop, owned, DRAIN_PARALLELISM, () -> draining, this::handOverIfOwned));
+});
+}
 
-    private Promise<String> handOverIfOwned(OwnedStream stream) {
-        return stream.state == State.OWNED
-                ? table.handOver(stream, placement.othersFor(stream.name))
-                        .recover(StreamException.Owned.class, other -> "")
-                : loop.completed("");
-    }
+private Promise<String> handOverIfOwned(Entry entry) {
+OwnershipTable table = entry.table();
+OwnedStream stream = entry.stream();
+return Async.on(table.loop(), () -> stream.state == State.OWNED
+? table.handOver(stream, placement.othersFor(stream.name)).recover(StreamException.Owned.class, other -> "")
+: table.loop().completed(""));
+}
+
+private void setDraining(boolean next) {
+draining = next;
+tables.forEach(table -> table.draining = next);
+}
 
     /** Ends a drain, and accepts streams again. */
     public Promise<Void> resume() {
         return run(() -> {
-            table.draining = false;
+            setDraining(false);
             return loop.completed(null);
         });
     }
 
-    /** Runs a sequence on the loop, and unwraps its failure. */
+    /** Runs a sequence on the main loop, and unwraps its failure. */
     private Promise<Void> run(Supplier<Promise<Void>> sequence) {
         return loop.adopt(Async.on(loop, sequence));
     }
 
-    private static StreamException unavailable(String message) {
+    private static StreamException notOwned(String name) {
+return unavailable("this proxy does not own stream %s at the moment; retry shortly".formatted(name));
+}
+
+private static StreamException unavailable(String message) {
         return new StreamException.Unavailable(Outcome.NOT_APPLIED, message, null);
     }
 }

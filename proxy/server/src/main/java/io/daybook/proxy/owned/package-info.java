@@ -2,7 +2,8 @@
  * Stream ownership and shared readers of a proxy, independent of any protocol.
  *
  * <ul>
- *   <li>{@link io.daybook.proxy.owned.OwnedStreams} applies quotas and passes requests to the writer of their stream.
+ *   <li>{@link io.daybook.proxy.owned.OwnedStreams} passes each request to the {@code StreamShard} of its stream's
+ *       loop, which applies quotas and calls the writer.
  *   <li>{@code OwnershipTable} acquires and releases streams, whose states are described in {@code OwnedStream}.
  *       {@code Placement} decides which proxy should own a stream.
  *   <li>{@link io.daybook.proxy.owned.StreamTransfers} hands streams to other proxies, for a drain or the
@@ -10,7 +11,7 @@
  *   <li>{@link io.daybook.proxy.owned.SharedTails} lets the followers of a stream share one reader.
  * </ul>
  *
- * <p>The package also runs in the simulator, so it uses only the clock and timers of its loop.
+ * <p>The package also runs in the simulator, so it uses only the clock and timers of its loops.
  */
 @NullMarked
 package io.daybook.proxy.owned;

@@ -103,7 +103,7 @@ public final class ProxyProcess implements AutoCloseable {
                 .withReader(namespaceConfig.reader().withReadAheadSize(READ_AHEAD));
         Namespace namespace = Namespaces.open(published, cluster, ledgers).join();
         try {
-            server.serve(namespace, loop, access).join();
+            server.serve(namespace, cluster.loops(), access).join();
         } catch (RuntimeException failure) {
             // The server takes ownership of the namespace only if serve() succeeds.
             closers.push(namespace::close);

@@ -1,5 +1,6 @@
 package io.daybook.proxy.server;
 
+import io.daybook.base.exec.Loops;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.HttpService;
@@ -182,16 +183,17 @@ public final class ProxyServer implements AutoCloseable {
      *
      * @param streams a namespace that was opened with the address {@link #url}; on success, this server takes ownership
      *     of it
+     * @param loops the loops of {@code streams}
      * @return a future that completes when requests are served, or fails with Unavailable if the access rules cannot be
      *     read
      */
-    CompletableFuture<Void> serve(Namespace streams, Loop loop, AccessStore access) {
-        return authenticator.start(access).thenRun(() -> begin(streams, loop));
+    CompletableFuture<Void> serve(Namespace streams, Loops loops, AccessStore access) {
+        return authenticator.start(access).thenRun(() -> begin(streams, loops));
     }
 
-    private void begin(Namespace streams, Loop loop) {
-        OwnedStreams owned = new OwnedStreams(streams, config.limits(), url(), proxies, loop);
-        ProxyComponents current = new ProxyComponents(streams, owned, new SharedTails(streams, loop, memory), loop);
+    private void begin(Namespace streams, Loops loops) {
+        OwnedStreams owned = new OwnedStreams(streams, config.limits(), url(), proxies, loops);
+        ProxyComponents current = new ProxyComponents(streams, owned, new SharedTails(streams, loops, memory), loops);
         memory.register(streams.metrics());
         requests = new RequestMetrics(streams.metrics(), grpc.methodNames());
         serving = current;

@@ -50,7 +50,7 @@ final class PageReader {
         this.memory = memory;
         this.serving = serving;
         this.readerMemory = serving.tails().memory().readers().newReservation();
-        this.loop = serving.loop();
+        this.loop = serving.loop(stream.id());
         this.cleanup = cleanup;
         cleanup.add(readerMemory::close);
         cleanup.add(memory.reservation()::release);
@@ -113,7 +113,7 @@ final class PageReader {
                 })
                 .whenComplete((page, failure) -> readerMemory.release())
                 .thenCompose(page -> {
-                    serving.countDelivered(page.records());
+                    serving.countDelivered(stream.id(), page.records());
                     return page.records().equals(Records.NONE)
                                     && page.next() == page.tail()
                                     && !query.maxWait().isZero()

@@ -1,0 +1,168 @@
+package io.daybook.proxy.owned;
+
+import io.daybook.proxy.owned.OwnedStreams.Target;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.Loop;
+import java.util.function.Function;
+import io.daybook.base.exec.Futures;
+import io.daybook.stream.StreamWriter;
+import org.jspecify.annotations.Nullable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import java.util.function.BiConsumer;
+import java.util.TreeMap;
+
+/**
+ * Serves the requests for the owned streams of one loop. This is also the loop of their writers and ledgers, so a
+ * request does not change threads again before it is sent to the bookies.
+ *
+ * <p>Writers are cached by stream name, but a request is served only by a writer whose stream id matches the request's.
+ *
+ * <p>Thread safety: {@link #submit} may be called from any thread. All state is confined to the loop.
+ */
+final class StreamShard {
+    // Maximum number of requests that wait for one stream.
+    private static final int WAITING_MAX = 10_000;
+
+    private final OwnershipTable table;
+    private final Quotas quotas;
+    private final WaitingBudget budget;
+    private final StreamRequests requests;
+    private final Loop loop;
+    // Requests that wait for their stream name to be resolved again, because their stream id differs from the id of the
+    // cached writer. The key is built by recheckKey().
+    private final TreeMap<String, List<StreamTask<?>>> rechecking = new TreeMap<>();
+
+    StreamShard(OwnershipTable table, Quotas quotas, WaitingBudget budget, StreamRequests requests) {
+        this.table = table;
+        this.quotas = quotas;
+        this.budget = budget;
+        this.requests = requests;
+        this.loop = table.loop();
+    }
+
+    /** Serves a request for a target that has an id. {@link StreamTask} describes the parameters. */
+    <T> Promise<T> submit(
+            Target target, long bytes, boolean mayRetry, Function<StreamWriter, CompletableFuture<T>> operation) {
+        Promise<T> result = loop.promise();
+        StreamTask<T> request = new StreamTask<>(target, bytes, mayRetry, operation, result);
+        loop.run(() -> quotas.admit(target, bytes, () -> serve(request), result::completeExceptionally));
+        return result;
+    }
+
+    private <T> void serve(StreamTask<T> request) {
+        if (table.closed) {
+            request.response()
+                    .completeExceptionally(new StreamException.Closed(
+                            Outcome.NOT_APPLIED, "this proxy is stopping; use another proxy"));
+            return;
+        }
+        List<StreamTask<?>> earlier = rechecking.isEmpty() ? null : rechecking.get(recheckKey(request.target()));
+        if (earlier != null) {
+            awaitRecheck(request, earlier);
+            return;
+        }
+        Target target = request.target();
+        OwnedStream existing = table.get(target.name());
+        StreamException backoff = existing == null ? table.backoffFailure(target.name(), target.id()) : null;
+        if (backoff != null) {
+            request.response().completeExceptionally(backoff);
+            return;
+        }
+        OwnedStream owned = existing == null ? table.acquire(target, OwnedStream.State.OFFERING) : existing;
+        if (owned.writer != null) {
+            serve(request, owned, owned.writer);
+        } else if (owned.waiters.size() == WAITING_MAX || !budget.tryReserve(request.bytes())) {
+            request.response().completeExceptionally(budget.reject(request.target().name()));
+        } else {
+            owned.waiters.add(() -> {
+                budget.release(request.bytes());
+                StreamWriter writer = owned.writer;
+                Throwable refusal = owned.failure;
+                if (refusal != null && owned.id == request.target().id()) {
+                    request.response().completeExceptionally(refusal);
+                } else if (writer != null) {
+                    serve(request, owned, writer);
+                } else {
+                    // Start again: either no proxy accepted the hand-over, or the failure concerns another stream with
+                    // the same name.
+                    serve(request);
+                }
+            });
+        }
+    }
+
+    private <T> void serve(StreamTask<T> request, OwnedStream owned, StreamWriter writer) {
+        Target target = request.target();
+        if (target.id() != writer.stream().value()) {
+            recheck(request, owned);
+            return;
+        }
+        owned.requestsInFlight++;
+        owned.appendedBytes += request.bytes();
+        CompletableFuture<T> done = request.operation()
+                .apply(writer)
+                .exceptionallyCompose(failure -> Refusals.failAfterOwnershipCheck(writer, Futures.cause(failure)));
+        onLoop(done, (result, failure) -> {
+            owned.requestsInFlight--;
+            owned.lastUsedNanos = loop.clock().nanos();
+            if (failure == null) {
+                request.response().complete(result);
+            } else if (request.mayRetry() && Refusals.ownershipEnded(failure)) {
+                table.release(owned);
+                serve(request.withoutRetry());
+            } else {
+                request.response().completeExceptionally(failure);
+            }
+        });
+    }
+
+    /**
+     * Resolves the name to find out whether the request or the cached writer is out of date. Later requests for the
+     * same stream wait behind this one, so that they keep their order.
+     */
+    private void recheck(StreamTask<?> request, OwnedStream cached) {
+        Target target = request.target();
+        List<StreamTask<?>> queue = rechecking.get(recheckKey(target));
+        if (queue != null) {
+            awaitRecheck(request, queue);
+            return;
+        }
+        List<StreamTask<?>> waiting = new ArrayList<>(List.of(request));
+        budget.reserve(request.bytes());
+rechecking.put(recheckKey(target), waiting);
+        onLoop(requests.open(target.name(), target.id()), (found, failure) -> {
+            rechecking.remove(recheckKey(target));
+            waiting.forEach(each -> budget.release(each.bytes()));
+            if (failure == null) {
+                table.release(cached);
+                waiting.forEach(this::serve);
+            } else {
+                Throwable refusal =
+                        failure instanceof StreamException.NotFound ? StreamRequests.replaced(target.name()) : failure;
+                waiting.forEach(each -> each.response().completeExceptionally(refusal));
+            }
+        });
+    }
+
+    private void awaitRecheck(StreamTask<?> request, List<StreamTask<?>> queue) {
+        if (queue.size() == WAITING_MAX || !budget.tryReserve(request.bytes())) {
+            request.response().completeExceptionally(budget.reject(request.target().name()));
+        } else {
+            queue.add(request);
+        }
+    }
+
+    private static String recheckKey(Target target) {
+        return target.id() + " " + target.name();
+    }
+
+    private <T extends @Nullable Object> void onLoop(
+            CompletableFuture<T> future, BiConsumer<@Nullable T, @Nullable Throwable> next) {
+        Futures.whenDone(future, loop, (value, failure) -> loop.run(() -> next.accept(value, failure)));
+    }
+
+}
