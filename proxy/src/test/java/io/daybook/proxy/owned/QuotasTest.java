@@ -2,13 +2,13 @@ package io.daybook.proxy.owned;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.daybook.stream.StreamException;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.sim.SimFaults;
 import io.daybook.sim.SimMode;
 import io.daybook.sim.SimWorld;
+import io.daybook.stream.StreamException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,8 +22,10 @@ class QuotasTest {
 
     @Test
     void throttlesOnlyTheCallerAboveItsLimit() {
-        Quotas quotas =
-                new Quotas(new Quotas.Rates(new Limits(Duration.ofMinutes(1), 0, 0, 10_000), loop.clock()), loop, new OwnedMetrics(new Metrics()));
+        Quotas quotas = new Quotas(
+                new Quotas.Rates(new Limits(Duration.ofMinutes(1), 0, 0, 10_000), loop.clock()),
+                loop,
+                new OwnedMetrics(new Metrics()));
         List<String> passed = new ArrayList<>();
         List<String> refused = new ArrayList<>();
 
@@ -54,32 +56,43 @@ class QuotasTest {
     }
 
     @Test
-void appliesLimitsToAllLoopsTogether() {
-for (Limits limits : List.of(new Limits(Duration.ofMinutes(1), 0, 10_000, 0), new Limits(Duration.ofMinutes(1), 0, 0, 10_000))) {
-Quotas.Rates rates = new Quotas.Rates(limits, loop.clock());
-List<String> passed = new ArrayList<>();
-List<StreamException> refused = new ArrayList<>();
+    void appliesLimitsToAllLoopsTogether() {
+        for (Limits limits : List.of(
+                new Limits(Duration.ofMinutes(1), 0, 10_000, 0), new Limits(Duration.ofMinutes(1), 0, 0, 10_000))) {
+            Quotas.Rates rates = new Quotas.Rates(limits, loop.clock());
+            List<String> passed = new ArrayList<>();
+            List<StreamException> refused = new ArrayList<>();
 
-for (Loop each : world.node("proxy").loops("stream", 2).all()) {
-Quotas quotas = new Quotas(rates, each, new OwnedMetrics(new Metrics()));
-Target stream = Target.named(each.name()).withCaller("10.0.0.1");
-each.execute(() -> {
-for (int i = 0; i < 20; i++) {
-quotas.admit(stream, BYTES, () -> passed.add(each.inLoop() ? "own loop" : "other loop"), refused::add);
-}
-});
-}
-world.runFor(Duration.ofSeconds(2));
+            for (Loop each : world.node("proxy").loops("stream", 2).all()) {
+                Quotas quotas = new Quotas(rates, each, new OwnedMetrics(new Metrics()));
+                Target stream = Target.named(each.name()).withCaller("10.0.0.1");
+                each.execute(() -> {
+                    for (int i = 0; i < 20; i++) {
+                        quotas.admit(
+                                stream,
+                                BYTES,
+                                () -> passed.add(each.inLoop() ? "own loop" : "other loop"),
+                                refused::add);
+                    }
+                });
+            }
+            world.runFor(Duration.ofSeconds(2));
 
-assertThat(passed).hasSize(31).containsOnly("own loop");
-assertThat(refused).hasSize(9);
-}
-}
+            assertThat(passed).hasSize(31).containsOnly("own loop");
+            assertThat(refused).hasSize(9);
+        }
+    }
 
-@Test
-void doesNotChargeRejectedRequestToStreamOrCaller() {
-        Quotas quotas = new Quotas(new Quotas.Rates(new Limits(Duration.ofMinutes(1), 20_000, 0, 100_000), loop.clock()), loop, new OwnedMetrics(new Metrics()));
-        Quotas narrow = new Quotas(new Quotas.Rates(new Limits(Duration.ofMinutes(1), 100_000, 0, 20_000), loop.clock()), loop, new OwnedMetrics(new Metrics()));
+    @Test
+    void doesNotChargeRejectedRequestToStreamOrCaller() {
+        Quotas quotas = new Quotas(
+                new Quotas.Rates(new Limits(Duration.ofMinutes(1), 20_000, 0, 100_000), loop.clock()),
+                loop,
+                new OwnedMetrics(new Metrics()));
+        Quotas narrow = new Quotas(
+                new Quotas.Rates(new Limits(Duration.ofMinutes(1), 100_000, 0, 20_000), loop.clock()),
+                loop,
+                new OwnedMetrics(new Metrics()));
         List<String> passed = new ArrayList<>();
 
         loop.execute(() -> {

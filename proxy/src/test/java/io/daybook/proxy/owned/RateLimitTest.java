@@ -31,7 +31,7 @@ class RateLimitTest {
     void admitsBurstThenDelaysInOrderThenRejects() {
         // This rate allows ten requests per second.
         TokenBuckets buckets = new TokenBuckets(10_000, loop.clock());
-RateLimit limit = new RateLimit(buckets, loop);
+        RateLimit limit = new RateLimit(buckets, loop);
         int[] refused = new int[1];
         loop.execute(() -> refused[0] = offer(limit, 0, 40));
         world.runFor(Duration.ofMillis(1));

@@ -56,8 +56,7 @@ final class ClusterProxy {
                     address(),
                     address -> cluster.proxy(address).streams(),
                     () -> node.alive() && generation == thisGeneration);
-            streams = new OwnedStreams(
-                    client.namespace(), Limits.idle(idleRelease), address(), links, client.loops());
+            streams = new OwnedStreams(client.namespace(), Limits.idle(idleRelease), address(), links, client.loops());
             startJanitor(client);
         });
     }

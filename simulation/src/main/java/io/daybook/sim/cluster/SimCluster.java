@@ -48,28 +48,28 @@ final class SimCluster {
 
     private final SimWorld world;
     private final int clientLoops;
-private final ClusterLayout layout;
+    private final ClusterLayout layout;
     private final NamespaceConfig namespaceConfig;
     private final List<ClusterBookie> bookies = new ArrayList<>();
     private final List<ClusterProxy> proxies = new ArrayList<>();
 
     /** The clients of one process. */
     record Client(MetaStore store, LedgerClient ledgers, Namespace namespace, Loops loops) {
-/** Returns the main loop. */
-Loop loop() {
-return loops.of(0);
-}
-}
+        /** Returns the main loop. */
+        Loop loop() {
+            return loops.of(0);
+        }
+    }
 
     /** Initializes the cluster and starts all servers. */
     SimCluster(SimWorld world) {
-this(world, 1 + world.random("loops").below(3));
-}
+        this(world, 1 + world.random("loops").below(3));
+    }
 
-/** Starts a cluster whose clients and proxies have {@code clientLoops} loops each. */
-SimCluster(SimWorld world, int clientLoops) {
-this.world = world;
-this.clientLoops = clientLoops;
+    /** Starts a cluster whose clients and proxies have {@code clientLoops} loops each. */
+    SimCluster(SimWorld world, int clientLoops) {
+        this.world = world;
+        this.clientLoops = clientLoops;
         SimRandom random = world.random("cluster");
         SimNode installer = world.node("installer");
         this.layout = world.await(

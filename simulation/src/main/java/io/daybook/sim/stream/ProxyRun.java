@@ -1,18 +1,16 @@
 package io.daybook.sim.stream;
 
-import io.daybook.proxy.memory.ProxyMemory;
-import io.daybook.base.exec.Loops;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
-import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Loops;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.owned.OtherProxies;
 import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.owned.SharedTails;
 import io.daybook.sim.SimFaults;
-import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 import io.daybook.sim.stream.StreamHistory.Append;
@@ -67,7 +65,7 @@ final class ProxyRun {
     ProxyRun(SimWorld sim) {
         this.sim = sim;
         this.world = new StreamWorld(sim);
-world.loopCount = 1 + sim.random("loops").below(3);
+        world.loopCount = 1 + sim.random("loops").below(3);
         this.random = sim.random("story");
     }
 
@@ -76,7 +74,10 @@ world.loopCount = 1 + sim.random("loops").below(3);
         world.await(reading.create(
                 "s",
                 StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)).withCodec(Codec.NONE)));
-        SharedTails tails = new SharedTails(reading, world.loops("reader"), ProxyMemory.of(ProxyMemory.affordable(), sim.node("reader").clock()));
+        SharedTails tails = new SharedTails(
+                reading,
+                world.loops("reader"),
+                ProxyMemory.of(ProxyMemory.affordable(), sim.node("reader").clock()));
         follow(tails);
         if (random.flip()) {
             world.ledgers.forgetFences();

@@ -66,7 +66,7 @@ final class StreamRun {
     StreamRun(SimWorld sim) {
         this.sim = sim;
         this.world = new StreamWorld(sim);
-world.loopCount = 1 + sim.random("loops").below(3);
+        world.loopCount = 1 + sim.random("loops").below(3);
         this.random = sim.random("story");
         // Use short delays, so that ledgers are deleted while a former owner may still try to write to them.
         world.config = world.config.withWriter(WriterConfig.DEFAULT

@@ -42,9 +42,9 @@ final class StreamWorld {
     String unreadable = "nothing";
 
     // The number of loops of each process that is started from now on.
-int loopCount = 2;
+    int loopCount = 2;
 
-StreamWorld(SimWorld sim) {
+    StreamWorld(SimWorld sim) {
         this.sim = sim;
         this.ledgers = new SimLedgers(sim);
     }
@@ -155,11 +155,11 @@ StreamWorld(SimWorld sim) {
     }
 
     /** Returns the loops of the namespace in the process {@code name}. */
-Loops loops(String name) {
-return sim.node(name).loops("stream", loopCount);
-}
+    Loops loops(String name) {
+        return sim.node(name).loops("stream", loopCount);
+    }
 
-NamespaceLayout layout() {
+    NamespaceLayout layout() {
         return NamespaceLayout.of(config.streamRoot(), config.namespace());
     }
 }

@@ -3,37 +3,37 @@ package io.daybook.sim.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.daybook.sim.SimLoop;
-import io.daybook.proxy.owned.OwnedStreams;
-import java.util.List;
-import io.daybook.stream.StreamConfig;
-import io.daybook.proxy.owned.SharedTails;
-import io.daybook.stream.AppendResult;
-import io.daybook.stream.StartPosition;
-import io.daybook.proxy.owned.OwnedStreams.Target;
-import io.daybook.stream.AppendOptions;
-import java.util.ArrayList;
-import io.daybook.stream.LogStream;
-import io.daybook.sim.SimFaults;
-import io.daybook.base.metrics.Metrics;
-import org.junit.jupiter.api.Test;
-import io.daybook.sim.SimWorld;
-import java.time.Duration;
-import io.daybook.stream.ReaderOptions;
-import io.daybook.proxy.owned.Limits;
-import io.daybook.stream.StreamReader;
-import io.daybook.proxy.owned.Appends;
 import io.daybook.base.config.DataSize;
-import io.daybook.stream.Codec;
-import io.daybook.stream.StreamCursor;
-import io.daybook.sim.SimMode;
-import java.util.concurrent.CompletableFuture;
-import io.daybook.stream.LogRecord;
-import io.daybook.stream.StreamException;
-import io.daybook.stream.CursorOptions;
+import io.daybook.base.metrics.Metrics;
 import io.daybook.namespace.Namespace;
-import io.daybook.sim.stream.SimProxyLinks;
 import io.daybook.proxy.memory.ProxyMemory;
+import io.daybook.proxy.owned.Appends;
+import io.daybook.proxy.owned.Limits;
+import io.daybook.proxy.owned.OwnedStreams;
+import io.daybook.proxy.owned.OwnedStreams.Target;
+import io.daybook.proxy.owned.SharedTails;
+import io.daybook.sim.SimFaults;
+import io.daybook.sim.SimLoop;
+import io.daybook.sim.SimMode;
+import io.daybook.sim.SimWorld;
+import io.daybook.sim.stream.SimProxyLinks;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.Codec;
+import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamCursor;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamReader;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 
 /** Tests that a proxy with two loops spreads its streams, and serves each of them on one loop. */
 class LoopSpreadTest {
@@ -80,14 +80,18 @@ class LoopSpreadTest {
         world.await(session.append(records(), AppendOptions.DEFAULT));
         LogStream handle = world.await(namespace.open(stream.name()));
         StreamCursor cursor = world.await(handle.openCursor("c", CursorOptions.DEFAULT));
-        SharedTails tails = new SharedTails(namespace, client.loops(), ProxyMemory.of(DataSize.mebibytes(64), client.loop().clock()));
+        SharedTails tails = new SharedTails(
+                namespace,
+                client.loops(),
+                ProxyMemory.of(DataSize.mebibytes(64), client.loop().clock()));
         world.runFor(Duration.ofSeconds(1));
 
         ((SimLoop) client.loop()).close();
 
         StreamReader follower = world.await(tails.open(handle, StartPosition.tail(), ReaderOptions.DEFAULT));
         assertThat(world.await(append(stream)).firstOffset()).isEqualTo(2);
-        assertThat(world.await(session.append(records(), AppendOptions.DEFAULT)).firstOffset()).isEqualTo(3);
+        assertThat(world.await(session.append(records(), AppendOptions.DEFAULT)).firstOffset())
+                .isEqualTo(3);
         assertThat(world.await(follower.next()).records().get(0).offset()).isEqualTo(2);
         world.await(cursor.commit(3));
     }
@@ -102,7 +106,8 @@ class LoopSpreadTest {
                 world.runFor(Duration.ofNanos(200_000));
             }
 
-            assertThat(results.stream().map(result -> world.await(result).firstOffset())).isSorted();
+            assertThat(results.stream().map(result -> world.await(result).firstOffset()))
+                    .isSorted();
         }
     }
 
@@ -124,7 +129,8 @@ class LoopSpreadTest {
         world.await(proxy.transfers().drain());
 
         assertThat(world.await(proxy.ownedNames())).isEmpty();
-        List<CompletableFuture<AppendResult>> refused = streams.stream().map(this::append).toList();
+        List<CompletableFuture<AppendResult>> refused =
+                streams.stream().map(this::append).toList();
         world.runFor(Duration.ofMinutes(1));
         assertThat(refused).allMatch(CompletableFuture::isCompletedExceptionally);
         world.await(proxy.transfers().resume());

@@ -2,16 +2,14 @@ package io.daybook.sim.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Map;
-import io.daybook.stream.LogStream;
-import io.daybook.base.exec.Loops;
-import java.util.TreeMap;
-import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Loops;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.SharedTails;
 import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
@@ -22,6 +20,8 @@ import io.daybook.stream.StreamWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the followers of a stream share one read of its ledgers. */
@@ -103,41 +103,49 @@ class SharedTailTest {
     }
 
     @Test
-void appliesBufferLimitToAllLoopsTogether() {
-Namespace writing = world.process("a");
-Namespace reading = world.process("b");
-Loops loops = world.loops("b");
-ProxyMemory ample = ProxyMemory.of(DataSize.mebibytes(256), world.sim.node("b").clock());
-SharedTails tails = new SharedTails(reading, loops, new ProxyMemory(ample.responses(), ample.requests(), ample.readers(), DataSize.mebibytes(2)));
-Map<Integer, String> nameByLoop = new TreeMap<>();
-for (int i = 0; nameByLoop.size() < 2; i++) {
-LogStream stream = world.await(writing.create("s" + i, StreamConfig.DEFAULT.withCodec(Codec.NONE)));
-nameByLoop.put(loops.indexOf(stream.id().value()), stream.name());
-}
-// The first stream fills most of the buffer. The second stays within its share, but exceeds the total.
-StreamReader large = followAndAppend(tails, writing, nameByLoop.get(0), 45);
-StreamReader small = followAndAppend(tails, writing, nameByLoop.get(1), 15);
-world.sim.runFor(Duration.ofSeconds(1));
+    void appliesBufferLimitToAllLoopsTogether() {
+        Namespace writing = world.process("a");
+        Namespace reading = world.process("b");
+        Loops loops = world.loops("b");
+        ProxyMemory ample =
+                ProxyMemory.of(DataSize.mebibytes(256), world.sim.node("b").clock());
+        SharedTails tails = new SharedTails(
+                reading,
+                loops,
+                new ProxyMemory(ample.responses(), ample.requests(), ample.readers(), DataSize.mebibytes(2)));
+        Map<Integer, String> nameByLoop = new TreeMap<>();
+        for (int i = 0; nameByLoop.size() < 2; i++) {
+            LogStream stream = world.await(writing.create("s" + i, StreamConfig.DEFAULT.withCodec(Codec.NONE)));
+            nameByLoop.put(loops.indexOf(stream.id().value()), stream.name());
+        }
+        // The first stream fills most of the buffer. The second stays within its share, but exceeds the total.
+        StreamReader large = followAndAppend(tails, writing, nameByLoop.get(0), 45);
+        StreamReader small = followAndAppend(tails, writing, nameByLoop.get(1), 15);
+        world.sim.runFor(Duration.ofSeconds(1));
 
-int before = world.ledgers.requestCount();
-assertThat(world.await(small.next()).records().get(0).offset()).isZero();
-assertThat(world.ledgers.requestCount()).as("requests for the small stream").isEqualTo(before);
-assertThat(world.await(large.next()).records().get(0).offset()).isZero();
-assertThat(world.ledgers.requestCount()).as("requests for evicted records").isGreaterThan(before);
-}
+        int before = world.ledgers.requestCount();
+        assertThat(world.await(small.next()).records().get(0).offset()).isZero();
+        assertThat(world.ledgers.requestCount())
+                .as("requests for the small stream")
+                .isEqualTo(before);
+        assertThat(world.await(large.next()).records().get(0).offset()).isZero();
+        assertThat(world.ledgers.requestCount())
+                .as("requests for evicted records")
+                .isGreaterThan(before);
+    }
 
-private StreamReader followAndAppend(SharedTails tails, Namespace writing, String stream, int records) {
-StreamWriter writer = world.await(writing.openWriter(stream));
-StreamReader follower = world.await(tails.open(stream, StartPosition.tail(), ReaderOptions.DEFAULT));
-assertThat(world.await(follower.next(1, 1, Duration.ofSeconds(1)))).isEmpty();
-for (int n = 0; n < records; n++) {
-world.await(writer.append(LogRecord.of(new byte[40_000])));
-}
-return follower;
-}
+    private StreamReader followAndAppend(SharedTails tails, Namespace writing, String stream, int records) {
+        StreamWriter writer = world.await(writing.openWriter(stream));
+        StreamReader follower = world.await(tails.open(stream, StartPosition.tail(), ReaderOptions.DEFAULT));
+        assertThat(world.await(follower.next(1, 1, Duration.ofSeconds(1)))).isEmpty();
+        for (int n = 0; n < records; n++) {
+            world.await(writer.append(LogRecord.of(new byte[40_000])));
+        }
+        return follower;
+    }
 
-@Test
-void keepsIdleFollowerWorkingAfterRename() {
+    @Test
+    void keepsIdleFollowerWorkingAfterRename() {
         Namespace writing = world.process("a");
         world.await(writing.create("old"));
         StreamWriter writer = world.await(writing.openWriter("old"));

@@ -1,23 +1,23 @@
 package io.daybook.proxy.owned;
 
-import io.daybook.proxy.owned.OwnedStreams.Target;
-import io.daybook.base.exec.Promise;
-import java.util.function.Supplier;
-import io.daybook.base.exec.Loop;
-import java.util.function.Function;
-import io.daybook.stream.AppendResult;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
-import org.jspecify.annotations.Nullable;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Loops;
+import io.daybook.base.exec.Promise;
+import io.daybook.proxy.owned.OwnedStreams.Target;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.LogRecord;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
-import io.daybook.stream.LogRecord;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import io.daybook.stream.AppendOptions;
-import io.daybook.base.exec.Async;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import io.daybook.base.exec.Loops;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A session of ordered appends that knows only the name of its stream. The first append resolves the name to an id,

@@ -59,7 +59,10 @@ final class Balancer {
     }
 
     private Promise<Void> balance() {
-        return tables.collect(OwnershipTable::measureLoad).thenCompose(loads -> placement.states(tables::state).thenAccept(states -> choose(loads, states).ifPresent(this::move)));
+        return tables.collect(OwnershipTable::measureLoad)
+                .thenCompose(loads -> placement
+                        .states(tables::state)
+                        .thenAccept(states -> choose(loads, states).ifPresent(this::move)));
     }
 
     private void move(Move move) {

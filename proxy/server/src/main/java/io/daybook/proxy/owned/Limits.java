@@ -17,8 +17,6 @@ public record Limits(Duration idleRelease, long streamRate, long totalRate, long
         this(idleRelease, streamRate, totalRate, 0);
     }
 
-    
-
     /** Returns limits with the given idle timeout and without rate limits. */
     public static Limits idle(Duration release) {
         return new Limits(release, 0, 0);

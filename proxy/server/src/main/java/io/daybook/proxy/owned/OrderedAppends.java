@@ -44,7 +44,7 @@ final class OrderedAppends implements Appends {
     private int reroutes;
     // Whether a request has failed. No further request is sent until the failure has been handled.
     private boolean stopped;
-    
+
     private boolean ended;
 
     /**
@@ -150,8 +150,6 @@ final class OrderedAppends implements Appends {
             }
         }
     }
-
-    
 
     private void send(Request request) {
         inFlight.add(request);

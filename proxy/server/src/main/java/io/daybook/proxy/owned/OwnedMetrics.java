@@ -27,7 +27,6 @@ final class OwnedMetrics {
     final Counter overStreamRate;
     final Counter overCallerRate;
     final Counter overTotalRate;
-    
 
     OwnedMetrics(Metrics metrics) {
         this.delivered = metrics.counter("daybook.proxy.delivered.bytes");
@@ -39,7 +38,6 @@ final class OwnedMetrics {
         this.overStreamRate = refused(metrics, "stream-rate");
         this.overCallerRate = refused(metrics, "caller-rate");
         this.overTotalRate = refused(metrics, "total-rate");
-        
     }
 
     private static Counter refused(Metrics metrics, String limit) {

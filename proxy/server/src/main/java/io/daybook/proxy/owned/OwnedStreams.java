@@ -1,20 +1,16 @@
 package io.daybook.proxy.owned;
 
-import io.daybook.base.exec.Loops;
-import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.PeriodicTask;
-import io.daybook.base.exec.Promise;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.wire.ProxyState;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
-import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamWriter;
 import java.time.Duration;
@@ -23,9 +19,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -45,63 +39,64 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OwnedStreams implements AutoCloseable {
     private static final Duration CLEANUP_INTERVAL_MAX = Duration.ofSeconds(1);
-    
-private final Namespace namespace;
-private final Loops loops;
-private final String self;
-private final OtherProxies proxies;
-private final Placement placement;
-private final WaitingBudget waiting;
-private final List<StreamShard> shards;
-private final OwnershipTables tables;
-private final StreamTransfers transfers;
-private final Balancer balancer;
-private final PeriodicTask cleanup;
-private final NameChanges nameChanges;
 
-/** Creates a service that runs on one loop, and starts its background tasks. */
-public OwnedStreams(Namespace namespace, Limits limits, String self, OtherProxies proxies, Loop loop) {
-this(namespace, limits, self, proxies, new Loops(List.of(loop)));
-}
+    private final Namespace namespace;
+    private final Loops loops;
+    private final String self;
+    private final OtherProxies proxies;
+    private final Placement placement;
+    private final WaitingBudget waiting;
+    private final List<StreamShard> shards;
+    private final OwnershipTables tables;
+    private final StreamTransfers transfers;
+    private final Balancer balancer;
+    private final PeriodicTask cleanup;
+    private final NameChanges nameChanges;
 
-/**
+    /** Creates a service that runs on one loop, and starts its background tasks. */
+    public OwnedStreams(Namespace namespace, Limits limits, String self, OtherProxies proxies, Loop loop) {
+        this(namespace, limits, self, proxies, new Loops(List.of(loop)));
+    }
+
+    /**
      * Creates the service and starts its background tasks.
      *
      * @param self the URL of this proxy, under which {@code namespace} is registered
      * @param loops the loops of {@code namespace}, so that a request runs on the loop of its stream's writer
      */
-public OwnedStreams(Namespace namespace, Limits limits, String self, OtherProxies proxies, Loops loops) {
-Loop main = loops.of(0);
-this.namespace = namespace;
-this.self = self;
-this.proxies = proxies;
-this.loops = loops;
-this.placement = new Placement(namespace, self, proxies, main);
-this.waiting = new WaitingBudget(namespace.metrics());
-Quotas.Rates rates = new Quotas.Rates(limits, main.clock());
-List<OwnershipTable> allTables = new ArrayList<>();
-List<StreamShard> allShards = new ArrayList<>();
-for (Loop loop : loops.all()) {
-OwnedMetrics metrics = new OwnedMetrics(namespace.metrics());
-OwnershipTable table = new OwnershipTable(namespace, self, placement, metrics, loop);
-allTables.add(table);
-allShards.add(new StreamShard(table, new Quotas(rates, loop, metrics), waiting, new StreamRequests(namespace)));
-}
-this.shards = List.copyOf(allShards);
-this.tables = new OwnershipTables(allTables, loops);
-this.transfers = new StreamTransfers(tables, namespace, self, placement, proxies, main);
-this.nameChanges = new NameChanges(namespace, main, () -> tables.forEach(OwnershipTable::releaseRenamed));
-this.balancer = new Balancer(tables, placement, transfers, main);
-Duration interval = Collections.min(List.of(limits.idleRelease().dividedBy(2), CLEANUP_INTERVAL_MAX));
-this.cleanup = new PeriodicTask(main, "the release of idle streams", () -> interval, () -> {
-rates.removeIdle();
-tables.forEach(table -> table.releaseIdle(limits.idleRelease()));
-return main.completed(null);
-});
-placement.start();
-balancer.start();
-cleanup.start(interval);
-}
+    public OwnedStreams(Namespace namespace, Limits limits, String self, OtherProxies proxies, Loops loops) {
+        Loop main = loops.of(0);
+        this.namespace = namespace;
+        this.self = self;
+        this.proxies = proxies;
+        this.loops = loops;
+        this.placement = new Placement(namespace, self, proxies, main);
+        this.waiting = new WaitingBudget(namespace.metrics());
+        Quotas.Rates rates = new Quotas.Rates(limits, main.clock());
+        List<OwnershipTable> allTables = new ArrayList<>();
+        List<StreamShard> allShards = new ArrayList<>();
+        for (Loop loop : loops.all()) {
+            OwnedMetrics metrics = new OwnedMetrics(namespace.metrics());
+            OwnershipTable table = new OwnershipTable(namespace, self, placement, metrics, loop);
+            allTables.add(table);
+            allShards.add(
+                    new StreamShard(table, new Quotas(rates, loop, metrics), waiting, new StreamRequests(namespace)));
+        }
+        this.shards = List.copyOf(allShards);
+        this.tables = new OwnershipTables(allTables, loops);
+        this.transfers = new StreamTransfers(tables, namespace, self, placement, proxies, main);
+        this.nameChanges = new NameChanges(namespace, main, () -> tables.forEach(OwnershipTable::releaseRenamed));
+        this.balancer = new Balancer(tables, placement, transfers, main);
+        Duration interval = Collections.min(List.of(limits.idleRelease().dividedBy(2), CLEANUP_INTERVAL_MAX));
+        this.cleanup = new PeriodicTask(main, "the release of idle streams", () -> interval, () -> {
+            rates.removeIdle();
+            tables.forEach(table -> table.releaseIdle(limits.idleRelease()));
+            return main.completed(null);
+        });
+        placement.start();
+        balancer.start();
+        cleanup.start(interval);
+    }
 
     /**
      * The stream that a request addresses, with details about the caller.
@@ -162,10 +157,13 @@ cleanup.start(interval);
             return CompletableFuture.completedFuture(stream);
         }
         if (!waiting.tryReserveLookup(bytes)) {
-return CompletableFuture.failedFuture(waiting.reject(stream.name()));
-}
-return namespace.open(stream.name()).whenComplete((found, failure) -> waiting.releaseLookup(bytes)).thenApply(found -> stream.withId(found.id().value()));
-}
+            return CompletableFuture.failedFuture(waiting.reject(stream.name()));
+        }
+        return namespace
+                .open(stream.name())
+                .whenComplete((found, failure) -> waiting.releaseLookup(bytes))
+                .thenApply(found -> stream.withId(found.id().value()));
+    }
 
     /** Appends as {@link StreamWriter#append} does. Also fails with Owned if another process owns the stream. */
     public CompletableFuture<AppendResult> append(Target stream, List<LogRecord> records, AppendOptions options) {
@@ -196,8 +194,9 @@ return namespace.open(stream.name()).whenComplete((found, failure) -> waiting.re
      * @param hops how many proxies have already forwarded the session
      */
     public Appends openSession(Target stream, int hops) {
-        Function<Target, Appends> open = target -> new OrderedAppends(this, proxies, self, target, hops, loops.of(target.id()));
-return stream.id() != 0 ? open.apply(stream) : new AppendsByName(() -> identify(stream, 0), loops, open);
+        Function<Target, Appends> open =
+                target -> new OrderedAppends(this, proxies, self, target, hops, loops.of(target.id()));
+        return stream.id() != 0 ? open.apply(stream) : new AppendsByName(() -> identify(stream, 0), loops, open);
     }
 
     /** Calls {@link StreamWriter#lastSequence} on the stream's writer. */
@@ -235,10 +234,10 @@ return stream.id() != 0 ? open.apply(stream) : new AppendsByName(() -> identify(
     private <T> CompletableFuture<T> submit(
             Target stream, long bytes, boolean mayRetry, Function<StreamWriter, CompletableFuture<T>> step) {
         if (stream.id() == 0) {
-return Futures.own(identify(stream, bytes).thenCompose(target -> submit(target, bytes, mayRetry, step)));
-}
-return shards.get(loops.indexOf(stream.id())).submit(stream, bytes, mayRetry, step);
-}
+            return Futures.own(identify(stream, bytes).thenCompose(target -> submit(target, bytes, mayRetry, step)));
+        }
+        return shards.get(loops.indexOf(stream.id())).submit(stream, bytes, mayRetry, step);
+    }
 
     /** Returns the operations that move streams between this proxy and others. */
     public StreamTransfers transfers() {
@@ -247,7 +246,9 @@ return shards.get(loops.indexOf(stream.id())).submit(stream, bytes, mayRetry, st
 
     /** Returns the sorted names of the streams that this proxy owns. */
     public CompletableFuture<List<String>> ownedNames() {
-        return tables.collect(table -> table.owned().stream().map(stream -> stream.name).toList()).thenApply(names -> names.stream().distinct().sorted().toList());
+        return tables.collect(table ->
+                        table.owned().stream().map(stream -> stream.name).toList())
+                .thenApply(names -> names.stream().distinct().sorted().toList());
     }
 
     /** Returns the state of this proxy. */
@@ -267,7 +268,7 @@ return shards.get(loops.indexOf(stream.id())).submit(stream, bytes, mayRetry, st
     @Override
     public void close() {
         tables.forEach(table -> {
-table.closed = true;
+            table.closed = true;
             table.owned().forEach(table::release);
         });
         placement.close();

@@ -65,10 +65,10 @@ final class OwnershipTable {
     }
 
     Loop loop() {
-return loop;
-}
+        return loop;
+    }
 
-/** Returns the entry of a stream, or null if there is none. The entry is never in state RELEASED. */
+    /** Returns the entry of a stream, or null if there is none. The entry is never in state RELEASED. */
     @Nullable
     OwnedStream get(String name) {
         return streams.get(name);
@@ -139,10 +139,9 @@ return loop;
 
     private Promise<StreamWriter> open(Target target, OwnedStream stream) {
         stream.state = State.OPENING;
-        Promise<StreamWriter> opened = loop.<LogStream>adopt(
-                        new StreamRequests(namespace).open(stream.name, stream.id))
-.recoverWith(StreamException.NotFound.class, missing -> failMissingStream(missing, stream.id))
-.thenCompose(found -> openWriter(found, target.presumedDead() ? target.unreachableProxy() : ""));
+        Promise<StreamWriter> opened = loop.<LogStream>adopt(new StreamRequests(namespace).open(stream.name, stream.id))
+                .recoverWith(StreamException.NotFound.class, missing -> failMissingStream(missing, stream.id))
+                .thenCompose(found -> openWriter(found, target.presumedDead() ? target.unreachableProxy() : ""));
         return opened.whenComplete((writer, thrown) -> {
             Throwable failure = thrown == null ? null : Futures.cause(thrown);
             if (failure instanceof StreamException.Owned other
@@ -224,7 +223,8 @@ return loop;
         stream.writer = null;
         long startNanos = loop.clock().nanos();
         Promise<String> result = loop.promise();
-        Promise<String> offered = close(writer).thenCompose(released -> placement.offer(stream.name, candidates, true, loop));
+        Promise<String> offered =
+                close(writer).thenCompose(released -> placement.offer(stream.name, candidates, true, loop));
         Futures.whenDone(offered, loop, (acceptor, failure) -> {
             metrics.recordHandOver(acceptor, loop.clock().nanos() - startNanos);
             onReleased(stream, acceptor == null || acceptor.isEmpty() ? failure : Refusals.ownedBy(acceptor));

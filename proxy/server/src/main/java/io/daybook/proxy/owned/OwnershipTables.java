@@ -1,12 +1,12 @@
 package io.daybook.proxy.owned;
 
-import io.daybook.base.exec.Promise;
-import java.util.function.Function;
-import java.util.function.Consumer;
 import io.daybook.base.exec.Async;
-import io.daybook.proxy.wire.ProxyState;
 import io.daybook.base.exec.Loops;
+import io.daybook.base.exec.Promise;
+import io.daybook.proxy.wire.ProxyState;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * The ownership tables of a proxy, one for each loop. A stream is in the table of the loop that its id hashes to.

@@ -1,7 +1,5 @@
 package io.daybook.proxy.owned;
 
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.Map;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
@@ -15,8 +13,10 @@ import io.daybook.stream.StreamException.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -97,7 +97,7 @@ final class Placement {
      * @param handedOver see {@link OtherProxies#take}
      * @param caller the current loop, on which the promise completes
      */
-Promise<String> offer(String stream, List<String> candidates, boolean handedOver, Loop caller) {
+    Promise<String> offer(String stream, List<String> candidates, boolean handedOver, Loop caller) {
         if (candidates.isEmpty()) {
             return caller.completed("");
         }
@@ -126,7 +126,10 @@ Promise<String> offer(String stream, List<String> candidates, boolean handedOver
                         others(),
                         Integer.MAX_VALUE,
                         other -> proxies.state(other).exceptionally(unreachable -> null)))
-                .thenCompose(states -> ownState.get().thenApply(own -> Stream.concat(Stream.of(own), states.stream().filter(Objects::nonNull)).toList()));
+                .thenCompose(states -> ownState.get()
+                        .thenApply(own -> Stream.concat(
+                                        Stream.of(own), states.stream().filter(Objects::nonNull))
+                                .toList()));
     }
 
     private static List<String> sorted(String stream, List<String> proxies) {

@@ -1,11 +1,10 @@
 package io.daybook.proxy.owned;
 
-import io.daybook.base.time.Clock;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.metrics.Counter;
+import io.daybook.base.time.Clock;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.stream.StreamException;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
@@ -16,32 +15,37 @@ import java.util.function.Consumer;
 final class Quotas {
     private static final String TOTAL_KEY = "";
 
-private final boolean limited;
-private final OwnedMetrics metrics;
-private final RateLimit streams;
-private final RateLimit callers;
-private final RateLimit total;
+    private final boolean limited;
+    private final OwnedMetrics metrics;
+    private final RateLimit streams;
+    private final RateLimit callers;
+    private final RateLimit total;
 
-/** The measured rates of a proxy, which the quotas of all loops share. Thread-safe. */
-record Rates(TokenBuckets streams, TokenBuckets callers, TokenBuckets total) {
-Rates(Limits limits, Clock clock) {
-this(new TokenBuckets(limits.streamRate(), clock), new TokenBuckets(limits.callerRate(), clock), new TokenBuckets(limits.totalRate(), clock));
-}
+    /** The measured rates of a proxy, which the quotas of all loops share. Thread-safe. */
+    record Rates(TokenBuckets streams, TokenBuckets callers, TokenBuckets total) {
+        Rates(Limits limits, Clock clock) {
+            this(
+                    new TokenBuckets(limits.streamRate(), clock),
+                    new TokenBuckets(limits.callerRate(), clock),
+                    new TokenBuckets(limits.totalRate(), clock));
+        }
 
-/** Forgets idle streams and callers. */
-void removeIdle() {
-streams.removeIdle();
-callers.removeIdle();
-}
-}
+        /** Forgets idle streams and callers. */
+        void removeIdle() {
+            streams.removeIdle();
+            callers.removeIdle();
+        }
+    }
 
-Quotas(Rates rates, Loop loop, OwnedMetrics metrics) {
-this.limited = !(rates.streams().isUnlimited() && rates.callers().isUnlimited() && rates.total().isUnlimited());
-this.metrics = metrics;
-this.streams = new RateLimit(rates.streams(), loop);
-this.callers = new RateLimit(rates.callers(), loop);
-this.total = new RateLimit(rates.total(), loop);
-}
+    Quotas(Rates rates, Loop loop, OwnedMetrics metrics) {
+        this.limited = !(rates.streams().isUnlimited()
+                && rates.callers().isUnlimited()
+                && rates.total().isUnlimited());
+        this.metrics = metrics;
+        this.streams = new RateLimit(rates.streams(), loop);
+        this.callers = new RateLimit(rates.callers(), loop);
+        this.total = new RateLimit(rates.total(), loop);
+    }
 
     /**
      * Runs {@code step} now or after a delay, or calls {@code reject} if the delay would be too long. The requests of
@@ -64,12 +68,15 @@ this.total = new RateLimit(rates.total(), loop);
             streams.refund(name, bytes);
             refundCaller.accept(refusal);
         };
-        Runnable checkTotal = () -> applyLimit(total, TOTAL_KEY, bytes, step, refundStream, metrics.overTotalRate, subject);
+        Runnable checkTotal =
+                () -> applyLimit(total, TOTAL_KEY, bytes, step, refundStream, metrics.overTotalRate, subject);
         Runnable checkStream =
                 () -> applyLimit(streams, name, bytes, checkTotal, refundCaller, metrics.overStreamRate, subject);
         // Check the caller's limit first, so that a caller that exceeds its own limit does not use up the shared
         // limits.
-        applyLimit(callers, caller,
+        applyLimit(
+                callers,
+                caller,
                 bytes,
                 checkStream,
                 reject,
@@ -78,7 +85,9 @@ this.total = new RateLimit(rates.total(), loop);
     }
 
     private static void applyLimit(
-            RateLimit limit, String key, long bytes,
+            RateLimit limit,
+            String key,
+            long bytes,
             Runnable step,
             Consumer<StreamException> reject,
             Counter refused,
@@ -89,6 +98,4 @@ this.total = new RateLimit(rates.total(), loop);
                     "%s exceeds a rate limit of this proxy; retry shortly".formatted(subject)));
         }
     }
-
-    
 }

@@ -1,10 +1,9 @@
 package io.daybook.proxy.owned;
 
-import java.util.concurrent.atomic.AtomicLong;
-import io.daybook.base.exec.Loops;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Loops;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ProxyMemory;
@@ -13,16 +12,12 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
-import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import java.time.Duration;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,52 +31,55 @@ public final class SharedTails implements AutoCloseable {
 
     private final Namespace namespace;
     private final Loops loops;
-private final ProxyMemory memory;
-private final List<TailShard> shards;
+    private final ProxyMemory memory;
+    private final List<TailShard> shards;
 
-/** Creates an instance on one loop, with the default memory budgets for this JVM's heap. */
-public SharedTails(Namespace namespace, Loop loop) {
-this(namespace, loop, ProxyMemory.of(ProxyMemory.affordable(), loop.clock()));
-}
+    /** Creates an instance on one loop, with the default memory budgets for this JVM's heap. */
+    public SharedTails(Namespace namespace, Loop loop) {
+        this(namespace, loop, ProxyMemory.of(ProxyMemory.affordable(), loop.clock()));
+    }
 
-/**
+    /**
      * Creates an instance on one loop, with the default memory budgets, except for the shared tails.
      *
      * @param bufferMax the limit for the buffered records of all streams together
      */
-public SharedTails(Namespace namespace, Loop loop, DataSize bufferMax) {
-this(namespace, new Loops(List.of(loop)), ProxyMemory.of(ProxyMemory.affordable(), loop.clock()), bufferMax);
-}
+    public SharedTails(Namespace namespace, Loop loop, DataSize bufferMax) {
+        this(namespace, new Loops(List.of(loop)), ProxyMemory.of(ProxyMemory.affordable(), loop.clock()), bufferMax);
+    }
 
-/** Creates an instance on one loop. */
-public SharedTails(Namespace namespace, Loop loop, ProxyMemory memory) {
-this(namespace, new Loops(List.of(loop)), memory);
-}
+    /** Creates an instance on one loop. */
+    public SharedTails(Namespace namespace, Loop loop, ProxyMemory memory) {
+        this(namespace, new Loops(List.of(loop)), memory);
+    }
 
-/**
+    /**
      * Creates an instance whose budgets apply to all loops together.
      *
      * @param loops the loops of {@code namespace}, so that a follower runs on the loop of its stream's readers
      */
-public SharedTails(Namespace namespace, Loops loops, ProxyMemory memory) {
-this(namespace, loops, memory, memory.sharedTails());
-}
+    public SharedTails(Namespace namespace, Loops loops, ProxyMemory memory) {
+        this(namespace, loops, memory, memory.sharedTails());
+    }
 
-private SharedTails(Namespace namespace, Loops loops, ProxyMemory memory, DataSize bufferMax) {
-this.namespace = namespace;
-this.loops = loops;
-this.memory = memory;
-TailShard.Budget budget = new TailShard.Budget(bufferMax.bytes(), new AtomicLong(), loops.all().size(), this::shrinkAll);
-this.shards = loops.all().stream().map(loop -> new TailShard(loop, new OwnedMetrics(namespace.metrics()), budget)).toList();
-}
+    private SharedTails(Namespace namespace, Loops loops, ProxyMemory memory, DataSize bufferMax) {
+        this.namespace = namespace;
+        this.loops = loops;
+        this.memory = memory;
+        TailShard.Budget budget = new TailShard.Budget(
+                bufferMax.bytes(), new AtomicLong(), loops.all().size(), this::shrinkAll);
+        this.shards = loops.all().stream()
+                .map(loop -> new TailShard(loop, new OwnedMetrics(namespace.metrics()), budget))
+                .toList();
+    }
 
-private void shrinkAll() {
-shards.forEach(TailShard::shrinkLater);
-}
+    private void shrinkAll() {
+        shards.forEach(TailShard::shrinkLater);
+    }
 
-private TailShard shard(StreamId stream) {
-return shards.get(loops.indexOf(stream.value()));
-}
+    private TailShard shard(StreamId stream) {
+        return shards.get(loops.indexOf(stream.value()));
+    }
 
     /** Returns the budgets that reads are charged to. */
     public ProxyMemory memory() {
@@ -107,15 +105,15 @@ return shards.get(loops.indexOf(stream.value()));
     public CompletableFuture<StreamReader> open(
             LogStream stream, StartPosition start, ReaderOptions options, @Nullable ResponseMemory response) {
         TailShard shard = shard(stream.id());
-Loop loop = shard.loop();
-Reservation readerMemory = memory.readers().newReservation();
+        Loop loop = shard.loop();
+        Reservation readerMemory = memory.readers().newReservation();
         CompletableFuture<StreamReader> opened = readerMemory
                 .reserve(ProxyMemory.READER_BYTES, OPEN_TIMEOUT, loop)
                 .thenCompose(granted -> granted
                         ? TailWait.openReader(stream, start, options, loop)
                         : CompletableFuture.failedFuture(readerMemory.rejection()))
-                .<StreamReader>thenApply(reader ->
-                        new Follower(shard, stream, reader.offset(), options, reader, readerMemory, response))
+                .<StreamReader>thenApply(
+                        reader -> new Follower(shard, stream, reader.offset(), options, reader, readerMemory, response))
                 .whenComplete((follower, failure) -> {
                     if (failure != null) {
                         readerMemory.close();
@@ -130,7 +128,14 @@ Reservation readerMemory = memory.readers().newReservation();
      */
     public StreamReader follow(
             LogStream stream, long offset, ReaderOptions options, @Nullable ResponseMemory response) {
-        return new Follower(shard(stream.id()), stream, offset, options, null, memory.readers().newReservation(), response);
+        return new Follower(
+                shard(stream.id()),
+                stream,
+                offset,
+                options,
+                null,
+                memory.readers().newReservation(),
+                response);
     }
 
     /** Fails all followers with Unavailable, including those opened later, so that their clients reconnect. */
@@ -140,13 +145,12 @@ Reservation readerMemory = memory.readers().newReservation();
     }
 
     /** Counts records of {@code stream} that a client receives. */
-void delivered(StreamId stream, Records records) {
-shard(stream).delivered(records);
+    void delivered(StreamId stream, Records records) {
+        shard(stream).delivered(records);
     }
 
     /** Returns the end of the stream as far as a reader from {@link #open} knows it. */
     public static long tail(StreamReader reader) {
         return reader instanceof Follower follower ? follower.tail() : reader.offset();
     }
-
 }

@@ -1,19 +1,19 @@
 package io.daybook.proxy.owned;
 
-import io.daybook.proxy.owned.OwnedStreams.Target;
-import io.daybook.base.exec.Promise;
-import io.daybook.base.exec.Loop;
-import java.util.function.Function;
 import io.daybook.base.exec.Futures;
-import io.daybook.stream.StreamWriter;
-import org.jspecify.annotations.Nullable;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
-import java.util.function.BiConsumer;
+import io.daybook.stream.StreamWriter;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the requests for the owned streams of one loop. This is also the loop of their writers and ledgers, so a
@@ -76,7 +76,8 @@ final class StreamShard {
         if (owned.writer != null) {
             serve(request, owned, owned.writer);
         } else if (owned.waiters.size() == WAITING_MAX || !budget.tryReserve(request.bytes())) {
-            request.response().completeExceptionally(budget.reject(request.target().name()));
+            request.response()
+                    .completeExceptionally(budget.reject(request.target().name()));
         } else {
             owned.waiters.add(() -> {
                 budget.release(request.bytes());
@@ -133,7 +134,7 @@ final class StreamShard {
         }
         List<StreamTask<?>> waiting = new ArrayList<>(List.of(request));
         budget.reserve(request.bytes());
-rechecking.put(recheckKey(target), waiting);
+        rechecking.put(recheckKey(target), waiting);
         onLoop(requests.open(target.name(), target.id()), (found, failure) -> {
             rechecking.remove(recheckKey(target));
             waiting.forEach(each -> budget.release(each.bytes()));
@@ -150,7 +151,8 @@ rechecking.put(recheckKey(target), waiting);
 
     private void awaitRecheck(StreamTask<?> request, List<StreamTask<?>> queue) {
         if (queue.size() == WAITING_MAX || !budget.tryReserve(request.bytes())) {
-            request.response().completeExceptionally(budget.reject(request.target().name()));
+            request.response()
+                    .completeExceptionally(budget.reject(request.target().name()));
         } else {
             queue.add(request);
         }
@@ -164,5 +166,4 @@ rechecking.put(recheckKey(target), waiting);
             CompletableFuture<T> future, BiConsumer<@Nullable T, @Nullable Throwable> next) {
         Futures.whenDone(future, loop, (value, failure) -> loop.run(() -> next.accept(value, failure)));
     }
-
 }

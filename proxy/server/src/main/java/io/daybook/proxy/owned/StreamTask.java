@@ -22,8 +22,6 @@ record StreamTask<T>(
         Function<StreamWriter, CompletableFuture<T>> operation,
         Promise<T> response) {
 
-    
-
     StreamTask<T> withoutRetry() {
         return new StreamTask<>(target, bytes, false, operation, response);
     }

@@ -1,18 +1,18 @@
 package io.daybook.proxy.owned;
 
-import io.daybook.namespace.Namespace;
-import io.daybook.stream.LogStream;
-import java.util.stream.Stream;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.namespace.Namespace;
 import io.daybook.proxy.owned.OwnedStream.State;
 import io.daybook.proxy.owned.OwnedStreams.Target;
 import io.daybook.proxy.wire.Redirects;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Moves streams between this proxy and others: single streams on request, or all of them when this proxy is drained.
@@ -28,21 +28,27 @@ public final class StreamTransfers {
     private static final int DRAIN_PARALLELISM = 2;
 
     private final OwnershipTables tables;
-private final Namespace namespace;
-private final String self;
-private final Placement placement;
-private final OtherProxies proxies;
-private final Loop loop;
-// Confined to the main loop. Each table has a copy for its own loop.
-private boolean draining;
+    private final Namespace namespace;
+    private final String self;
+    private final Placement placement;
+    private final OtherProxies proxies;
+    private final Loop loop;
+    // Confined to the main loop. Each table has a copy for its own loop.
+    private boolean draining;
 
-/** A stream, and the table on whose loop it may be accessed. */
-private record Entry(OwnershipTable table, OwnedStream stream) {}
+    /** A stream, and the table on whose loop it may be accessed. */
+    private record Entry(OwnershipTable table, OwnedStream stream) {}
 
-StreamTransfers(OwnershipTables tables, Namespace namespace, String self, Placement placement, OtherProxies proxies, Loop loop) {
-this.tables = tables;
-this.namespace = namespace;
-this.self = self;
+    StreamTransfers(
+            OwnershipTables tables,
+            Namespace namespace,
+            String self,
+            Placement placement,
+            OtherProxies proxies,
+            Loop loop) {
+        this.tables = tables;
+        this.namespace = namespace;
+        this.self = self;
         this.placement = placement;
         this.proxies = proxies;
         this.loop = loop;
@@ -51,54 +57,53 @@ this.self = self;
     /** Becomes the owner of a stream that has none. This is the receiving side of {@link OtherProxies#take}. */
     public Promise<Void> take(String name, boolean handedOver) {
         return run(() -> {
-if (draining) {
-throw Refusals.draining();
-}
-// The id of the stream selects its loop.
-return loop.<LogStream>adopt(namespace.open(name)).thenCompose(found -> {
-Target target = Target.named(name).withId(found.id().value());
-OwnershipTable table = tables.of(target.id());
-return Async.on(table.loop(), () -> take(table, target, handedOver));
-});
-});
-}
+            if (draining) {
+                throw Refusals.draining();
+            }
+            // The id of the stream selects its loop.
+            return loop.<LogStream>adopt(namespace.open(name)).thenCompose(found -> {
+                Target target = Target.named(name).withId(found.id().value());
+                OwnershipTable table = tables.of(target.id());
+                return Async.on(table.loop(), () -> take(table, target, handedOver));
+            });
+        });
+    }
 
-private static Promise<Void> take(OwnershipTable table, Target target, boolean handedOver) {
-OwnedStream existing = table.get(target.name());
-StreamException backoff = table.backoffFailure(target.name(), target.id());
-boolean offered = existing != null && existing.isOffered();
-if (backoff != null || table.closed || table.draining || (offered && !handedOver)) {
-throw backoff != null ? backoff : Refusals.draining();
-}
-OwnedStream stream = existing != null ? existing : table.acquire(target, State.OPENING);
-if (stream.state == State.OWNED) {
-return table.loop().completed(null);
-}
-Promise<Void> settled = table.loop().promise();
-stream.waiters.add(() -> settled.complete(null));
-// If this proxy was itself offering the stream, that offer started before the hand-over and its outcome is out
-// of date. Try again in that case.
-return settled.thenCompose(done -> offered ? take(table, target, true) : onTaken(stream, handedOver, table.loop()));
-}
+    private static Promise<Void> take(OwnershipTable table, Target target, boolean handedOver) {
+        OwnedStream existing = table.get(target.name());
+        StreamException backoff = table.backoffFailure(target.name(), target.id());
+        boolean offered = existing != null && existing.isOffered();
+        if (backoff != null || table.closed || table.draining || (offered && !handedOver)) {
+            throw backoff != null ? backoff : Refusals.draining();
+        }
+        OwnedStream stream = existing != null ? existing : table.acquire(target, State.OPENING);
+        if (stream.state == State.OWNED) {
+            return table.loop().completed(null);
+        }
+        Promise<Void> settled = table.loop().promise();
+        stream.waiters.add(() -> settled.complete(null));
+        // If this proxy was itself offering the stream, that offer started before the hand-over and its outcome is out
+        // of date. Try again in that case.
+        return settled.thenCompose(
+                done -> offered ? take(table, target, true) : onTaken(stream, handedOver, table.loop()));
+    }
 
-private static Promise<Void> onTaken(OwnedStream stream, boolean handedOver, Loop streamLoop) {
-if (stream.writer == null) {
-return streamLoop.failed(stream.failure == null ? Refusals.draining() : stream.failure);
-}
-if (handedOver) {
-// Open a segment now, so that it is ready when the redirected clients arrive.
-stream.writer.barrier();
-}
-return streamLoop.completed(null);
-}
+    private static Promise<Void> onTaken(OwnedStream stream, boolean handedOver, Loop streamLoop) {
+        if (stream.writer == null) {
+            return streamLoop.failed(stream.failure == null ? Refusals.draining() : stream.failure);
+        }
+        if (handedOver) {
+            // Open a segment now, so that it is ready when the redirected clients arrive.
+            stream.writer.barrier();
+        }
+        return streamLoop.completed(null);
+    }
 
     /** Becomes the owner of a stream. If another proxy owns it, that proxy is asked to hand it over. */
     public Promise<Void> fetch(String name) {
         return run(() -> take(name, true).recoverWith(StreamException.Owned.class, other -> {
             String owner = other.owner().address();
-            return Redirects.isProxy(owner)
-                    ? proxies.give(owner, name, self)
-                    : loop.failed(other);
+            return Redirects.isProxy(owner) ? proxies.give(owner, name, self) : loop.failed(other);
         }));
     }
 
@@ -110,23 +115,25 @@ return streamLoop.completed(null);
         return run(() -> placement
                 .refresh()
                 .thenCompose(refreshed -> {
-if (!placement.others().contains(to)) {
-throw unavailable("no proxy of this cluster is at %s".formatted(to));
-}
-return tables.collect(table -> Stream.ofNullable(table.get(name)).map(stream -> new Entry(table, stream)).toList());
-})
-.thenCompose(found -> {
-if (found.isEmpty()) {
-throw notOwned(name);
-}
-Entry entry = found.get(0);
-return Async.on(entry.table().loop(), () -> {
-if (entry.stream().state != State.OWNED) {
-throw notOwned(name);
-}
-return entry.table().handOver(entry.stream(), List.of(to));
-});
-})
+                    if (!placement.others().contains(to)) {
+                        throw unavailable("no proxy of this cluster is at %s".formatted(to));
+                    }
+                    return tables.collect(table -> Stream.ofNullable(table.get(name))
+                            .map(stream -> new Entry(table, stream))
+                            .toList());
+                })
+                .thenCompose(found -> {
+                    if (found.isEmpty()) {
+                        throw notOwned(name);
+                    }
+                    Entry entry = found.get(0);
+                    return Async.on(entry.table().loop(), () -> {
+                        if (entry.stream().state != State.OWNED) {
+                            throw notOwned(name);
+                        }
+                        return entry.table().handOver(entry.stream(), List.of(to));
+                    });
+                })
                 .thenAccept(acceptor -> {
                     if (acceptor.isEmpty()) {
                         throw unavailable("the proxy at %s does not accept streams at the moment".formatted(to));
@@ -142,24 +149,31 @@ return entry.table().handOver(entry.stream(), List.of(to));
     public Promise<Void> drain() {
         return run(() -> {
             setDraining(true);
-return placement.refresh()
-.thenCompose(refreshed -> tables.collect(table -> table.owned().stream().map(stream -> new Entry(table, stream)).toList()))
-.thenCompose(owned -> Async.forEachWhile(loop, owned, DRAIN_PARALLELISM, () -> draining, this::handOverIfOwned));
-});
-}
+            return placement
+                    .refresh()
+                    .thenCompose(refreshed -> tables.collect(table -> table.owned().stream()
+                            .map(stream -> new Entry(table, stream))
+                            .toList()))
+                    .thenCompose(owned ->
+                            Async.forEachWhile(loop, owned, DRAIN_PARALLELISM, () -> draining, this::handOverIfOwned));
+        });
+    }
 
-private Promise<String> handOverIfOwned(Entry entry) {
-OwnershipTable table = entry.table();
-OwnedStream stream = entry.stream();
-return Async.on(table.loop(), () -> stream.state == State.OWNED
-? table.handOver(stream, placement.othersFor(stream.name)).recover(StreamException.Owned.class, other -> "")
-: table.loop().completed(""));
-}
+    private Promise<String> handOverIfOwned(Entry entry) {
+        OwnershipTable table = entry.table();
+        OwnedStream stream = entry.stream();
+        return Async.on(
+                table.loop(),
+                () -> stream.state == State.OWNED
+                        ? table.handOver(stream, placement.othersFor(stream.name))
+                                .recover(StreamException.Owned.class, other -> "")
+                        : table.loop().completed(""));
+    }
 
-private void setDraining(boolean next) {
-draining = next;
-tables.forEach(table -> table.draining = next);
-}
+    private void setDraining(boolean next) {
+        draining = next;
+        tables.forEach(table -> table.draining = next);
+    }
 
     /** Ends a drain, and accepts streams again. */
     public Promise<Void> resume() {
@@ -175,10 +189,10 @@ tables.forEach(table -> table.draining = next);
     }
 
     private static StreamException notOwned(String name) {
-return unavailable("this proxy does not own stream %s at the moment; retry shortly".formatted(name));
-}
+        return unavailable("this proxy does not own stream %s at the moment; retry shortly".formatted(name));
+    }
 
-private static StreamException unavailable(String message) {
+    private static StreamException unavailable(String message) {
         return new StreamException.Unavailable(Outcome.NOT_APPLIED, message, null);
     }
 }

@@ -1,18 +1,18 @@
 package io.daybook.proxy.owned;
 
 import io.daybook.base.exec.Loop;
-import java.util.LinkedHashSet;
-import java.util.Set;
-import io.daybook.stream.StreamId;
-import java.util.concurrent.atomic.AtomicLong;
-import org.jspecify.annotations.Nullable;
-import io.daybook.stream.Records;
 import io.daybook.stream.LogStream;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.List;
+import io.daybook.stream.Records;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The followers and shared tails of the streams on one loop.
@@ -79,7 +79,6 @@ final class TailShard {
             metrics.tails.add(-1);
         }
     }
-
 
     Loop loop() {
         return loop;
@@ -153,7 +152,6 @@ final class TailShard {
         followed.tail = created;
         return created;
     }
-
 
     /** Accounts for a change in the size of a shared tail. Above the limit, this shard shrinks before the others. */
     private void onSizeChange(long deltaBytes) {

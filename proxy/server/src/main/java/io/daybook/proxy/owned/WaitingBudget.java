@@ -1,8 +1,8 @@
 package io.daybook.proxy.owned;
 
-import java.util.concurrent.atomic.LongAdder;
-import io.daybook.stream.StreamException;
 import io.daybook.base.metrics.Metrics;
+import io.daybook.stream.StreamException;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Limits the requests that wait for a name to be resolved or for a stream to be acquired, on all loops together.

@@ -1,6 +1,5 @@
 package io.daybook.proxy.server;
 
-import io.daybook.base.exec.Loops;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.HttpService;
@@ -11,7 +10,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.admin.HeaderTimeout;
 import io.daybook.admin.cluster.ClusterApi;
 import io.daybook.base.exec.Futures;
-import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Loops;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.TransportException;
