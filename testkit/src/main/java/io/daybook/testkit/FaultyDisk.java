@@ -27,6 +27,11 @@ record FaultyDisk(Disk real, Faults faults) implements Disk {
     }
 
     @Override
+    public Promise<Void> link(Path existing, Path link, Loop caller) {
+        return real.link(existing, link, caller);
+    }
+
+    @Override
     public Promise<Void> delete(Path file, Loop caller) {
         return real.delete(file, caller);
     }

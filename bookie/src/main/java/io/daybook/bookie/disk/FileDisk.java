@@ -103,6 +103,20 @@ public final class FileDisk implements Disk {
     }
 
     @Override
+    public Promise<Void> link(Path existing, Path link, Loop caller) {
+        return run(caller, workerFor(link, caller), () -> {
+            try {
+                Files.createLink(link, existing);
+            } catch (UnsupportedOperationException e) {
+                throw new IOException("the file system of %s does not support hard links".formatted(link), e);
+            } catch (IOException e) {
+                throw translateDiskFull(e);
+            }
+            return null;
+        });
+    }
+
+    @Override
     public Promise<Void> delete(Path file, Loop caller) {
         return run(caller, workerFor(file, caller), () -> {
             Files.delete(file);

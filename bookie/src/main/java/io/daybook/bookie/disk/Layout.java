@@ -19,6 +19,7 @@ import java.util.List;
  *           journal.mark                the position at which replay starts (R37)
  *           journal-0000000001.log      journal files, numbered from 1, with no gaps after the mark
  *           journal-0000000007.new      a journal file being preallocated, which contains no records
+ *           journal-standby.new         a preallocated file in reserve, which contains no needed records
  *           journal-0000000003.damaged  a corrupt journal file, kept for salvage
  * data/     LOCK, current/VERSION, current/IDENTITY
  *           current/HEARTBEAT           the last heartbeat, used to detect metadata restored from a backup
@@ -134,6 +135,21 @@ public record Layout(Path journal, Path data, List<Path> moreData, List<Path> mo
     /** Returns the temporary path under which a journal file or the mark file is created. */
     public static Path unfinished(Path finished) {
         return finished.resolveSibling(stem(finished.getFileName().toString()) + UNFINISHED);
+    }
+
+    /** Returns the path of the zero-filled file that a journal keeps in reserve while it writes bulk files. */
+    public static Path standbyJournalFile(Path directory) {
+        return directory.resolve(JOURNAL_PREFIX + "standby" + UNFINISHED);
+    }
+
+    /**
+     * Returns the temporary name with which a journal tests whether its files can be linked into the directory of the
+     * entry logs. A leftover is deleted at the next start.
+     *
+     * @param salt distinguishes the journals of a bookie
+     */
+    public static Path linkProbe(Path entries, int salt) {
+        return entries.resolve("link-" + Integer.toHexString(salt) + ".partial");
     }
 
     /** Returns the path under which a damaged journal file is kept for salvage. */

@@ -135,7 +135,6 @@ public final class EntryLogFile {
     private FileContents parseFooter(ByteBuf footer, Trailer trailer) {
         List<LedgerNote> notes = new ArrayList<>();
         List<EntryRun> runs = new ArrayList<>();
-        long entries = 0;
         int at = 0;
         while (at < footer.writerIndex()) {
             long offset = trailer.footerOffset() + at;
@@ -145,22 +144,10 @@ public final class EntryLogFile {
                     || !EntryLogFormat.bodyMatches(footer, at, header)) {
                 throw new MalformedLogException("the footer block at offset %d fails its checks".formatted(offset));
             }
-            ByteBuf body = footer.slice(at + BLOCK_HEADER_BYTES, header.bodyLength());
-            for (int i = 0; i < header.items(); i++) {
-                byte item = body.readByte();
-                long ledgerId = body.readLong();
-                if (item == EntryLogFormat.ITEM_NOTE) {
-                    notes.add(LedgerNote.readFrom(ledgerId, body));
-                } else if (item == EntryLogFormat.ITEM_RUN) {
-                    EntryRun run = readRun(ledgerId, body, trailer.footerOffset());
-                    entries += run.ids().count();
-                    runs.add(run);
-                } else {
-                    throw new MalformedLogException("the footer has an item of unknown kind " + item);
-                }
-            }
+            readItems(footer, at, header, trailer.footerOffset(), notes, runs);
             at += header.blockLength();
         }
+        long entries = runs.stream().mapToLong(run -> run.ids().count()).sum();
         if (entries != trailer.entries()) {
             throw new MalformedLogException(
                     "the footer lists %d entries, but the trailer says %d".formatted(entries, trailer.entries()));
@@ -168,11 +155,35 @@ public final class EntryLogFile {
         return new FileContents(number, true, notes, runs);
     }
 
-    private EntryRun readRun(long ledgerId, ByteBuf body, long dataEnd) {
+    /** Adds the items of the verified block at index {@code at} to {@code notes} and {@code runs}. */
+    private void readItems(
+            ByteBuf block, int at, BlockHeader header, long dataEnd, List<LedgerNote> notes, List<EntryRun> runs) {
+        ByteBuf body = block.slice(at + BLOCK_HEADER_BYTES, header.bodyLength());
+        for (int i = 0; i < header.items(); i++) {
+            if (!body.isReadable(1 + Long.BYTES)) {
+                throw new MalformedLogException("a list of notes and runs ends inside item " + i);
+            }
+            byte item = body.readByte();
+            long ledgerId = body.readLong();
+            if (item == EntryLogFormat.ITEM_NOTE) {
+                notes.add(LedgerNote.readFrom(ledgerId, body));
+            } else if (item == EntryLogFormat.ITEM_RUN || item == EntryLogFormat.ITEM_ADOPTED_RUN) {
+                runs.add(readRun(ledgerId, item == EntryLogFormat.ITEM_ADOPTED_RUN, body, dataEnd));
+            } else {
+                throw new MalformedLogException("the footer has an item of unknown kind " + item);
+            }
+        }
+    }
+
+    private EntryRun readRun(long ledgerId, boolean adopted, ByteBuf body, long dataEnd) {
         long blockOffset = Varint.read(body);
         int blockLength = Varint.readInt(body, EntryLogFormat.BLOCK_BYTES_MAX);
-        int position = Varint.readInt(body, EntryLogFormat.BLOCK_BYTES_MAX);
-        int bytes = Varint.readInt(body, EntryLogFormat.BLOCK_BYTES_MAX);
+        if (adopted && !body.isReadable(Integer.BYTES)) {
+            throw new MalformedLogException("an adopted run is truncated");
+        }
+        Integer mask = adopted ? Integer.valueOf(body.readInt()) : null;
+        int position = adopted ? 0 : Varint.readInt(body, EntryLogFormat.BLOCK_BYTES_MAX);
+        int bytes = adopted ? blockLength : Varint.readInt(body, EntryLogFormat.BLOCK_BYTES_MAX);
         EntryIds ids = EntryIds.readFrom(body);
         if (blockOffset > dataEnd - blockLength
                 || position > blockLength - bytes
@@ -181,7 +192,7 @@ public final class EntryLogFile {
                     "the footer has a run of %d entries that does not fit the block at offset %d"
                             .formatted(ids.count(), blockOffset));
         }
-        return new EntryRun(ledgerId, ids, number, blockOffset, blockLength, position, bytes);
+        return new EntryRun(ledgerId, ids, number, blockOffset, blockLength, position, bytes, mask);
     }
 
     private CompletionStage<ByteBuf> read(long position, int length) {
@@ -217,11 +228,15 @@ public final class EntryLogFile {
         // Reused for every read, because a file may have very many blocks.
         private final ByteBuf readBuffer = Unpooled.buffer();
 
+        private final boolean endIsKnown;
         private boolean complete;
+        // Whether the file starts with a block, so that it cannot have been adopted from the journal.
+        private boolean startsWithBlock;
         private long at;
 
         Scan(long dataEnd, boolean endIsKnown) {
             this.dataEnd = dataEnd;
+            this.endIsKnown = endIsKnown;
             complete = endIsKnown;
         }
 
@@ -279,7 +294,13 @@ public final class EntryLogFile {
                 loop.execute(this::search);
                 return;
             }
-            if (header.kind() == EntryLogFormat.KIND_DATA) {
+            startsWithBlock |= at == 0;
+            if (header.kind() == EntryLogFormat.KIND_START && !startsWithBlock) {
+                // The bytes that were skipped are the journal's data. The next blocks list the runs in it.
+                notes.clear();
+                runs.clear();
+                complete = endIsKnown;
+            } else if (header.kind() == EntryLogFormat.KIND_DATA || header.kind() == EntryLogFormat.KIND_ADOPTED_RUNS) {
                 try {
                     collect(bytes, header);
                 } catch (MalformedLogException damaged) {
@@ -323,6 +344,10 @@ public final class EntryLogFile {
         private void collect(ByteBuf block, BlockHeader header) {
             if (!EntryLogFormat.bodyMatches(block, 0, header)) {
                 throw new MalformedLogException("it fails its checksum");
+            }
+            if (header.kind() == EntryLogFormat.KIND_ADOPTED_RUNS) {
+                readItems(block, 0, header, at, notes, runs);
+                return;
             }
             RunCollector collector = new RunCollector();
             int record = BLOCK_HEADER_BYTES;

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and decodes entry log files. A file consists of data blocks, footer blocks, zero padding and a 64-byte
- * trailer. Numbers are big-endian. See docs/formats/entry-log.md for the grammar and an example.
+ * trailer. In a file that was adopted from the journal, these parts follow the journal's data. Numbers are big-endian. See docs/formats/entry-log.md for the grammar and an example.
  *
  * <p>Each block header contains the file number and offset of the block. A misdirected write, or stale data from
  * another file, is therefore never accepted as valid.
@@ -38,6 +38,12 @@ public final class EntryLogFormat {
     static final byte KIND_DATA = 1;
     static final byte KIND_FOOTER = 2;
 
+    /** The kind of the empty block that follows the journal's data in an adopted file. */
+    static final byte KIND_START = 3;
+
+    /** The kind of a block that lists adopted runs, so that they can be found without the footer. */
+    static final byte KIND_ADOPTED_RUNS = 4;
+
     /** The record kind of an entry. The kind is stored in the top four bits of the record's first word. */
     static final int RECORD_ENTRY = 1;
 
@@ -49,6 +55,9 @@ public final class EntryLogFormat {
 
     /** The footer item kind of an {@link EntryRun}. */
     static final byte ITEM_RUN = 2;
+
+    /** The item kind of an {@link EntryRun} that was adopted from the journal. */
+    static final byte ITEM_ADOPTED_RUN = 3;
 
     private static final int LENGTH_MASK = 0x0FFF_FFFF;
 

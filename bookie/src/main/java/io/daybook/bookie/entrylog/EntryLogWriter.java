@@ -15,6 +15,7 @@ import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -52,6 +53,7 @@ public final class EntryLogWriter {
 
     private final List<EntryRun> runs = new ArrayList<>();
     private final List<LedgerNote> notes = new ArrayList<>();
+    private long adoptedBytes;
     private long blocks;
     private long entries;
 
@@ -69,6 +71,47 @@ public final class EntryLogWriter {
     /** Creates the file, which must not exist. The writer uses {@code buffer} exclusively until it is closed. */
     public static Promise<EntryLogWriter> create(Disk disk, Path path, long number, AlignedBuffer buffer, Loop loop) {
         return disk.create(path, Disk.Access.DIRECT, loop).thenApply(file -> new EntryLogWriter(file, number, buffer));
+    }
+
+    /**
+     * Opens a journal file that has been linked to {@code path}, and continues it as an entry log. The journal's data
+     * is not changed, so the file can still be replayed.
+     *
+     * @param end the offset at which the journal's data ends
+     * @param adopted the runs within the journal's data that belong to the entry log; the entries that are added later
+     *     must lie outside their ranges of ids
+     */
+    public static Promise<EntryLogWriter> adopt(
+            Disk disk, Path path, long number, long end, List<EntryRun> adopted, AlignedBuffer buffer, Loop loop) {
+        return disk.open(path, Disk.Access.DIRECT, loop)
+                .thenCompose(file -> file.truncate(end)
+                        .exceptionallyCompose(
+                                failure -> file.close().thenCompose(closed -> CompletableFuture.failedFuture(failure)))
+                        .thenApply(truncated -> new EntryLogWriter(file, number, buffer).startAfter(end, adopted)));
+    }
+
+    private EntryLogWriter startAfter(long journalEnd, List<EntryRun> adopted) {
+        int alignment = file.alignment();
+        written = (journalEnd + alignment - 1) / alignment * alignment;
+        adoptedBytes = written;
+        int start = EntryLogFormat.finishBlock(buffer, 0, 0, number, written, EntryLogFormat.KIND_START, 0);
+        ByteBuf list = itemBlocks(EntryLogFormat.KIND_ADOPTED_RUNS, written + start, List.of(), adopted);
+        buffer = aligned.ensure(start + list.readableBytes(), start);
+        buffer.setBytes(start, list, 0, list.readableBytes());
+        startBlock(start + list.readableBytes());
+        runs.addAll(adopted);
+        adopted.forEach(run -> entries += run.ids().count());
+        return this;
+    }
+
+    /** Returns the size of the journal's data at the start of the file, or 0 if the file was not adopted. */
+    public long adoptedBytes() {
+        return adoptedBytes;
+    }
+
+    /** Ends the current run, because the ledger's next entries are in an adopted run. */
+    public void endRun() {
+        collector.finish();
     }
 
     public long number() {
@@ -204,7 +247,7 @@ public final class EntryLogWriter {
     public CompletionStage<Finished> finish() {
         finishBlock();
         long footerOffset = written + blockStart;
-        ByteBuf footer = footer(footerOffset);
+        ByteBuf footer = itemBlocks(EntryLogFormat.KIND_FOOTER, footerOffset, notes, runs);
         int before = blockStart;
         long bytes = before + (long) footer.readableBytes() + EntryLogFormat.TRAILER_BYTES;
         int alignment = file.alignment();
@@ -225,48 +268,53 @@ public final class EntryLogWriter {
                         new ListedFile(number, size, footerOffset), new FileContents(number, true, notes, runs)));
     }
 
-    private ByteBuf footer(long footerOffset) {
-        ByteBuf footer = Unpooled.buffer(4096);
-        footer.writeZero(BLOCK_HEADER_BYTES);
+    /** Encodes notes and runs as blocks of the given kind, which will be written at {@code offset}. */
+    private ByteBuf itemBlocks(byte kind, long offset, List<LedgerNote> listedNotes, List<EntryRun> listedRuns) {
+        ByteBuf out = Unpooled.buffer(4096);
+        out.writeZero(BLOCK_HEADER_BYTES);
         int start = 0;
         int items = 0;
-        for (int i = 0; i < notes.size() + runs.size(); i++) {
-            if (i < notes.size()) {
-                LedgerNote note = notes.get(i);
-                footer.writeByte(EntryLogFormat.ITEM_NOTE);
-                footer.writeLong(note.ledgerId());
-                note.writeTo(footer);
+        for (int i = 0; i < listedNotes.size() + listedRuns.size(); i++) {
+            if (i < listedNotes.size()) {
+                LedgerNote note = listedNotes.get(i);
+                out.writeByte(EntryLogFormat.ITEM_NOTE);
+                out.writeLong(note.ledgerId());
+                note.writeTo(out);
             } else {
-                writeRun(footer, runs.get(i - notes.size()));
+                writeRun(out, listedRuns.get(i - listedNotes.size()));
             }
             items++;
-            if (footer.writerIndex() - start >= FOOTER_BLOCK_BYTES) {
-                start = finishFooterBlock(footer, start, footerOffset, items);
-                footer.writeZero(BLOCK_HEADER_BYTES);
+            if (out.writerIndex() - start >= FOOTER_BLOCK_BYTES) {
+                start = finishItemBlock(out, start, kind, offset, items);
+                out.writeZero(BLOCK_HEADER_BYTES);
                 items = 0;
             }
         }
-        finishFooterBlock(footer, start, footerOffset, items);
-        return footer;
+        finishItemBlock(out, start, kind, offset, items);
+        return out;
     }
 
-    private int finishFooterBlock(ByteBuf footer, int start, long footerOffset, int items) {
-        int bodyLength = footer.writerIndex() - start - BLOCK_HEADER_BYTES;
-        footer.ensureWritable(EntryLogFormat.BLOCK_ALIGNMENT);
-        int length = EntryLogFormat.finishBlock(
-                footer, start, bodyLength, number, footerOffset + start, EntryLogFormat.KIND_FOOTER, items);
-        footer.writerIndex(start + length);
+    private int finishItemBlock(ByteBuf out, int start, byte kind, long offset, int items) {
+        int bodyLength = out.writerIndex() - start - BLOCK_HEADER_BYTES;
+        out.ensureWritable(EntryLogFormat.BLOCK_ALIGNMENT);
+        int length = EntryLogFormat.finishBlock(out, start, bodyLength, number, offset + start, kind, items);
+        out.writerIndex(start + length);
         return start + length;
     }
 
-    private static void writeRun(ByteBuf footer, EntryRun run) {
-        footer.writeByte(EntryLogFormat.ITEM_RUN);
-        footer.writeLong(run.ledgerId());
-        Varint.write(footer, run.blockOffset());
-        Varint.write(footer, run.blockLength());
-        Varint.write(footer, run.position());
-        Varint.write(footer, run.bytes());
-        run.ids().writeTo(footer);
+    private static void writeRun(ByteBuf out, EntryRun run) {
+        Integer mask = run.journalMask();
+        out.writeByte(mask == null ? EntryLogFormat.ITEM_RUN : EntryLogFormat.ITEM_ADOPTED_RUN);
+        out.writeLong(run.ledgerId());
+        Varint.write(out, run.blockOffset());
+        Varint.write(out, run.blockLength());
+        if (mask == null) {
+            Varint.write(out, run.position());
+            Varint.write(out, run.bytes());
+        } else {
+            out.writeInt(mask);
+        }
+        run.ids().writeTo(out);
     }
 
     /** Closes the file after a failure. */

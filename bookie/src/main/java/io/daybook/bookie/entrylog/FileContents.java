@@ -1,5 +1,6 @@
 package io.daybook.bookie.entrylog;
 
+import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -12,9 +13,12 @@ import java.util.List;
  */
 public record FileContents(long file, boolean complete, List<LedgerNote> notes, List<EntryRun> runs) {
 
+    private static final Comparator<EntryRun> RUN_ORDER = Comparator.comparingLong(EntryRun::ledgerId)
+            .thenComparingLong(run -> run.ids().first());
+
     public FileContents {
         notes = List.copyOf(notes);
-        runs = List.copyOf(runs);
+        runs = runs.stream().sorted(RUN_ORDER).toList();
     }
 
     /** Returns the contents of a missing or unreadable file, which are empty and incomplete. */

@@ -50,6 +50,10 @@ public final class EntryIndex implements AutoCloseable {
     // The maximum size of a write batch, which bounds the memory needed to delete a large ledger.
     private static final int CHANGES_MAX = 10_000;
 
+    // Adopted runs are separated by the padding of journal groups and by other records. Reading across a short gap is
+    // cheaper than a second read.
+    private static final int ADOPTED_GAP_BYTES_MAX = 16 << 10;
+
     private final Rows rows;
 
     EntryIndex(Rows rows) {
@@ -132,7 +136,7 @@ public final class EntryIndex implements AutoCloseable {
             runs.add(start.run());
             EntryRun last = start.run();
             long file = last.file();
-            long length = last.blockLength();
+
             long lastEntry = start.last();
             for (cursor.seek(runKey(ledgerId, entryId, Long.MAX_VALUE));
                     lastEntry > entryId && isRunOf(cursor, ledgerId);
@@ -147,8 +151,7 @@ public final class EntryIndex implements AutoCloseable {
                     lastEntry = Math.max(entryId, next.ids().first() - 1);
                     break;
                 } else if (next.file() == file) {
-                    length += next.blockLength();
-                    if (next.blockOffset() != last.blockEnd() || length > bytesMax) {
+                    if (!follows(last, next) || next.blockEnd() - start.run().blockOffset() > bytesMax) {
                         break;
                     }
                     runs.add(next);
@@ -161,6 +164,14 @@ public final class EntryIndex implements AutoCloseable {
             return new ReadRange(
                     runs, start.first(), Math.min(lastEntry, last.ids().last()));
         }
+    }
+
+    /** Returns whether one read can fetch {@code next} together with {@code previous}, a run of the same file. */
+    private static boolean follows(EntryRun previous, EntryRun next) {
+        long gap = next.blockOffset() - previous.blockEnd();
+        return previous.isAdopted() == next.isAdopted()
+                && gap >= 0
+                && gap <= (next.isAdopted() ? ADOPTED_GAP_BYTES_MAX : 0);
     }
 
     /** Returns the ids of all entries of a ledger in ascending order, or an empty array. */
@@ -558,7 +569,7 @@ public final class EntryIndex implements AutoCloseable {
     }
 
     /**
-     * Encodes a run as {@code first-floor blockOffset blockLength position bytes ids}. Ledger and file are in the key.
+     * Encodes a run as {@code first-floor blockOffset blockLength position bytes ids [journalMask]}. Ledger and file are in the key.
      */
     private static byte[] value(Row row) {
         EntryRun run = row.run();
@@ -569,6 +580,9 @@ public final class EntryIndex implements AutoCloseable {
         Varint.write(value, run.position());
         Varint.write(value, run.bytes());
         run.ids().writeTo(value);
+        if (run.journalMask() != null) {
+            value.writeInt(run.journalMask());
+        }
         return Arrays.copyOf(value.array(), value.writerIndex());
     }
 
@@ -582,8 +596,9 @@ public final class EntryIndex implements AutoCloseable {
             int position = Varint.readInt(value, Integer.MAX_VALUE);
             int bytes = Varint.readInt(value, Integer.MAX_VALUE);
             EntryIds ids = EntryIds.readFrom(value);
+            Integer mask = value.isReadable(Integer.BYTES) ? Integer.valueOf(value.readInt()) : null;
             EntryRun run =
-                    new EntryRun(key.getLong(1), ids, key.getLong(17), blockOffset, blockLength, position, bytes);
+                    new EntryRun(key.getLong(1), ids, key.getLong(17), blockOffset, blockLength, position, bytes, mask);
             if (ids.first() != key.getLong(9)) {
                 throw new MalformedLogException("its first entry id does not match its key");
             }

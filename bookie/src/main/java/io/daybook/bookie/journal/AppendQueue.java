@@ -1,5 +1,7 @@
 package io.daybook.bookie.journal;
 
+import java.util.ArrayDeque;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jctools.queues.MpscUnboundedArrayQueue;
@@ -17,6 +19,8 @@ final class AppendQueue {
     private static final long RESERVE_BYTES = 1 << 20;
 
     private final MpscUnboundedArrayQueue<PendingAppend> waiting = new MpscUnboundedArrayQueue<>(CHUNK_ELEMENTS);
+    // Appends that were put back, and precede all waiting ones. Used only on the journal loop.
+    private final ArrayDeque<PendingAppend> returned = new ArrayDeque<>();
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong rejectedCount = new AtomicLong();
     private final AtomicBoolean awake = new AtomicBoolean();
@@ -49,12 +53,22 @@ final class AppendQueue {
     /** Returns the next append without removing it, or null if the queue is empty. */
     @Nullable
     PendingAppend peek() {
-        return waiting.peek();
+        return returned.isEmpty() ? waiting.peek() : returned.peek();
     }
 
     /** Removes the next append. Its bytes count towards the limit until {@link #releaseBytes} is called. */
     void remove() {
-        waiting.poll();
+        if (returned.poll() == null) {
+            waiting.poll();
+        }
+    }
+
+    /** Returns removed appends to the head of the queue, in the given order, even if that exceeds the limit. */
+    void putBack(List<PendingAppend> appends) {
+        for (int i = appends.size() - 1; i >= 0; i--) {
+            returned.addFirst(appends.get(i));
+            bytes.addAndGet(appends.get(i).charge());
+        }
     }
 
     /** Subtracts the bytes of removed appends from the size of the queue. */

@@ -26,6 +26,7 @@ final class GroupBuffer {
     private static final byte[] PADDING = new byte[BLOCK];
 
     private final CRC32C crc = new CRC32C();
+    private final GroupRuns runs;
 
     // Replaced by a larger buffer when a single record does not fit.
     private ByteBuffer bytes;
@@ -36,8 +37,14 @@ final class GroupBuffer {
 
     /** Creates a buffer for groups of {@code size} bytes. */
     GroupBuffer(int size) {
+        runs = new GroupRuns(size);
         bytes = AlignedMemory.allocate(JournalFormat.padded(size));
         view = Unpooled.wrappedBuffer(bytes);
+    }
+
+    /** Returns the runs of the group, which are complete once the group is sealed. */
+    GroupRuns runs() {
+        return runs;
     }
 
     int records() {
@@ -84,6 +91,7 @@ final class GroupBuffer {
         }
         JournalFormat.putRecordHeader(
                 bytes, end, length, Objects.requireNonNull(append.kind), sequence, ledgerId, entryId, mask, crc);
+        runs.add(append, ledgerId, entryId, end, RECORD_HEADER + length);
         end += RECORD_HEADER + length;
         records++;
     }
@@ -93,6 +101,7 @@ final class GroupBuffer {
      * {@code at}.
      */
     ByteBuf seal(JournalPosition at, int firstSequence, JournalPosition synced, int mask) {
+        runs.endExtent();
         int length = JournalFormat.padded(end);
         var header = new GroupHeader(at.file(), at.offset(), firstSequence, records, end - GROUP_HEADER, synced);
         JournalFormat.putGroupHeader(bytes, 0, header, mask, crc);

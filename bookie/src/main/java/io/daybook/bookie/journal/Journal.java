@@ -7,12 +7,15 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.Disk;
+import io.daybook.base.seam.DiskFullException;
 import io.daybook.base.seam.Entropy;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.DurableLog;
 import io.daybook.bookie.journal.JournalDirectory.NoSpaceException;
 import io.netty.buffer.ByteBuf;
 import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +28,10 @@ import org.jspecify.annotations.Nullable;
  * group to fill. A second loop prepares the next file while the current one is written. After a restart, that
  * preparation starts only when one of these happens: a released file can be recycled, a quarter of the first file is
  * used, or an entry does not fit.
+ *
+ * <p><b>Bulk load.</b> While {@link BulkLoadDetector} reports bulk load, the journal writes to bulk files, which the
+ * next flush adopts as entry logs (see {@link #checkpoint}). Only the kind of file differs: groups, their order, their
+ * acknowledgement and their replay are the same.
  *
  * <p><b>Threads.</b> The public methods may be called from any loop. All other state is confined to the journal loop.
  *
@@ -47,6 +54,9 @@ public final class Journal implements DurableLog {
     private final AppendQueue queue;
     private final GroupBuffer buffer;
     private final JournalMetrics metrics;
+    private final BulkHandover handover = new BulkHandover();
+    // Null if the store cannot adopt files.
+    private final @Nullable BulkLoadDetector detector;
 
     // Set once, by the journal loop.
     private volatile BookieException.@Nullable Stopped failure;
@@ -60,6 +70,8 @@ public final class Journal implements DurableLog {
     private JournalPosition synced;
     private @Nullable JournalFile next;
     private boolean preparing;
+    // Whether replacing the next file with a bulk file has been attempted.
+    private boolean bulkFileRequested;
     // When the current file was started.
     private long fileStartNanos;
     // How long the previous file was in use, or 0 if there was none.
@@ -83,6 +95,7 @@ public final class Journal implements DurableLog {
             JournalDirectory directory,
             JournalPosition tail,
             JournalFile first,
+            boolean adoptable,
             Listener listener,
             Metrics metrics) {
         this.config = config;
@@ -92,6 +105,10 @@ public final class Journal implements DurableLog {
         this.queue = new AppendQueue(config.queueSizeMax().bytes());
         this.buffer = new GroupBuffer(config.groupSizeMax().intBytes());
         this.metrics = new JournalMetrics(metrics, config.directory().toString(), queue);
+        this.detector = adoptable
+                ? new BulkLoadDetector(
+                        config.fileSizeMax().bytes(), loop.clock().nanos())
+                : null;
         this.synced = tail;
         this.file = first;
         this.mask = JournalFormat.mask(first.number(), directory.salt());
@@ -103,16 +120,7 @@ public final class Journal implements DurableLog {
         void onStopped(BookieException.Stopped failure);
     }
 
-    /**
-     * Opens a journal after replay. New records go to a file that has no groups yet (R33). After an unclean shutdown,
-     * the caller must flush the replayed records and release {@link #writtenPosition} before the bookie registers.
-     *
-     * @param loop the journal loop, which may block
-     * @param files a second loop that may block, which prepares files and writes the mark
-     * @param replayed the result of replaying this journal
-     * @param metrics the registry for the journal's metrics
-     * @return a promise that completes on {@code loop}, or fails with {@link BookieException.Refused}
-     */
+    /** Opens a journal that never uses bulk files. The parameters are those of the other {@code open} method. */
     public static Promise<Journal> open(
             JournalConfig config,
             Disk disk,
@@ -122,13 +130,44 @@ public final class Journal implements DurableLog {
             Replayed replayed,
             Listener listener,
             Metrics metrics) {
+        return open(config, null, disk, entropy, loop, files, replayed, listener, metrics);
+    }
+
+    /**
+     * Opens a journal after replay. New records go to a file that has no groups yet (R33). After an unclean shutdown,
+     * the caller must flush the replayed records and release {@link #writtenPosition} before the bookie registers.
+     *
+     * @param target the store that can adopt bulk files, or null to use none
+     * @param loop the journal loop, which may block
+     * @param files a second loop that may block, which prepares files and writes the mark
+     * @param replayed the result of replaying this journal
+     * @param metrics the registry for the journal's metrics
+     * @return a promise that completes on {@code loop}, or fails with {@link BookieException.Refused}
+     */
+    public static Promise<Journal> open(
+            JournalConfig config,
+            @Nullable AdoptionTarget target,
+            Disk disk,
+            Entropy entropy,
+            Loop loop,
+            Loop files,
+            Replayed replayed,
+            Listener listener,
+            Metrics metrics) {
         Promise<Journal> promise = loop.promise();
-        files.execute(() -> JournalDirectory.open(config, disk, entropy, files, replayed)
+        files.execute(() -> JournalDirectory.open(config, target, disk, entropy, files, replayed)
                 .thenAccept(directory -> loop.execute(() -> directory
-                        .prepare(0, loop)
-                        .thenAccept(first -> promise.complete(
-                                new Journal(config, loop, directory, replayed.tail(), first, listener, metrics)
-                                        .start(replayed.salt() == 0)))
+                        .prepare(0, false, loop)
+                        .thenAccept(first -> promise.complete(new Journal(
+                                        config,
+                                        loop,
+                                        directory,
+                                        replayed.tail(),
+                                        first,
+                                        target != null,
+                                        listener,
+                                        metrics)
+                                .start(replayed.salt() == 0)))
                         .exceptionally(failure -> failOpen(promise, config, failure))))
                 .exceptionally(failure -> failOpen(promise, config, failure)));
         return promise;
@@ -182,6 +221,7 @@ public final class Journal implements DurableLog {
             append.completion.done(stopped);
             return;
         }
+        append.generation = handover.generation();
         if (append.bodyLength() > JournalFormat.BODY_MAX || !queue.offer(append)) {
             String size = append.payloadLength() + " bytes";
             append.releasePayload();
@@ -207,6 +247,32 @@ public final class Journal implements DurableLog {
      */
     public JournalPosition writtenPosition() {
         return written;
+    }
+
+    /**
+     * Takes a checkpoint for a flush. If the current file is a bulk file, the journal first finishes it, so that the
+     * flush can adopt it. The promise completes on {@code caller}, and never fails.
+     */
+    public Promise<JournalCheckpoint> checkpoint(Loop caller) {
+        // Read the position first, so that it cannot lie beyond a bulk file that the next line misses.
+        JournalPosition position = written;
+        if (!handover.isActive() || failure != null) {
+            return caller.completed(new JournalCheckpoint(position, List.of()));
+        }
+        Promise<JournalCheckpoint> checkpoint = caller.promise();
+        loop.execute(() -> {
+            handover.request(file, checkpoint);
+            processQueue();
+        });
+        return checkpoint;
+    }
+
+    /**
+     * Declares that the write caches have been rotated, so that the entries of later appends belong to the next flush.
+     * Must always be called on the same loop.
+     */
+    public void onCachesRotated() {
+        handover.nextGeneration();
     }
 
     /**
@@ -263,12 +329,14 @@ public final class Journal implements DurableLog {
     private void processQueue() {
         while (!commitInFlight) {
             if (failure != null) {
+                handover.completeAllRequests(written, file);
                 refuseQueued();
                 if (closing != null && !closing.isDone()) {
                     finishClosing(closing);
                 }
                 return;
             }
+            switchFileIfDue();
             var group = new JournalGroup();
             boolean needsNextFile = fillGroup(group);
             if (buffer.records() > 0) {
@@ -278,6 +346,12 @@ public final class Journal implements DurableLog {
             } else if (!group.isEmpty()) {
                 // The group has only barriers, and all earlier records are durable.
                 group.complete(null);
+            } else if (handover.hasRequests()
+                    && !handover.isWaitingFor(file)
+                    && file.remaining() >= JournalFormat.BLOCK) {
+                // The checkpoint needs a group in the new file.
+                writeMarker();
+                return;
             } else if (needsNextFile) {
                 prepareNext();
                 // This method is scheduled again when the next file is ready.
@@ -289,6 +363,31 @@ public final class Journal implements DurableLog {
                 return;
             }
         }
+    }
+
+    /** Changes the kind of file when the load has changed, and finishes a bulk file when a checkpoint waits for it. */
+    private void switchFileIfDue() {
+        JournalFile ready = next;
+        if (ready != null && closing == null) {
+            if (ready.isBulk() ? !isBulkLoad() : isBulkLoad() && !bulkFileRequested) {
+                bulkFileRequested = true;
+                next = null;
+                awaitNextFile(directory.replace(ready, loop));
+            } else if (ready.isBulk() != file.isBulk()
+                    || handover.isWaitingFor(file)
+                    || (handover.hasRequests() && file.remaining() < JournalFormat.BLOCK)) {
+                roll(ready);
+            }
+        }
+        if (diskFull || closing != null) {
+            handover.completeAllRequests(written, file);
+        } else {
+            handover.completeDueRequests(written, file);
+        }
+    }
+
+    private boolean isBulkLoad() {
+        return detector != null && detector.isBulkLoad();
     }
 
     /**
@@ -304,15 +403,16 @@ public final class Journal implements DurableLog {
             if (head.kind != null) {
                 int length = buffer.lengthWith(head.records, head.payloadLength());
                 boolean first = buffer.records() == 0;
-                if (length > spaceFor(head) && first && next != null) {
+                boolean fits = length <= spaceFor(head) || (first && file.takesAnySize());
+                if (!fits && first && next != null) {
                     roll(next);
                     continue;
                 }
-                if (length > spaceFor(head)) {
+                if (!fits) {
                     if (!first) {
                         break;
                     }
-                    if (!diskFull && !file.isEmpty()) {
+                    if (!diskFull && (file.isBulk() || !file.isEmpty())) {
                         needsNextFile = true;
                         break;
                     }
@@ -328,6 +428,9 @@ public final class Journal implements DurableLog {
             queue.remove();
             charge += head.charge();
             if (head.kind != null) {
+                if (buffer.records() == 0) {
+                    buffer.runs().startGroup(file);
+                }
                 buffer.add(head, file.records() + buffer.records(), mask);
             }
             group.add(head);
@@ -359,7 +462,9 @@ public final class Journal implements DurableLog {
         int size = bytes.readableBytes();
         long startNanos = loop.clock().nanos();
         Futures.whenDone(file.write(bytes, records), loop, (done, writeFailed) -> {
-            if (writeFailed != null) {
+            if (writeFailed instanceof DiskFullException && file.isBulk()) {
+                retryInNextFile(group, at);
+            } else if (writeFailed != null) {
                 failGroup(group, "a write at " + at + " failed", writeFailed);
             } else {
                 long written = loop.clock().nanos();
@@ -370,11 +475,34 @@ public final class Journal implements DurableLog {
                     } else {
                         lastSyncNanos = loop.clock().nanos();
                         recordMetrics(lastSyncNanos - written, size, records, at);
+                        if (records > 0) {
+                            trackBulkData(size);
+                        }
                         finish(group, records == 0);
                     }
                 });
             }
         });
+    }
+
+    private void trackBulkData(int groupBytes) {
+        handover.addRuns(buffer.runs().runs());
+        if (detector != null) {
+            detector.onGroup(groupBytes, buffer.runs().bulkBytes(), queue.peek() != null, lastSyncNanos);
+        }
+    }
+
+    /**
+     * Handles a full disk during a write to a bulk file. The file ends before the group, and the group's appends are
+     * written to the standby file. Replay treats the failed write like a torn one.
+     */
+    private void retryInNextFile(JournalGroup group, JournalPosition at) {
+        commitInFlight = false;
+        file.endAt(at.offset());
+        queue.putBack(group.dissolve());
+        Objects.requireNonNull(detector).reset(loop.clock().nanos());
+        scheduleMarker(MARKER_DELAY_NANOS);
+        loop.execute(this::processQueue);
     }
 
     private void recordMetrics(long syncNanos, int size, int records, JournalPosition at) {
@@ -482,9 +610,13 @@ public final class Journal implements DurableLog {
         if (preparing || next != null || failure != null) {
             return;
         }
-        preparing = true;
         long nanos = diskFull || file.isQuarterFull() ? 0 : previousFileNanos / 4;
-        Futures.whenDone(directory.prepare(nanos, loop), loop, (ready, failed) -> {
+        awaitNextFile(directory.prepare(nanos, isBulkLoad(), loop));
+    }
+
+    private void awaitNextFile(Promise<JournalFile> preparation) {
+        preparing = true;
+        Futures.whenDone(preparation, loop, (ready, failed) -> {
             preparing = false;
             if (ready != null && failure == null) {
                 next = ready;
@@ -514,6 +646,9 @@ public final class Journal implements DurableLog {
         long now = loop.clock().nanos();
         previousFileNanos = now - fileStartNanos;
         fileStartNanos = now;
+        handover.onRoll(file, mask, to);
+        metrics.bulk.set(to.isBulk() ? 1 : 0);
+        bulkFileRequested = false;
         file = to;
         mask = JournalFormat.mask(to.number(), directory.salt());
         next = null;

@@ -38,10 +38,14 @@ import org.slf4j.LoggerFactory;
  * system metadata, and every numbered file has a durable header. After a restart, the journal first uses any file that
  * was prepared but never written to, so that starting needs no disk space.
  *
+ * <p>Under bulk load, the journal uses <em>bulk files</em> instead, which are not filled in advance. They are deleted on
+ * release, because a flush may have adopted them as entry logs. A write to a bulk file can find the disk full, so one
+ * zero-filled <em>standby</em> file is kept for as long as the newest file is a bulk file (R31).
+ *
  * <p>To keep preallocation from filling the disk, each file takes at most a quarter of the free space, and no spares
  * are kept while space is low.
  *
- * <p>Thread safety: all state is confined to the loop passed to {@link #open}. {@link #prepare}, {@link #speedUp},
+ * <p>Thread safety: all state is confined to the loop passed to {@link #open}. {@link #prepare}, {@link #replace}, {@link #speedUp},
  * {@link #stopPreparing}, {@link #release} and {@link #setLowOnSpace} may be called from any loop.
  */
 final class JournalDirectory {
@@ -71,14 +75,21 @@ final class JournalDirectory {
     private final Loop loop;
     private final MarkFile mark;
     private final int salt;
+    private final BulkFileFactory bulkFiles;
 
     // The numbers of the files at or above the mark.
     private final TreeSet<Long> inUse = new TreeSet<>();
     // Damaged files, which are kept for salvage instead of being recycled.
     private final TreeSet<Long> damaged;
+    // Bulk files, and files of unknown kind. Their data may be shared with an entry log.
+    private final TreeSet<Long> notRecyclable = new TreeSet<>();
     private final ArrayDeque<Long> spares = new ArrayDeque<>();
     // Files that were prepared before the restart and contain no group yet.
     private final ArrayDeque<PreparedFile> unused = new ArrayDeque<>();
+    // The size of the standby file, or 0 if there is none.
+    private long standbyCapacity;
+    // The format version of new files.
+    private int version = JournalFormat.VERSION;
     // Whether a file has been requested since startup.
     private boolean fileRequested;
     // While this is set, no spares are kept.
@@ -96,13 +107,20 @@ final class JournalDirectory {
     private volatile boolean stopped;
 
     private JournalDirectory(
-            JournalConfig config, Disk disk, Loop loop, MarkFile mark, int salt, TreeSet<Long> damaged) {
+            JournalConfig config,
+            @Nullable AdoptionTarget target,
+            Disk disk,
+            Loop loop,
+            MarkFile mark,
+            int salt,
+            TreeSet<Long> damaged) {
         this.config = config;
         this.disk = disk;
         this.loop = loop;
         this.mark = mark;
         this.salt = salt;
         this.damaged = damaged;
+        this.bulkFiles = new BulkFileFactory(config, target, disk, loop, salt);
         this.releases = CompletableFuture.completedFuture(null);
     }
 
@@ -120,11 +138,16 @@ final class JournalDirectory {
     }
 
     /** A file that is ready for its first group. */
-    private record PreparedFile(long number, long capacity) {}
+    private record PreparedFile(long number, long capacity, boolean bulk) {}
 
     /** Opens the directory after replay, and deletes temporary files. Completes on {@code loop}. */
     static CompletableFuture<JournalDirectory> open(
-            JournalConfig config, Disk disk, Entropy entropy, Loop loop, Replayed replayed) {
+            JournalConfig config,
+            @Nullable AdoptionTarget target,
+            Disk disk,
+            Entropy entropy,
+            Loop loop,
+            Replayed replayed) {
         Path directory = config.directory();
         Path parent = directory.toAbsolutePath().getParent();
         return disk.createDirectories(directory, loop)
@@ -138,34 +161,40 @@ final class JournalDirectory {
                     var markFile = new MarkFile(disk, directory, loop, contents.mark());
                     int salt = replayed.salt() != 0 ? replayed.salt() : (int) entropy.nextLong() | 1;
                     var damaged = new TreeSet<Long>(replayed.damagedFiles());
-                    var opened = new JournalDirectory(config, disk, loop, markFile, salt, damaged);
-                    opened.classifyFiles(contents);
+                    var opened = new JournalDirectory(config, target, disk, loop, markFile, salt, damaged);
+
                     return (contents.isNew()
                                     ? markFile.create(new JournalPosition(1, 0), 0, salt)
-                                    : opened.findUnused(contents, replayed.tail())
+                                    : opened.readHeaders(contents, replayed.tail())
+                                            .thenRun(() -> opened.classifyFiles(contents))
                                             .thenCompose(found -> opened.releaseAllIfIdle(replayed)))
                             .thenApply(done -> opened);
                 });
     }
 
     /**
-     * Finds the prepared files after the last valid group. A partial group in such a file was never acknowledged, so it
-     * can be overwritten.
+     * Determines the kind of each file, and finds the prepared files after the last valid group. A partial group in
+     * such a file was never acknowledged, so it can be overwritten.
      */
-    private CompletableFuture<Void> findUnused(JournalContents contents, JournalPosition tail) {
-        boolean tailIsEmpty = tail.offset() <= JournalFormat.FILE_HEADER;
+    private CompletableFuture<Void> readHeaders(JournalContents contents, JournalPosition tail) {
+        long firstUnused = tail.offset() <= JournalFormat.FILE_HEADER ? tail.file() : tail.file() + 1;
         CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
-        for (long number : contents.files().tailSet(tail.file(), tailIsEmpty)) {
-            if (!damaged.contains(number)) {
-                done = done.thenCompose(before -> readFileHeader(number)).thenAccept(header -> {
-                    if (header != null
-                            && JournalFormat.isReadable(header)
-                            && header.number() == number
-                            && header.salt() == salt) {
-                        unused.add(new PreparedFile(number, header.capacity()));
-                    }
-                });
-            }
+        for (long number : contents.files()) {
+            done = done.thenCompose(before -> readFileHeader(number)).thenAccept(header -> {
+                if (header == null || !JournalFormat.isReadable(header)) {
+                    notRecyclable.add(number);
+                    return;
+                }
+                version = Math.max(version, header.version());
+                if (header.bulk()) {
+                    notRecyclable.add(number);
+                } else if (number >= firstUnused
+                        && !damaged.contains(number)
+                        && header.number() == number
+                        && header.salt() == salt) {
+                    unused.add(new PreparedFile(number, header.capacity(), false));
+                }
+            });
         }
         return done;
     }
@@ -186,12 +215,18 @@ final class JournalDirectory {
                 .thenCompose(moved -> recycleReleasedFiles());
     }
 
+    /** Completes with the header of a file, or with null if the header is invalid or cannot be read. */
     private CompletableFuture<@Nullable FileHeader> readFileHeader(long number) {
+        Path path = Layout.journalFile(config.directory(), number);
         ByteBuf head = Unpooled.buffer(JournalFormat.BLOCK, JournalFormat.BLOCK);
-        return DurableFiles.with(
-                disk.open(Layout.journalFile(config.directory(), number), Access.READ, loop),
-                file -> file.read(0, JournalFormat.BLOCK, head)
-                        .thenApply(count -> JournalFormat.readFileHeader(head.nioBuffer(), 0)));
+        return DurableFiles.with(disk.open(path, Access.READ, loop), file -> file.read(0, JournalFormat.BLOCK, head))
+                .handle((count, failure) -> {
+                    if (failure != null) {
+                        log.warn("cannot read the header of {}, so the file is not reused", path, failure);
+                        return null;
+                    }
+                    return JournalFormat.readFileHeader(head.nioBuffer(), 0);
+                });
     }
 
     /**
@@ -203,6 +238,7 @@ final class JournalDirectory {
             if (current != null
                     && number < current.position().file()
                     && spares.size() < SPARES_MAX
+                    && !notRecyclable.contains(number)
                     && !damaged.contains(number)) {
                 spares.add(number);
             } else {
@@ -222,13 +258,63 @@ final class JournalDirectory {
      * Prepares the next file and opens it for {@code caller}.
      *
      * @param nanos the duration over which to spread the writes until {@link #speedUp} is called, or 0 for full speed
+     * @param bulk whether to prepare a bulk file if that is possible
      * @return a promise that completes on {@code caller}, or fails with {@link NoSpaceException} if a retry may succeed
      */
-    Promise<JournalFile> prepare(long nanos, Loop caller) {
+    Promise<JournalFile> prepare(long nanos, boolean bulk, Loop caller) {
         Promise<PreparedFile> promise = caller.promise();
         urgent = false;
-        loop.execute(() -> promise.follow(prepareNext(nanos)));
+        loop.execute(() -> promise.follow(prepareNext(nanos, bulk)));
         return promise.thenCompose(ready -> open(ready, caller));
+    }
+
+    /**
+     * Replaces the most recently prepared file, which must be empty, with a file of the other kind. A bulk file can
+     * always be replaced. A zero-filled file is returned again if no bulk file is available.
+     *
+     * @return a promise that completes on {@code caller}, which owns both files
+     */
+    Promise<JournalFile> replace(JournalFile file, Loop caller) {
+        var old = new PreparedFile(file.number(), file.capacity(), file.isBulk());
+        return file.close()
+                .thenCompose(closed -> {
+                    Promise<PreparedFile> replaced = caller.promise();
+                    loop.execute(() -> replaced.follow(canReplace(old)
+                            .thenCompose(possible -> possible
+                                    ? withdraw(old).thenCompose(withdrawn -> prepareNext(0, !old.bulk()))
+                                    : CompletableFuture.completedFuture(old))));
+                    return replaced;
+                })
+                .thenCompose(ready -> open(ready, caller));
+    }
+
+    private CompletableFuture<Boolean> canReplace(PreparedFile file) {
+        if (file.bulk()) {
+            return CompletableFuture.completedFuture(true);
+        }
+        // Replay would take the absence of any other file for a loss.
+        Mark current = mark.latest();
+        boolean dispensable = file.number() == highest && current != null && file.number() > current.lastFile();
+        return dispensable ? isBulkFileAvailable() : CompletableFuture.completedFuture(false);
+    }
+
+    private CompletableFuture<Boolean> isBulkFileAvailable() {
+        return lowOnSpace ? CompletableFuture.completedFuture(false) : bulkFiles.isAvailable();
+    }
+
+    /** Frees the number of an empty file. A zero-filled file becomes the standby file. */
+    private CompletableFuture<Void> withdraw(PreparedFile file) {
+        Path path = Layout.journalFile(config.directory(), file.number());
+        inUse.remove(file.number());
+        notRecyclable.remove(file.number());
+        highest = file.number() - 1;
+        if (!file.bulk()) {
+            standbyCapacity = file.capacity();
+        }
+        return (file.bulk()
+                        ? disk.delete(path, loop)
+                        : disk.rename(path, Layout.standbyJournalFile(config.directory()), loop))
+                .thenCompose(gone -> disk.syncDirectory(config.directory(), loop));
     }
 
     private CompletableFuture<JournalFile> open(PreparedFile ready, Loop owner) {
@@ -240,7 +326,7 @@ final class JournalDirectory {
                             opened.path(),
                             opened.alignment(),
                             JournalFormat.BLOCK);
-                    return new JournalFile(opened, ready.number(), ready.capacity());
+                    return new JournalFile(opened, ready.number(), ready.capacity(), ready.bulk());
                 });
     }
 
@@ -254,7 +340,7 @@ final class JournalDirectory {
         stopped = true;
     }
 
-    private CompletableFuture<PreparedFile> prepareNext(long nanos) {
+    private CompletableFuture<PreparedFile> prepareNext(long nanos, boolean bulk) {
         boolean first = !fileRequested;
         fileRequested = true;
         PreparedFile waiting = unused.poll();
@@ -262,6 +348,9 @@ final class JournalDirectory {
             return CompletableFuture.completedFuture(waiting);
         }
         long number = highest + 1;
+        if (standbyCapacity > 0) {
+            return bulk ? prepareBulkFile(number) : activateStandby(number);
+        }
         long size = Math.min(config.fileSizeMax().bytes(), FIRST_FILE_BYTES << Math.min(20, inUse.size()));
         long wanted = Math.min(size, sizeLimit) / JournalFormat.BLOCK * JournalFormat.BLOCK;
         Long spare = spares.poll();
@@ -270,7 +359,23 @@ final class JournalDirectory {
                 : Layout.journalFile(config.directory(), spare);
         CompletableFuture<Long> filled =
                 spare == null ? createZeroFilled(path, wanted, nanos, first) : growSpare(path, wanted, nanos);
-        return filled.thenCompose(capacity -> activate(path, number, capacity));
+        return filled.thenCompose(capacity -> activate(path, new PreparedFile(number, capacity, false)));
+    }
+
+    /** Prepares a bulk file, or the standby file if space is short. */
+    private CompletableFuture<PreparedFile> prepareBulkFile(long number) {
+        Path path = Layout.unfinished(Layout.journalFile(config.directory(), number));
+        return isBulkFileAvailable()
+                .thenCompose(available -> available ? bulkFiles.create(path) : CompletableFuture.completedFuture(false))
+                .thenCompose(created -> created
+                        ? activate(path, new PreparedFile(number, bulkFiles.capacity(), true))
+                        : activateStandby(number));
+    }
+
+    private CompletableFuture<PreparedFile> activateStandby(long number) {
+        var standby = new PreparedFile(number, standbyCapacity, false);
+        standbyCapacity = 0;
+        return activate(Layout.standbyJournalFile(config.directory()), standby);
     }
 
     /**
@@ -398,14 +503,20 @@ final class JournalDirectory {
         });
     }
 
-    /** Writes the header of a zero-filled or recycled file, and renames the file to its final name. */
-    private CompletableFuture<PreparedFile> activate(Path path, long number, long capacity) {
+    /** Writes the header of a new or recycled file, and renames the file to its final name. */
+    private CompletableFuture<PreparedFile> activate(Path path, PreparedFile prepared) {
+        long number = prepared.number();
+        if (prepared.bulk()) {
+            version = JournalFormat.BULK_VERSION;
+            notRecyclable.add(number);
+        }
         Path finished = Layout.journalFile(config.directory(), number);
         ByteBuffer header = ByteBuffer.allocateDirect(2 * JournalFormat.BLOCK)
                 .alignedSlice(JournalFormat.BLOCK)
                 .limit(JournalFormat.BLOCK)
                 .slice();
-        JournalFormat.putFileHeader(header, JournalFormat.fileHeader(number, capacity, salt));
+        JournalFormat.putFileHeader(
+                header, new FileHeader(version, number, prepared.capacity(), salt, prepared.bulk()));
         return DurableFiles.with(
                         disk.open(path, access(), loop),
                         file -> file.write(0, Unpooled.wrappedBuffer(header.flip()))
@@ -417,7 +528,7 @@ final class JournalDirectory {
                     sizeLimit = Long.MAX_VALUE;
                     fillBackoffNanos = DISK_FULL_RETRY_NANOS;
                     inUse.add(number);
-                    return new PreparedFile(number, capacity);
+                    return prepared;
                 });
     }
 
@@ -476,13 +587,14 @@ final class JournalDirectory {
         CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
         for (long number : below) {
             inUse.remove(number);
+            boolean recyclable = !notRecyclable.remove(number);
             Path path = Layout.journalFile(config.directory(), number);
             if (damaged.remove(number)) {
                 Path salvagePath = Layout.damagedJournalFile(config.directory(), number);
                 // Without this sync, a crash could undo the rename, and the file would be recycled.
                 done = done.thenCompose(before -> disk.rename(path, salvagePath, loop))
                         .thenCompose(renamed -> disk.syncDirectory(config.directory(), loop));
-            } else if (spares.size() < SPARES_MAX && !lowOnSpace) {
+            } else if (recyclable && spares.size() < SPARES_MAX && !lowOnSpace) {
                 spares.add(number);
             } else {
                 done = done.thenCompose(before -> disk.delete(path, loop));

@@ -3,20 +3,24 @@ package io.daybook.bookie.journal;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.DiskFile;
 import io.netty.buffer.ByteBuf;
+import java.nio.file.Path;
 
 /** An open journal file and its write position. Used only on the journal loop. */
 final class JournalFile {
     private final DiskFile file;
     private final long number;
     // The size of the file in bytes, which is a multiple of the block size.
-    private final long capacity;
+    private long capacity;
+
+    private final boolean bulk;
 
     // The offset at which the next group is written.
     private long offset = JournalFormat.FILE_HEADER;
     // The number of records written to this file.
     private int records;
 
-    JournalFile(DiskFile file, long number, long capacity) {
+    JournalFile(DiskFile file, long number, long capacity, boolean bulk) {
+        this.bulk = bulk;
         this.file = file;
         this.number = number;
         this.capacity = capacity;
@@ -24,6 +28,33 @@ final class JournalFile {
 
     long number() {
         return number;
+    }
+
+    Path path() {
+        return file.path();
+    }
+
+    long capacity() {
+        return capacity;
+    }
+
+    /** Returns whether this is a bulk file, whose blocks were not written in advance. */
+    boolean isBulk() {
+        return bulk;
+    }
+
+    /** Ends the file at {@code end}, where a write has failed for lack of space. */
+    void endAt(long end) {
+        offset = end;
+        capacity = end;
+    }
+
+    /**
+     * Returns whether the next group may be of any size. A bulk file can be smaller than one entry, and simply grows
+     * with its first group.
+     */
+    boolean takesAnySize() {
+        return bulk && isEmpty() && remaining() > 0;
     }
 
     JournalPosition position() {

@@ -31,7 +31,17 @@ final class JournalFormat {
     /** The mark file has two slots of one block each, which are written alternately. */
     static final int MARK_SLOTS = 2;
 
-    private static final int VERSION = 1;
+    /** The format version of the mark, and of the files of a journal that has never had a bulk file. */
+    static final int VERSION = 1;
+
+    /**
+     * The format version of a journal's files from its first bulk file on. Releases that cannot read adopted entry logs
+     * refuse to start when they find such a file.
+     */
+    static final int BULK_VERSION = 2;
+
+    private static final int BULK_FLAG = 1;
+
     // "DBJF" in ASCII.
     private static final int FILE_MAGIC = 0x44424A46;
     // "DBJG" in ASCII.
@@ -44,8 +54,12 @@ final class JournalFormat {
 
     private JournalFormat() {}
 
-    /** The decoded header of a file. */
-    record FileHeader(int version, long number, long capacity, int salt) {}
+    /**
+     * The decoded header of a file.
+     *
+     * @param bulk whether this is a bulk file, which may also be an entry log and must therefore never be recycled
+     */
+    record FileHeader(int version, long number, long capacity, int salt, boolean bulk) {}
 
     /**
      * The decoded header of a group.
@@ -88,12 +102,9 @@ final class JournalFormat {
         int at = into.position();
         into.putInt(FILE_MAGIC).putInt(0).putInt(header.version()).putInt(BLOCK);
         into.putLong(header.number()).putLong(header.capacity()).putInt(header.salt());
+        into.putInt(header.bulk() ? BULK_FLAG : 0);
         zeroTo(into, at + BLOCK);
         into.putInt(at + 4, checksum(into, at + CHECKSUM_START, at + HEADER, new CRC32C()));
-    }
-
-    static FileHeader fileHeader(long number, long capacity, int salt) {
-        return new FileHeader(VERSION, number, capacity, salt);
     }
 
     /** Decodes the file header at index {@code at}, or returns null if it is invalid. */
@@ -101,11 +112,16 @@ final class JournalFormat {
         if (!isHeader(from, at, FILE_MAGIC)) {
             return null;
         }
-        return new FileHeader(from.getInt(at + 8), from.getLong(at + 16), from.getLong(at + 24), from.getInt(at + 32));
+        return new FileHeader(
+                from.getInt(at + 8),
+                from.getLong(at + 16),
+                from.getLong(at + 24),
+                from.getInt(at + 32),
+                (from.getInt(at + 36) & BULK_FLAG) != 0);
     }
 
     static boolean isReadable(FileHeader header) {
-        return header.version() == VERSION;
+        return header.version() == VERSION || header.version() == BULK_VERSION;
     }
 
     // ---- groups
@@ -178,6 +194,12 @@ final class JournalFormat {
      * {@code end}, or has another sequence number.
      */
     static int recordLength(ByteBuffer from, int at, int end, int sequence, int mask, CRC32C crc) {
+        int length = recordLength(from, at, end, mask, crc);
+        return length >= 0 && from.getInt(at + 12) == sequence ? length : -1;
+    }
+
+    /** Like {@link #recordLength(ByteBuffer, int, int, int, int, CRC32C)}, but accepts any sequence number. */
+    static int recordLength(ByteBuffer from, int at, int end, int mask, CRC32C crc) {
         if (end - at < RECORD_HEADER) {
             return -1;
         }
@@ -186,9 +208,7 @@ final class JournalFormat {
             return -1;
         }
         int length = RECORD_HEADER + payload;
-        boolean valid = from.getInt(at) == (checksum(from, at + 4, at + length, crc) ^ mask)
-                && from.getInt(at + 12) == sequence;
-        return valid ? length : -1;
+        return from.getInt(at) == (checksum(from, at + 4, at + length, crc) ^ mask) ? length : -1;
     }
 
     /** Returns the kind of the record at index {@code at}, or null if this version does not know it. */

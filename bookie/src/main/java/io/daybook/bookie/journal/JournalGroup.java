@@ -45,6 +45,18 @@ final class JournalGroup {
         }
     }
 
+    /** Takes the appends out of this group, which must not be used again. Those of each caller keep their order. */
+    List<PendingAppend> dissolve() {
+        List<PendingAppend> appends = new ArrayList<>();
+        for (CallerBatch batch : batches) {
+            for (PendingAppend each = batch.first; each != null; each = each.next) {
+                appends.add(each);
+            }
+        }
+        appends.forEach(append -> append.next = null);
+        return appends;
+    }
+
     private CallerBatch batchFor(PendingAppend append) {
         for (CallerBatch batch : batches) {
             if (batch.caller == append.caller) {

@@ -1,6 +1,7 @@
 package io.daybook.bookie.journal;
 
 import io.daybook.base.metrics.Counter;
+import io.daybook.base.metrics.Gauge;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.metrics.SlowCalls;
 import io.daybook.base.metrics.Timer;
@@ -11,6 +12,7 @@ final class JournalMetrics {
     final Timer sync;
     final Counter bytes;
     final Counter records;
+    final Gauge bulk;
     final SlowCalls slow;
 
     JournalMetrics(Metrics metrics, String directory, AppendQueue queue) {
@@ -18,6 +20,7 @@ final class JournalMetrics {
         sync = metrics.timer("daybook.journal.sync.seconds", "journal", directory);
         bytes = metrics.counter("daybook.journal.written.bytes", "journal", directory);
         records = metrics.counter("daybook.journal.written.records", "journal", directory);
+        bulk = metrics.gauge("daybook.journal.bulk", "journal", directory);
         slow = new SlowCalls(
                 metrics.gauge("daybook.journal.slow", "journal", directory), "syncs of journal " + directory);
         metrics.gauge("daybook.journal.queue.bytes", queue::bytes, "journal", directory);

@@ -59,6 +59,11 @@ public final class JournalReplay {
     private @Nullable JournalPosition firstDamage;
     private String damageReason = "";
 
+    // The header and the actual size of a bulk file that is shorter than its header says, until a later group shows
+    // where that file must end.
+    private @Nullable FileHeader shortFile;
+    private long shortFileSize;
+
     // The file being read.
     private @Nullable DiskFile file;
     private long number;
@@ -196,15 +201,24 @@ public final class JournalReplay {
             recordDamage(new JournalPosition(number, 0), "the header of file %s is damaged".formatted(number));
         } else {
             salt = header.salt();
-            if (header.capacity() > size) {
-                recordDamage(
-                        new JournalPosition(number, size),
-                        "file %s has %s bytes, but its header says %s".formatted(number, size, header.capacity()));
+            if (header.capacity() > size && header.bulk()) {
+                // A flush truncates a bulk file when it adopts it, but only after a later file has a group.
+                shortFile = header;
+                shortFileSize = size;
+            } else if (header.capacity() > size) {
+                recordTruncation(header, size);
             }
         }
         mask = JournalFormat.mask(number, salt);
         headerRead = true;
         offset = end.file() == number ? Math.max(FILE_HEADER, end.offset()) : FILE_HEADER;
+    }
+
+    private void recordTruncation(FileHeader header, long actualSize) {
+        recordDamage(
+                new JournalPosition(header.number(), actualSize),
+                "file %s has %s bytes, but its header says %s"
+                        .formatted(header.number(), actualSize, header.capacity()));
     }
 
     /** Examines the block at the current offset. Returns false if more of the file must be read first. */
@@ -231,6 +245,9 @@ public final class JournalReplay {
                     end,
                     "data from %s on is lost, although the group at offset %s of file %s shows that the journal was synced up to %s"
                             .formatted(end, offset, number, header.synced()));
+        }
+        if (shortFile != null && shortFile.number() < number) {
+            shortFile = null;
         }
         group = header;
         recordAt = GROUP_HEADER;
@@ -297,6 +314,9 @@ public final class JournalReplay {
     }
 
     private void finish() {
+        if (shortFile != null) {
+            recordTruncation(shortFile, shortFileSize);
+        }
         JournalPosition first = firstDamage;
         outcome.complete(
                 first == null

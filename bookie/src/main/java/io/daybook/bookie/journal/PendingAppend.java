@@ -32,8 +32,11 @@ final class PendingAppend {
 
     private @Nullable ByteBuf payload;
 
-    @Nullable
+    // The generation of the write caches when the append was queued; see BulkHandover.
+    int generation;
+
     // The next append from the same caller loop in the JournalGroup.
+    @Nullable
     PendingAppend next;
 
     PendingAppend(

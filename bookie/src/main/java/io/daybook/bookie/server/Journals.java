@@ -5,7 +5,9 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.DurableLog;
+import io.daybook.bookie.journal.BulkFile;
 import io.daybook.bookie.journal.Journal;
+import io.daybook.bookie.journal.JournalCheckpoint;
 import io.daybook.bookie.journal.JournalConfig;
 import io.daybook.bookie.journal.JournalPosition;
 import io.daybook.bookie.journal.JournalReplay;
@@ -131,6 +133,7 @@ final class Journals implements DurableLog {
         Promise<Journal> opened = firstJournalLoop.promise();
         opened.follow(Journal.open(
                 configs.get(index),
+                store.adoptionTarget(),
                 seams.disk(),
                 seams.entropy(),
                 seams.loops().journals().all().get(index),
@@ -144,16 +147,44 @@ final class Journals implements DurableLog {
         });
     }
 
-    private CheckpointedLog.Checkpoint checkpoint() {
-        List<JournalPosition> written =
-                journals.stream().map(Journal::writtenPosition).toList();
-        return caller -> {
-            CompletableFuture<?>[] released = new CompletableFuture<?>[written.size()];
+    private CompletionStage<CheckpointedLog.Checkpoint> checkpoint(Loop caller) {
+        List<JournalCheckpoint> parts = new ArrayList<>();
+        Promise<Void> taken = caller.completed(null);
+        for (Journal journal : journals) {
+            Promise<JournalCheckpoint> part = journal.checkpoint(caller);
+            taken = taken.thenCompose(before -> part).thenAccept(parts::add);
+        }
+        return taken.thenApply(all -> new CombinedCheckpoint(parts));
+    }
+
+    /** The checkpoints of all journals. */
+    private final class CombinedCheckpoint implements CheckpointedLog.Checkpoint {
+        // In the order of the journals.
+        private final List<JournalCheckpoint> parts;
+
+        CombinedCheckpoint(List<JournalCheckpoint> parts) {
+            this.parts = parts;
+        }
+
+        @Override
+        public List<BulkFile> bulkFiles() {
+            return parts.stream().flatMap(part -> part.bulkFiles().stream()).toList();
+        }
+
+        @Override
+        public void onCachesRotated() {
+            journals.forEach(Journal::onCachesRotated);
+        }
+
+        @Override
+        public CompletionStage<Void> release(Loop caller) {
+            CompletableFuture<?>[] released = new CompletableFuture<?>[parts.size()];
             for (int i = 0; i < released.length; i++) {
-                released[i] = release(journals.get(i), written.get(i), caller);
+                released[i] =
+                        Journals.this.release(journals.get(i), parts.get(i).position(), caller);
             }
             return CompletableFuture.allOf(released);
-        };
+        }
     }
 
     /**

@@ -42,6 +42,9 @@ final class EntryReader {
      */
     private static final int DIRECT_BYTES_MIN = 256 << 10;
 
+    // The size from which a record is sent as a slice of its own.
+    private static final int LARGE_RECORD_BYTES = 16 << 10;
+
     // The number of index rows that a listing scans before it yields to other tasks.
     private static final int LEDGERS_PER_TASK = 1000;
 
@@ -327,14 +330,23 @@ final class EntryReader {
         long[] locations = new long[count];
         int found = 0;
         String problem = null;
+        // The end of the records so far.
+        int record = start;
         for (EntryRun run : range.runs()) {
             int at = start + (int) (run.blockOffset() - range.offset());
-            problem = EntryLogFormat.verifyBlock(bytes, at, run.file(), run.blockOffset());
+            if (run.isAdopted()) {
+                // Closing the gaps lets a response share the records as one slice. Large records are not moved.
+                boolean large = run.ids().count() == 1 && run.blockLength() >= LARGE_RECORD_BYTES;
+                record = large ? at + AdoptedRuns.SAVED_BYTES : record;
+                problem = AdoptedRuns.convert(run, bytes, at, record);
+            } else {
+                record = at + run.position();
+                problem = EntryLogFormat.verifyBlock(bytes, at, run.file(), run.blockOffset());
+            }
             if (problem != null) {
                 // The entries of the earlier blocks are still valid.
                 break;
             }
-            int record = at + run.position();
             for (int i = 0; i < run.ids().count(); i++) {
                 if (!EntryLogFormat.isEntryOf(bytes, record, ledgerId)) {
                     problem =

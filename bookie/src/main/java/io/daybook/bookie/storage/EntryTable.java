@@ -26,6 +26,7 @@ class EntryTable {
     private int count;
     private int size;
     private int fullCount;
+    private boolean replaced;
     // All leaves before the last one.
     private Leaf[] full = NO_LEAVES;
 
@@ -38,6 +39,11 @@ class EntryTable {
 
     final int size() {
         return size;
+    }
+
+    /** Returns whether {@link #put} has been called more than once for any id. */
+    final boolean hasReplacedEntry() {
+        return replaced;
     }
 
     /** Returns the highest id, or -1 if the table is empty. */
@@ -91,6 +97,7 @@ class EntryTable {
         int pairCount = count(leaf);
         int at = search(pairs, pairCount, id);
         if (at >= 0) {
+            replaced = true;
             pairs[at * 2 + 1] = location;
             return;
         }

@@ -15,6 +15,10 @@ import io.daybook.bookie.entrylog.FileContents;
 import io.daybook.bookie.entrylog.ListedFile;
 import io.daybook.bookie.index.EntryIndex;
 import io.daybook.bookie.index.FileUse;
+import io.daybook.bookie.journal.BulkFile;
+import io.daybook.bookie.storage.AdoptionPlan.AdoptedFile;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,6 +35,10 @@ import org.slf4j.LoggerFactory;
  * <p>A flush takes a journal checkpoint, rotates every cache, and writes the entries in sorted order. It then syncs the
  * files and directories, adds the files to the manifest and the index, drops the caches, and releases the journal up to
  * the checkpoint (R37). With this order, every entry is always in the journal or in a file of the manifest.
+ *
+ * <p>Under bulk load, the checkpoint comes with journal files that the flush adopts as entry logs, by giving them a
+ * second name. Only the entries that {@link AdoptionPlan} does not select are written, after the journal's data in the
+ * last of those files.
  *
  * <p><b>Threads.</b> {@link #request}, {@link #onHalfFull}, {@link #scheduleFlush}, {@link #speedUp},
  * {@link #disablePacing}, {@link #flush} and {@link #nextFlush} may be called from any loop. Everything else belongs to
@@ -261,7 +269,19 @@ public final class Flusher {
         rerunRequested = false;
         spedUp = false;
         stopTimer();
-        new Flush(takeWaiting(), journal == null ? null : journal.checkpoint()).rotate();
+        List<Promise<Void>> waiters = takeWaiting();
+        if (journal == null) {
+            new Flush(waiters, null).rotate();
+            return;
+        }
+        Futures.whenDone(journal.checkpoint(loop).toCompletableFuture(), loop, (checkpoint, problem) -> {
+            Flush flush = new Flush(waiters, checkpoint);
+            if (problem != null) {
+                onFlushEnded(flush, problem);
+            } else if (!flush.abortIfStopped()) {
+                flush.rotate();
+            }
+        });
     }
 
     private List<Promise<Void>> takeWaiting() {
@@ -327,6 +347,9 @@ public final class Flusher {
         private final long startNanos = loop.clock().nanos();
         private final long fillDurationNanos = startNanos - fillStartNanos;
 
+        private List<BulkFile> bulkFiles;
+        // The files that the current attempt has yet to adopt.
+        private final ArrayDeque<AdoptedFile> toAdopt = new ArrayDeque<>();
         private int rotated;
         // Retries the current step when a full disk has space again. Null during steps that need no disk space.
         private @Nullable Runnable retryStep;
@@ -339,6 +362,7 @@ public final class Flusher {
         Flush(List<Promise<Void>> waiters, CheckpointedLog.@Nullable Checkpoint checkpoint) {
             this.waiters = waiters;
             this.checkpoint = checkpoint;
+            this.bulkFiles = checkpoint == null ? List.of() : checkpoint.bulkFiles();
         }
 
         void rotate() {
@@ -358,6 +382,9 @@ public final class Flusher {
                 caches.add(cache);
             }
             if (++rotated == shards.size()) {
+                if (checkpoint != null) {
+                    checkpoint.onCachesRotated();
+                }
                 begin(new WriteRateLimiter(loop.clock().nanos(), fillDurationNanos / 4, bytes()));
             }
         }
@@ -373,7 +400,10 @@ public final class Flusher {
 
         private void begin(WriteRateLimiter rate) {
             try {
-                SortedCaches entries = new SortedCaches(caches, ledger -> index.filesOf(ledger) != null);
+                var plan = new AdoptionPlan(bulkFiles, caches, index);
+                toAdopt.clear();
+                toAdopt.addAll(plan.files());
+                SortedCaches entries = new SortedCaches(caches, plan, ledger -> index.filesOf(ledger) != null);
                 if (entries.isAtEnd()) {
                     releaseCachesAndJournal();
                 } else {
@@ -402,9 +432,41 @@ public final class Flusher {
             bytesNeeded = bytes();
             long number = entryLog.allocateNumber();
             currentFile = number;
-            then(EntryLogWriter.create(disk, entryLog.path(number), number, buffer, loop), created -> {
-                writer = created;
-                fill(created, from, rate);
+            Consumer<EntryLogWriter> fill = opened -> {
+                writer = opened;
+                fill(opened, from, rate);
+            };
+            AdoptedFile adopted = toAdopt.poll();
+            if (adopted == null) {
+                then(EntryLogWriter.create(disk, entryLog.path(number), number, buffer, loop), fill);
+            } else {
+                adopt(adopted, number, fill);
+            }
+        }
+
+        /** Turns a journal file into the entry log {@code number}. If that fails, the flush copies all entries. */
+        private void adopt(AdoptedFile file, long number, Consumer<EntryLogWriter> next) {
+            Path path = entryLog.path(number);
+            Promise<@Nullable EntryLogWriter> opening = disk.link(file.path(), path, loop)
+                    .thenCompose(linked ->
+                            EntryLogWriter.adopt(disk, path, number, file.end(), file.runs(number), buffer, loop))
+                    .handle((opened, problem) -> {
+                        if (problem != null) {
+                            log.warn(
+                                    "cannot turn {} into an entry log, so its entries are copied instead: {}",
+                                    file.path(),
+                                    Futures.cause(problem).toString());
+                        }
+                        return opened;
+                    });
+            then(opening, opened -> {
+                if (opened != null) {
+                    next.accept(opened);
+                } else {
+                    delete(number);
+                    bulkFiles = List.of();
+                    startOver();
+                }
             });
         }
 
@@ -414,11 +476,12 @@ public final class Flusher {
             }
             int piece = urgent || spedUp ? WriteRateLimiter.PIECE_BYTES_MAX : rate.pieceBytes();
             while (to.bufferedBytes() < piece) {
-                if (to.size() >= config.fileSizeMax().bytes() || from.isAtEnd()) {
+                if (to.size() >= config.fileSizeMax().bytes() || from.isAtEnd() || !toAdopt.isEmpty()) {
                     long finishStartNanos = loop.clock().nanos();
                     then(to.finish(), finished -> {
                         measure(metrics.sync, finishStartNanos, to);
-                        metrics.written.add(finished.listing().size());
+                        metrics.written.add(finished.listing().size() - to.adoptedBytes());
+                        metrics.adopted.add(to.adoptedBytes());
                         writer = null;
                         currentFile = 0;
                         files.add(finished.listing());

@@ -1,5 +1,6 @@
 package io.daybook.bookie.storage;
 
+import io.daybook.bookie.entrylog.EntryIds;
 import io.daybook.bookie.entrylog.EntryLogFormat;
 import io.daybook.bookie.entrylog.EntryLogWriter;
 import io.daybook.bookie.storage.WriteCache.CachedLedger;
@@ -14,8 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Iterates over frozen write caches in the order of an entry log: by ledger id, and for each ledger first its note (its
  * state) and then its entries by id. Used only on the flush loop.
  *
- * <p>Entries that arrived in order, without entries of other ledgers in between, are already adjacent in memory and are
- * copied in bulk.
+ * <p>Entries that arrived in order, without entries of other ledgers in between, are already adjacent in memory and are copied together. Entries that the flush adopts from the journal are skipped.
  */
 final class SortedCaches {
     /** The number of records that are prefetched into the CPU cache together. */
@@ -35,19 +35,22 @@ final class SortedCaches {
     // Positioned at the next entry, or null if the ledger's note comes next.
     private EntryTable.@Nullable Cursor cursor;
 
-    private record Source(long ledgerId, WriteCache cache, CachedLedger ledger) {}
+    // The number of adopted ranges of the current ledger that have been skipped.
+    private int skippedRanges;
+
+    private record Source(long ledgerId, WriteCache cache, CachedLedger ledger, List<EntryIds> adopted) {}
 
     /**
      * Creates an iterator.
      *
      * @param inFiles tests whether any file may hold data of a ledger; if not, its deletion need not be written
      */
-    SortedCaches(List<WriteCache> caches, LongPredicate inFiles) {
+    SortedCaches(List<WriteCache> caches, AdoptionPlan plan, LongPredicate inFiles) {
         for (WriteCache cache : caches) {
             for (long ledgerId : cache.ledgerIds()) {
                 CachedLedger ledger = cache.find(ledgerId);
                 if (ledger != null && !(ledger.isDeleted() && !inFiles.test(ledgerId))) {
-                    sources.add(new Source(ledgerId, cache, ledger));
+                    sources.add(new Source(ledgerId, cache, ledger, plan.adoptedIds(ledgerId)));
                 }
             }
         }
@@ -66,10 +69,30 @@ final class SortedCaches {
             writer.add(source.ledger().note());
             entries = source.ledger().new Cursor();
             prefetched = 0;
+            skippedRanges = 0;
             resume(entries, entries.next());
+        } else if (entries.id() == nextAdopted(source)) {
+            writer.endRun();
+            prefetched = 0;
+            resume(entries, skip(entries, source.adopted().get(skippedRanges++).count()));
         } else {
             resume(entries, addEntries(source, entries, writer));
         }
+    }
+
+    /** Returns the id of the ledger's next adopted entry, or -1 if there is none. */
+    private long nextAdopted(Source source) {
+        return skippedRanges < source.adopted().size()
+                ? source.adopted().get(skippedRanges).first()
+                : -1;
+    }
+
+    /** Skips {@code count} entries, and returns whether the ledger has more entries. */
+    private static boolean skip(EntryTable.Cursor entries, int count) {
+        for (int i = 1; i < count; i++) {
+            entries.next();
+        }
+        return entries.next();
     }
 
     /**
@@ -105,7 +128,8 @@ final class SortedCaches {
         int capacity = writer.begin(bytes);
         writer.addRecord(source.ledgerId(), entries.id(), bytes);
         boolean more = entries.next();
-        while (more && entries.location() == first + bytes) {
+        long adopted = nextAdopted(source);
+        while (more && entries.location() == first + bytes && entries.id() != adopted) {
             int record = EntryLogFormat.RECORD_HEADER_BYTES + EntryLogFormat.recordLength(chunk, start + bytes);
             if (bytes + record > capacity) {
                 break;

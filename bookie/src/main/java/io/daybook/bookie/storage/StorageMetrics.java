@@ -13,6 +13,7 @@ final class StorageMetrics {
     final Timer sync;
     final Timer publish;
     final Counter written;
+    final Counter adopted;
     final Counter freed;
     final Gauge files;
     final Gauge fileBytes;
@@ -28,6 +29,7 @@ final class StorageMetrics {
         sync = metrics.timer("daybook.entrylog.sync.seconds");
         publish = metrics.timer("daybook.index.publish.seconds");
         written = metrics.counter("daybook.entrylog.written.bytes");
+        adopted = metrics.counter("daybook.entrylog.adopted.bytes");
         freed = metrics.counter("daybook.compaction.freed.bytes");
         files = metrics.gauge("daybook.entrylog.files");
         fileBytes = metrics.gauge("daybook.entrylog.bytes");

@@ -18,6 +18,7 @@ import io.daybook.bookie.entrylog.FileContents;
 import io.daybook.bookie.entrylog.LedgerNote;
 import io.daybook.bookie.entrylog.ListedFile;
 import io.daybook.bookie.index.EntryIndex;
+import io.daybook.bookie.journal.AdoptionTarget;
 import io.daybook.ledger.protocol.Records;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -61,6 +62,7 @@ public final class TieredEntryStore implements EntryStore {
     private final List<CacheShard> shards;
     private final ByteBufAllocator buffers;
     private final Compaction compaction;
+    private final @Nullable AdoptionTarget adoptionTarget;
     // Returns the reader for a ledger.
     private final LongFunction<EntryReader> readerOf;
     // Used only on the flush loop.
@@ -83,6 +85,10 @@ public final class TieredEntryStore implements EntryStore {
         this.entryLog = entryLog;
         this.index = index;
         this.buffers = buffers;
+        List<Path> directories = config.entryDirectories();
+        this.adoptionTarget = directories.size() == 1
+                ? new AdoptionTarget(directories.get(0), config.fileSizeMax().bytes())
+                : null;
         this.flusher = new Flusher(loops.flush(), disk, entryLog, index, config, onFailure, metrics);
         long incomplete = index.lastIncomplete();
         this.suspect = entryLog.suspect() || (incomplete > 0 && incomplete >= entryLog.settledBelow());
@@ -213,6 +219,14 @@ public final class TieredEntryStore implements EntryStore {
     /** Starts a journal replay. Must be called on {@code caller}, to which the result belongs. */
     public StoreReplay replay(Loop caller) {
         return new StoreReplay(this, flusher, shards, caller);
+    }
+
+    /**
+     * Returns where the store adopts the journal's bulk files. Returns null if there are several data directories,
+     * because all adopted files would end up on the journal's disk.
+     */
+    public @Nullable AdoptionTarget adoptionTarget() {
+        return adoptionTarget;
     }
 
     void setJournal(CheckpointedLog journal) {

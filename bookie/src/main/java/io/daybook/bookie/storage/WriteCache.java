@@ -7,10 +7,10 @@ import io.daybook.bookie.entrylog.LedgerNote;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
+import io.netty.util.collection.LongObjectHashMap;
+import io.netty.util.collection.LongObjectMap;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +34,7 @@ final class WriteCache {
     private final List<ByteBuf> pooledChunks = new ArrayList<>();
     // The buffers that locations refer to: the pooled chunks, plus a composite view of each oversized record.
     private final List<ByteBuf> chunks = new ArrayList<>();
-    private final Map<Long, CachedLedger> ledgers = new LinkedHashMap<>();
+    private final LongObjectMap<CachedLedger> ledgers = new LongObjectHashMap<>();
 
     // The number of free bytes at the end of the last chunk.
     private int chunkRemaining;

@@ -10,7 +10,7 @@
  * loop</em> writes files, and the <em>read loops</em> query the index and read files. A write cache that is being
  * flushed is immutable, and is shared by its owner loop and the flush loop.
  *
- * <p>The journal makes entries durable until they are flushed. This package uses it only through
+ * <p>The journal makes entries durable until they are flushed. This package controls it only through
  * {@link io.daybook.bookie.storage.CheckpointedLog}.
  */
 @NullMarked

@@ -9,6 +9,7 @@ import io.daybook.bookie.entrylog.EntryRun;
 import io.daybook.bookie.entrylog.FileContents;
 import io.daybook.bookie.entrylog.ListedFile;
 import io.daybook.bookie.entrylog.ListedFiles;
+import io.daybook.bookie.storage.AdoptedRuns;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
@@ -132,6 +133,9 @@ public final class EntryLogFiles {
             // A read error, such as a bad sector, is reported like a checksum failure.
             return null;
         }
-        return EntryLogFormat.verifyBlock(block, 0, run.file(), run.blockOffset()) == null ? block : null;
+        String damage = run.isAdopted()
+                ? AdoptedRuns.convert(run, block, 0, run.position())
+                : EntryLogFormat.verifyBlock(block, 0, run.file(), run.blockOffset());
+        return damage == null ? block : null;
     }
 }

@@ -193,7 +193,7 @@ public final class Salvage implements AutoCloseable {
                 damages.put(config, corrupt.where());
             }
         }
-        from.await(() -> replay.finish(() -> caller -> caller.completed(null)));
+        from.await(() -> replay.finish(flush -> flush.completed(caller -> caller.completed(null))));
         damages.forEach(this::findGaps);
         Map<Long, EntryIdRanges> lost = lost();
         if (!lost.isEmpty() || !doubts.isEmpty() || files.manifest().suspect()) {

@@ -64,10 +64,10 @@ class JournalFormatTest {
     void encodesFileHeaderAsDocumented() {
         ByteBuffer head = ByteBuffer.allocate(4096);
 
-        JournalFormat.putFileHeader(head, JournalFormat.fileHeader(7, 1 << 20, SALT));
+        JournalFormat.putFileHeader(head, new FileHeader(1, 7, 1 << 20, SALT, false));
 
         assertThat(ByteBufUtil.hexDump(head.array(), 0, 64)).isEqualTo(GOLDEN_HEAD);
-        assertThat(JournalFormat.readFileHeader(head.flip(), 0)).isEqualTo(new FileHeader(1, 7, 1 << 20, SALT));
+        assertThat(JournalFormat.readFileHeader(head.flip(), 0)).isEqualTo(new FileHeader(1, 7, 1 << 20, SALT, false));
     }
 
     @Test

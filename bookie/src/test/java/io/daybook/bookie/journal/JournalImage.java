@@ -91,6 +91,11 @@ public final class JournalImage implements Disk {
     }
 
     @Override
+    public Promise<Void> link(Path existing, Path link, Loop caller) {
+        return failed(readOnly());
+    }
+
+    @Override
     public Promise<Void> delete(Path file, Loop caller) {
         return failed(readOnly());
     }

@@ -290,14 +290,14 @@ class JournalReplayTest {
     void refusesAJournalOfANewerVersion() {
         JournalImage image = JournalImage.of(idleJournalWithGroups(3));
         ByteBuffer file = ByteBuffer.wrap(image.file(1));
-        file.putInt(8, 2);
+        file.putInt(8, 3);
         var crc = new CRC32C();
         crc.update(image.file(1), 8, 56);
         file.putInt(4, (int) crc.getValue());
 
         assertThatThrownBy(() -> image.replay(new JournalRecords()))
                 .isInstanceOf(BookieException.Refused.class)
-                .hasMessageContaining("version 2");
+                .hasMessageContaining("version 3");
     }
 
     @Test

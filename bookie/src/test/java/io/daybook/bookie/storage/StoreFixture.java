@@ -116,7 +116,7 @@ final class StoreFixture {
                 return;
             }
         }
-        replay.finish(this::checkpoint).whenComplete((done, failure) -> {
+        replay.finish(flush -> flush.completed(checkpoint())).whenComplete((done, failure) -> {
             if (failure == null) {
                 started.complete(null);
             } else {

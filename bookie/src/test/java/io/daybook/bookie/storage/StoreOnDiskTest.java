@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
-import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.time.SystemClock;
@@ -85,13 +84,7 @@ final class StoreOnDiskTest {
         FileDisk disk = new FileDisk(List.of());
         store = get(TieredEntryStore.open(
                 config, disk, loops, index, ByteBufAllocator.DEFAULT, failures::add, main, new Metrics()));
-        get(on(
-                main,
-                () -> store.replay(main).finish(() -> caller -> {
-                    Promise<Void> released = caller.promise();
-                    released.complete(null);
-                    return released;
-                })));
+        get(on(main, () -> store.replay(main).finish(flush -> flush.completed(caller -> caller.completed(null)))));
     }
 
     private void stop() throws Exception {

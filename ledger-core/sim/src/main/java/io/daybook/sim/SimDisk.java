@@ -274,6 +274,26 @@ public final class SimDisk implements Disk {
     }
 
     @Override
+    public Promise<Void> link(Path existing, Path link, Loop caller) {
+        return perform(caller, "link", writeNanos, () -> {
+            requireDevice(existing, false);
+            requireDevice(link, false);
+            if (!(tree.find(existing) instanceof SimInode inode)) {
+                throw new NoSuchFileException(existing.toString());
+            }
+            SimDirectory parent = tree.parent(link);
+            if (parent.get(SimTree.name(link)) != null) {
+                throw new FileAlreadyExistsException(link.toString());
+            }
+            if (partitions.keySet().stream().anyMatch(root -> existing.startsWith(root) != link.startsWith(root))) {
+                throw new FileSystemException(link.toString(), existing.toString(), "Invalid cross-device link");
+            }
+            parent.put(SimTree.name(link), inode);
+            return null;
+        });
+    }
+
+    @Override
     public Promise<Void> delete(Path file, Loop caller) {
         return perform(caller, "delete", writeNanos, () -> {
             requireDevice(file, false);
@@ -527,13 +547,7 @@ public final class SimDisk implements Disk {
     }
 
     private long bytesBelow(Path path) {
-        Object found = tree.find(path);
-        if (found instanceof SimDirectory existing) {
-            return existing.names().stream()
-                    .mapToLong(name -> bytesBelow(path.resolve(name)))
-                    .sum();
-        }
-        return found instanceof SimInode inode ? inode.size() : 0;
+        return tree.visibleInodes(path).stream().mapToLong(SimInode::size).sum();
     }
 
     private boolean isFull(Path file, long growth) {
@@ -555,8 +569,9 @@ public final class SimDisk implements Disk {
         }
     }
 
+    /** Accounts for the removal of one name of {@code entry}. Must be called while the name still exists. */
     private void free(@Nullable Object entry) {
-        if (entry instanceof SimInode inode) {
+        if (entry instanceof SimInode inode && tree.linkCount(inode) == 1) {
             usedBytes -= inode.size();
         }
     }

@@ -55,6 +55,32 @@ final class SimTree {
         return String.valueOf(file.normalize().getFileName());
     }
 
+    /** Returns the number of visible names of a file. */
+    int linkCount(SimInode inode) {
+        int count = 0;
+        for (SimDirectory directory : directories()) {
+            for (Object entry : directory.entries()) {
+                count += entry == inode ? 1 : 0;
+            }
+        }
+        return count;
+    }
+
+    /** Returns the visible files at or below {@code path}. A file with several names is returned once. */
+    Set<SimInode> visibleInodes(Path path) {
+        Set<SimInode> found = new LinkedHashSet<>();
+        collectVisible(find(path), found);
+        return found;
+    }
+
+    private static void collectVisible(@Nullable Object entry, Set<SimInode> found) {
+        if (entry instanceof SimInode inode) {
+            found.add(inode);
+        } else if (entry instanceof SimDirectory directory) {
+            directory.entries().forEach(child -> collectVisible(child, found));
+        }
+    }
+
     /** Returns all visible or durable files, without duplicates and in a deterministic order. */
     Set<SimInode> inodes() {
         Set<SimInode> found = new LinkedHashSet<>();

@@ -98,9 +98,9 @@ final class BookiePath implements ManyLedgers.Path {
                 .thenAccept(done -> opened[0] = done);
         runLoops(null);
         store = Objects.requireNonNull(opened[0], "the store did not open");
-        runLoops(store.replay(flushLoop).finish(() -> {
+        runLoops(store.replay(flushLoop).finish(flush -> {
             JournalPosition at = journal.writtenPosition();
-            return caller -> journal.release(at, caller);
+            return flush.completed(caller -> journal.release(at, caller));
         }));
         RequestDispatcher dispatcher = new RequestDispatcher(
                 owners,

@@ -48,6 +48,15 @@ final class DiscardingDisk implements Disk {
     }
 
     @Override
+    public Promise<Void> link(Path existing, Path link, Loop caller) {
+        File linked = files.get(existing);
+        if (linked != null) {
+            files.put(link, linked);
+        }
+        return completed(caller, null);
+    }
+
+    @Override
     public Promise<Void> delete(Path file, Loop caller) {
         files.remove(file);
         return completed(caller, null);

@@ -15,7 +15,7 @@ import java.util.List;
  * {@code NoSuchFileException}. {@link DiskFullException} means that a file could not be created or extended, and that
  * the error was recognized as a lack of space. A failed sync is never reported that way.
  *
- * <p>Creations, renames and deletions are durable only after {@link #syncDirectory} (R34).
+ * <p>Creations, links, renames and deletions are durable only after {@link #syncDirectory} (R34).
  */
 public interface Disk {
 
@@ -28,6 +28,12 @@ public interface Disk {
     /** Renames a file within one file system, and atomically replaces {@code to} if it exists. */
     Promise<Void> rename(Path from, Path to, Loop caller);
 
+    /**
+     * Creates {@code link} as a second name (a hard link) of the file {@code existing}. The data stays until both names
+     * are deleted. Fails if {@code link} exists, if it is on another file system, or if hard links are not supported.
+     */
+    Promise<Void> link(Path existing, Path link, Loop caller);
+
     /** Deletes a file or an empty directory. Fails if it does not exist. */
     Promise<Void> delete(Path file, Loop caller);
 
@@ -37,7 +43,7 @@ public interface Disk {
     /** Lists the sorted names in {@code directory}. The list is empty if the directory does not exist. */
     Promise<List<String>> list(Path directory, Loop caller);
 
-    /** Makes creations, renames and deletions in {@code directory} durable. */
+    /** Makes creations, links, renames and deletions in {@code directory} durable. */
     Promise<Void> syncDirectory(Path directory, Loop caller);
 
     /** Returns the size and free space of the file system that contains {@code directory}. */
