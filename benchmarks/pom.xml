@@ -55,13 +55,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <resources>
-      <resource>
-        <!-- Sources that are compiled at run time against the BookKeeper release; see io.daybook.benchmarks.compare -->
-        <directory>src/main/stock</directory>
-      </resource>
-    </resources>
-  </build>
 </project>

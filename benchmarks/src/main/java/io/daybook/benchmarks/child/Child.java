@@ -56,6 +56,16 @@ public final class Child {
                 : lines.get(lines.size() - 1).replaceFirst("^daybook: ", "");
     }
 
+    /** Returns the first line of the log file that names an exception or an error, or else its last line. */
+    public String errorLine() throws IOException {
+        for (String line : log()) {
+            if (line.contains("Exception") || line.contains("Error")) {
+                return line;
+            }
+        }
+        return lastLogLine();
+    }
+
     /** Waits up to {@code millis} for the process to exit, and returns whether it has exited. */
     public boolean waitForExit(long millis) throws IOException {
         try {
@@ -80,6 +90,11 @@ public final class Child {
      */
     void requestStop() {
         process.toHandle().destroy();
+    }
+
+    /** Kills the process without waiting for it to exit. */
+    void kill() {
+        process.toHandle().destroyForcibly();
     }
 
     /** Waits for the process to exit after {@link #requestStop}, and kills it if that takes longer than 30 seconds. */

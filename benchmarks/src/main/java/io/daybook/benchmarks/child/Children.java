@@ -88,6 +88,15 @@ public final class Children implements AutoCloseable {
         }
     }
 
+    /** Closes the group like {@link #close}, but kills the processes, which skips their graceful shutdown. */
+    public void kill() {
+        synchronized (this) {
+            closed = true;
+            running.forEach(Child::kill);
+        }
+        stop();
+    }
+
     /** Stops all processes like {@link #stop}, and prevents new ones from being started. */
     @Override
     public void close() {

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Compares pairs of benchmark runs, each with one run of Daybook ("ours") and one of BookKeeper ("theirs"). For each
+ * Compares pairs of benchmark runs, each with one run of Daybook ("ours") and one of a peer ("theirs"). For each
  * figure (a measured value, such as throughput) it computes the median of each system, and the median, minimum and
  * maximum of the per-pair ratios. A figure is omitted if any run lacks it.
  */
@@ -21,9 +21,14 @@ public final class Comparison {
         THROUGHPUT("entriesPerS", "throughput", "entries/s", true),
         P50("P50us", "append p50", "µs", false),
         P99("P99us", "append p99", "µs", false),
-        CPU("cpuNoJitUsPerEntry", "CPU per entry", "µs", false),
+        TOTAL_CPU("cpuUsPerEntry", "CPU per entry", "µs", false),
+        SERVER_CPU("serverCpuUsPerEntry", "  of servers", "µs", false),
+        CLIENT_CPU("clientCpuUsPerEntry", "  of client", "µs", false),
+        CPU("cpuNoJitUsPerEntry", "  without JIT", "µs", false),
         MEMORY("serverRssMB", "memory of servers", "MB", false),
-        DISK("diskWriteBytesPerEntry", "disk written per entry", "B", false);
+        CLIENT_MEMORY("clientRssMB", "memory of client", "MB", false),
+        DISK("diskWriteBytesPerEntry", "disk written per entry", "B", false),
+        WRITE_AMPLIFICATION("diskBytesPerByte", "disk written per byte stored", "B", false);
 
         private final String key;
         private final String label;
@@ -60,8 +65,8 @@ public final class Comparison {
      * The comparison of one figure.
      *
      * @param ours the median of the Daybook runs
-     * @param theirs the median of the BookKeeper runs
-     * @param ratio the median, over all pairs, of the Daybook value divided by the BookKeeper value
+     * @param theirs the median of the peer's runs
+     * @param ratio the median, over all pairs, of the Daybook value divided by the peer's value
      * @param minRatio the smallest ratio of any pair
      * @param maxRatio the largest ratio of any pair
      */
@@ -71,9 +76,9 @@ public final class Comparison {
     private final List<Map<String, Object>> theirs = new ArrayList<>();
 
     /** Adds a pair of runs. Each map contains the figures of one run by key. */
-    public void add(Map<String, Object> daybookRun, Map<String, Object> bookKeeperRun) {
+    public void add(Map<String, Object> daybookRun, Map<String, Object> peerRun) {
         ours.add(new LinkedHashMap<>(daybookRun));
-        theirs.add(new LinkedHashMap<>(bookKeeperRun));
+        theirs.add(new LinkedHashMap<>(peerRun));
     }
 
     /** Returns the number of pairs added so far. */
@@ -94,16 +99,16 @@ public final class Comparison {
 
     private Row row(Figure figure) {
         List<Double> daybookValues = values(ours, figure);
-        List<Double> bookKeeperValues = values(theirs, figure);
+        List<Double> peerValues = values(theirs, figure);
         List<Double> ratios = new ArrayList<>();
         for (int i = 0; i < daybookValues.size(); i++) {
-            ratios.add(daybookValues.get(i) / bookKeeperValues.get(i));
+            ratios.add(daybookValues.get(i) / peerValues.get(i));
         }
         ratios.sort(null);
         return new Row(
                 figure,
                 median(daybookValues),
-                median(bookKeeperValues),
+                median(peerValues),
                 median(ratios),
                 ratios.get(0),
                 ratios.get(ratios.size() - 1));

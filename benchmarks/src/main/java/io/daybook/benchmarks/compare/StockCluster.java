@@ -7,10 +7,6 @@ import io.daybook.benchmarks.child.JavaCommand;
 import io.daybook.benchmarks.load.Servers;
 import io.daybook.bookie.disk.Directories;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,29 +24,27 @@ import java.util.Properties;
  */
 public final class StockCluster implements Servers {
     private static final String MAIN = "org.apache.bookkeeper.server.Main";
-    private static final long START_TIMEOUT_SECONDS = 90;
-    private static final long POLL_INTERVAL_MILLIS = 100;
 
     private final StockRelease release;
     private final Path directory;
-    private final List<String> memoryOptions;
+    private final List<String> jvmOptions;
     private final Children bookies = new Children();
 
     /**
      * Creates the cluster without starting it.
      *
      * @param directory an existing directory for data and logs
-     * @param memoryOptions the JVM options that limit the memory of each bookie
+     * @param jvmOptions the JVM options of each bookie
      */
-    public StockCluster(StockRelease release, Path directory, List<String> memoryOptions) {
+    public StockCluster(StockRelease release, Path directory, List<String> jvmOptions) {
         this.release = release;
         this.directory = directory;
-        this.memoryOptions = List.copyOf(memoryOptions);
+        this.jvmOptions = List.copyOf(jvmOptions);
     }
 
     /** Starts {@code count} bookies that use the metadata at {@code uri}, and waits until they accept connections. */
     public void start(String uri, int count, Map<String, String> settings) throws IOException {
-        List<Integer> ports = freePorts(count);
+        List<Integer> ports = LoopbackPorts.free(count);
         String classPath = release.classPath(List.of(ExitWithParent.copyTo(directory.resolve("classes"))));
         List<Child> started = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -72,47 +66,12 @@ public final class StockCluster implements Servers {
             try (var out = Files.newBufferedWriter(file, StandardCharsets.ISO_8859_1)) {
                 properties.store(out, null);
             }
-            JavaCommand command = new JavaCommand(memoryOptions, classPath, MAIN, List.of("--conf", file.toString()));
+            JavaCommand command = new JavaCommand(jvmOptions, classPath, MAIN, List.of("--conf", file.toString()));
             started.add(bookies.startLogged("stock bookie " + i, command, directory.resolve("stock-" + i + ".log")));
         }
         for (int i = 0; i < count; i++) {
-            awaitListening(started.get(i), ports.get(i));
+            LoopbackPorts.awaitListening(started.get(i), ports.get(i));
         }
-    }
-
-    private static List<Integer> freePorts(int count) throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        List<Integer> ports = new ArrayList<>();
-        try {
-            for (int i = 0; i < count; i++) {
-                ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-                sockets.add(socket);
-                ports.add(socket.getLocalPort());
-            }
-        } finally {
-            for (ServerSocket socket : sockets) {
-                socket.close();
-            }
-        }
-        return ports;
-    }
-
-    /**
-     * Polls the bookie's port until it accepts a connection. Fails if the process exits or the start timeout expires.
-     */
-    private static void awaitListening(Child bookie, int port) throws IOException {
-        for (long tries = START_TIMEOUT_SECONDS * 1000 / POLL_INTERVAL_MILLIS; tries > 0; tries--) {
-            try (Socket socket = new Socket()) {
-                socket.connect(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) POLL_INTERVAL_MILLIS);
-                return;
-            } catch (IOException notListening) {
-                if (bookie.waitForExit(POLL_INTERVAL_MILLIS)) {
-                    break;
-                }
-            }
-        }
-        throw new IOException("%s did not start: %s".formatted(bookie.name(), bookie.lastLogLine()));
     }
 
     @Override

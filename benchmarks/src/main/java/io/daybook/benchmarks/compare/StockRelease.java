@@ -10,12 +10,39 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The jars of a stock (unmodified) Apache BookKeeper release, which form the class path of its child JVMs.
+ * The jars of a stock (unmodified) release of another system, which form the class path of its child JVMs.
  *
+ * @param product the system that the jars contain
  * @param jars the jars in class path order
  */
-public record StockRelease(List<Path> jars) {
-    private static final String SERVER_JAR_PREFIX = "bookkeeper-server-";
+public record StockRelease(Product product, List<Path> jars) {
+
+    /** A system whose released jars a comparison can run. */
+    public enum Product {
+        BOOKKEEPER("bookkeeper", "bookkeeper-server", "BookKeeperAdapter"),
+        DISTRIBUTEDLOG("bookkeeper", "distributedlog-core", "DistributedLogAdapter"),
+        KAFKA("kafka", "kafka-clients", "KafkaAdapter");
+
+        private final String release;
+        private final String artifact;
+        private final String adapter;
+
+        Product(String release, String artifact, String adapter) {
+            this.release = release;
+            this.artifact = artifact;
+            this.adapter = adapter;
+        }
+
+        /** Returns the name of the release that contains this product, a directory of {@code benchmarks/releases}. */
+        public String release() {
+            return release;
+        }
+
+        /** Returns the name of the class that adapts this product's client to the load generator. */
+        String adapter() {
+            return adapter;
+        }
+    }
 
     public StockRelease {
         jars = List.copyOf(jars);
@@ -24,9 +51,9 @@ public record StockRelease(List<Path> jars) {
     /**
      * Parses a class path, in which {@code dir/*} stands for all jars in a directory.
      *
-     * @throws IllegalArgumentException if the class path contains no BookKeeper server jar
+     * @throws IllegalArgumentException if the class path does not contain {@code product}
      */
-    public static StockRelease fromClassPath(String classPath) {
+    public static StockRelease fromClassPath(Product product, String classPath) {
         List<Path> jars = new ArrayList<>();
         for (String entry : classPath.split(File.pathSeparator, -1)) {
             if (entry.endsWith("*")) {
@@ -35,10 +62,10 @@ public record StockRelease(List<Path> jars) {
                 jars.add(Path.of(entry));
             }
         }
-        StockRelease release = new StockRelease(jars);
-        if (release.serverJarName() == null) {
+        StockRelease release = new StockRelease(product, jars);
+        if (release.productJarName() == null) {
             throw new IllegalArgumentException(
-                    "there is no bookkeeper-server jar on the class path %s".formatted(classPath));
+                    "there is no %s jar on the class path %s".formatted(product.artifact, classPath));
         }
         return release;
     }
@@ -55,16 +82,16 @@ public record StockRelease(List<Path> jars) {
         }
     }
 
-    /** Returns the version of the release, taken from the name of the server jar. */
+    /** Returns the version of the release, taken from the name of the product's jar. */
     public String version() {
-        String name = serverJarName();
-        return name == null ? "" : name.substring(SERVER_JAR_PREFIX.length(), name.length() - ".jar".length());
+        String name = productJarName();
+        return name == null ? "" : name.substring(product.artifact.length() + 1, name.length() - ".jar".length());
     }
 
-    private @Nullable String serverJarName() {
+    private @Nullable String productJarName() {
         for (Path jar : jars) {
             String name = jar.getFileName().toString();
-            if (name.startsWith(SERVER_JAR_PREFIX) && name.endsWith(".jar")) {
+            if (name.startsWith(product.artifact + "-") && name.endsWith(".jar")) {
                 return name;
             }
         }

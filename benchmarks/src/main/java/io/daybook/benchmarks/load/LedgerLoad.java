@@ -67,8 +67,13 @@ public final class LedgerLoad implements LoadTarget {
 
     @Override
     public CompletableFuture<@Nullable Void> read(String id, int recordBytes, RecordSink sink) {
+        return readFrom(id, 0, recordBytes, sink);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> readFrom(String id, long first, int recordBytes, RecordSink sink) {
         return client.open(ledger(id), OpenOptions.DEFAULT)
-                .thenCompose(reader -> new LedgerScan(reader, recordBytes, sink).run())
+                .thenCompose(reader -> new LedgerScan(reader, first, recordBytes, sink).run())
                 .thenApply(done -> null);
     }
 

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a closed ledger from its first entry to its last. Several range reads of bounded size are kept in flight. Runs
+ * Reads a closed ledger from a given entry to its last. Several range reads of bounded size are kept in flight. Runs
  * on the reader's loop.
  */
 final class LedgerScan {
@@ -25,7 +25,8 @@ final class LedgerScan {
     private long next;
 
     /** Creates a scan without starting it. The scan closes {@code reader} when it finishes. */
-    LedgerScan(LedgerReader reader, int recordBytes, RecordSink sink) {
+    LedgerScan(LedgerReader reader, long first, int recordBytes, RecordSink sink) {
+        this.next = first;
         this.reader = reader;
         this.sink = sink;
         this.rangeEntries = Math.max(1, Math.min(RANGE_ENTRIES_MAX, RANGE_BYTES_MAX / recordBytes));

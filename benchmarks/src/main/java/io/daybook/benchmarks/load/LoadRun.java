@@ -162,19 +162,31 @@ public final class LoadRun {
         return read("verifying", logs);
     }
 
+    /** Verifies the end of each closed log: about {@code bytes} in total, and at least one record per log. */
+    Verification verifyLast(List<TrackedLog> logs, long bytes) {
+        return read("verifying", logs, Math.max(1, bytes / plan.size() / logs.size()));
+    }
+
     /** Reads and verifies closed logs like {@link #verify}, but reports progress under the name {@code task}. */
     Verification read(String task, List<TrackedLog> logs) {
-        long total = logs.stream().mapToLong(TrackedLog::acknowledged).sum();
+        return read(task, logs, Long.MAX_VALUE);
+    }
+
+    private Verification read(String task, List<TrackedLog> logs, long lastRecords) {
+        long total = logs.stream()
+                .mapToLong(log -> Math.min(lastRecords, log.acknowledged()))
+                .sum();
         monitor.begin(task, target.recordsNoun(), total);
         AtomicLong delivered = new AtomicLong();
         Verification sum = new Verification();
         forEach(logs, READ_PARALLELISM, delivered::get, log -> {
-            Verifier verifier = verifier(log);
+            long first = Math.max(0, log.acknowledged() - lastRecords);
+            Verifier verifier = verifier(log, first);
             RecordSink counting = (position, content) -> {
                 verifier.record(position, content);
                 delivered.incrementAndGet();
             };
-            return target.read(log.log().id(), plan.size(), counting).thenApply(done -> {
+            return target.readFrom(log.log().id(), first, plan.size(), counting).thenApply(done -> {
                 verifier.end(log.acknowledged(), log.submitted());
                 sum.add(verifier);
                 return null;
@@ -184,7 +196,11 @@ public final class LoadRun {
     }
 
     Verifier verifier(TrackedLog log) {
-        return new Verifier(target.logNoun() + " " + log.log().id(), log.number(), payloads);
+        return verifier(log, 0);
+    }
+
+    private Verifier verifier(TrackedLog log, long first) {
+        return new Verifier(target.logNoun() + " " + log.log().id(), log.number(), payloads, first);
     }
 
     private void forEach(

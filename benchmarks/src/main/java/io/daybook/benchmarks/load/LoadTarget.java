@@ -27,6 +27,18 @@ public interface LoadTarget extends AutoCloseable {
      */
     CompletableFuture<@Nullable Void> read(String id, int recordBytes, RecordSink sink);
 
+    /**
+     * Reads a closed log from position {@code first} to its last record. The default implementation reads the whole log
+     * and discards the earlier records.
+     */
+    default CompletableFuture<@Nullable Void> readFrom(String id, long first, int recordBytes, RecordSink sink) {
+        return read(id, recordBytes, (position, content) -> {
+            if (position >= first) {
+                sink.record(position, content);
+            }
+        });
+    }
+
     /** Tails a log that is being written, starting at its first record. */
     Subscription follow(String id, RecordSink sink);
 

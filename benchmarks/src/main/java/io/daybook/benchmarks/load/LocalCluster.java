@@ -188,8 +188,13 @@ public final class LocalCluster implements Servers {
 
     @Override
     public void restart() throws IOException {
-        bookieProcesses.stop();
+        stopBookies();
         startBookies();
+    }
+
+    /** Stops the bookies gracefully, and leaves ZooKeeper running. */
+    public void stopBookies() {
+        bookieProcesses.stop();
     }
 
     /**

@@ -49,7 +49,7 @@ public record ProcessStats(
     }
 
     /** Returns the usage of this process, or null if /proc is not available. */
-    static @Nullable ProcessStats ofCurrentProcess() {
+    public static @Nullable ProcessStats ofCurrentProcess() {
         return of(List.of(ProcessHandle.current().pid()));
     }
 

@@ -144,17 +144,22 @@ public final class StreamLoad implements LoadTarget {
 
     @Override
     public CompletableFuture<@Nullable Void> read(String id, int recordBytes, RecordSink sink) {
+        return read(id, StartPosition.head(), sink);
+    }
+
+    @Override
+    public CompletableFuture<@Nullable Void> readFrom(String id, long first, int recordBytes, RecordSink sink) {
+        return read(id, StartPosition.offset(first), sink);
+    }
+
+    private CompletableFuture<@Nullable Void> read(String id, StartPosition start, RecordSink sink) {
         return namespace
                 .describe(id)
-                .thenCompose(info -> namespace
-                        .openReader(id, StartPosition.head())
-                        .thenCompose(reader -> {
-                            CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
-                            callbackExecutors
-                                    .apply(reader.stream())
-                                    .execute(() -> scan(reader, info.tail(), sink, done));
-                            return done.whenComplete((ended, failure) -> reader.close());
-                        }));
+                .thenCompose(info -> namespace.openReader(id, start).thenCompose(reader -> {
+                    CompletableFuture<@Nullable Void> done = new CompletableFuture<>();
+                    callbackExecutors.apply(reader.stream()).execute(() -> scan(reader, info.tail(), sink, done));
+                    return done.whenComplete((ended, failure) -> reader.close());
+                }));
     }
 
     private void scan(StreamReader reader, long tail, RecordSink sink, CompletableFuture<@Nullable Void> done) {

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class Verifier implements RecordSink {
     private final String log;
     private final int number;
+    private final long first;
     private final Payloads payloads;
     private final ByteBuffer blockView;
 
@@ -24,6 +25,13 @@ public final class Verifier implements RecordSink {
      * @param number the log number with which the records were generated
      */
     public Verifier(String log, int number, Payloads payloads) {
+        this(log, number, payloads, 0);
+    }
+
+    /** Creates a verifier for the records of one log from position {@code first} on. */
+    Verifier(String log, int number, Payloads payloads, long first) {
+        this.first = first;
+        this.nextSequence = first;
         this.log = log;
         this.number = number;
         this.payloads = payloads;
@@ -91,9 +99,9 @@ public final class Verifier implements RecordSink {
         }
     }
 
-    /** Returns the number of records verified so far, which is also the sequence number expected next. */
+    /** Returns the number of records verified so far. */
     public long verified() {
-        return nextSequence;
+        return nextSequence - first;
     }
 
     /** Returns the number of problems found. */

@@ -7,10 +7,25 @@ import java.util.function.LongSupplier;
 import org.HdrHistogram.Histogram;
 
 /**
- * A workload that appends for a fixed time, and then reads back and verifies all acknowledged records, including those
+ * A workload that appends for a fixed time, and then reads back and verifies the acknowledged records, including those
  * of the warm-up.
  */
 public final class WriteLoad implements Workload {
+    private final long verifiedBytes;
+
+    /** Creates a workload that verifies all records. */
+    public WriteLoad() {
+        this(Long.MAX_VALUE);
+    }
+
+    /**
+     * Creates a workload that verifies only the most recent records.
+     *
+     * @param verifiedBytes how much to read back from the ends of all logs together, or 0 to read nothing
+     */
+    public WriteLoad(long verifiedBytes) {
+        this.verifiedBytes = verifiedBytes;
+    }
 
     @Override
     public LoadResult run(LoadRun run) {
@@ -25,7 +40,7 @@ public final class WriteLoad implements Workload {
         }
         row.put("createSeconds", Figures.round(createSeconds, 2));
         run.close(logs);
-        Verification verification = run.verify(logs);
+        Verification verification = verifiedBytes == 0 ? new Verification() : run.verifyLast(logs, verifiedBytes);
         return run.result(row, Map.of("append", latencies), logs, verification);
     }
 

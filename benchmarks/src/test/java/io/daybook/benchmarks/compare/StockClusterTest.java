@@ -19,6 +19,7 @@ final class StockClusterTest {
     private StockCluster cluster() {
         return new StockCluster(
                 StockRelease.fromClassPath(
+                        StockRelease.Product.BOOKKEEPER,
                         directory.resolve("bookkeeper-server-4.17.3.jar").toString()),
                 directory,
                 List.of("-Xmx32m"));

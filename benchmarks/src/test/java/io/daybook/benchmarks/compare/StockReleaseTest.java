@@ -3,6 +3,7 @@ package io.daybook.benchmarks.compare;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.benchmarks.compare.StockRelease.Product;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,7 +22,7 @@ final class StockReleaseTest {
         Path guava = Files.createFile(directory.resolve("guava.jar"));
         Files.createFile(directory.resolve("NOTICE"));
 
-        StockRelease release = StockRelease.fromClassPath(directory + "/*");
+        StockRelease release = StockRelease.fromClassPath(Product.BOOKKEEPER, directory + "/*");
 
         assertThat(release.jars()).containsExactly(server, guava);
         assertThat(release.version()).isEqualTo("4.17.3");
@@ -29,8 +30,8 @@ final class StockReleaseTest {
 
     @Test
     void extraClassPathEntriesFollowTheListedJars() {
-        StockRelease release =
-                StockRelease.fromClassPath("/a/bookkeeper-server-4.16.0.jar" + File.pathSeparator + "/b/x.jar");
+        StockRelease release = StockRelease.fromClassPath(
+                Product.BOOKKEEPER, "/a/bookkeeper-server-4.16.0.jar" + File.pathSeparator + "/b/x.jar");
 
         assertThat(release.version()).isEqualTo("4.16.0");
         assertThat(release.classPath(List.of(Path.of("/c/y.jar"))))
@@ -39,16 +40,9 @@ final class StockReleaseTest {
 
     @Test
     void rejectsClassPathWithoutServerJar() {
-        assertThatThrownBy(() -> StockRelease.fromClassPath(directory + "/*"))
+        assertThatThrownBy(() -> StockRelease.fromClassPath(Product.BOOKKEEPER, directory + "/*"))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("no bookkeeper-server jar")
                 .hasMessageContaining(directory.toString());
-    }
-
-    @Test
-    void parsesDriverFiguresAsIntegersOrDecimals() {
-        assertThat(StockRun.figures("result entries=12 P50us=3.5"))
-                .containsEntry("entries", 12L)
-                .containsEntry("P50us", 3.5);
     }
 }

@@ -135,6 +135,19 @@ class WorkloadsTest {
     }
 
     @Test
+    void verifiesOnlyTheEndOfEachLogOnRequest() {
+        Workload lastRecordOfEach = new WriteLoad(200);
+        LoadResult result = lastRecordOfEach.run(run(2000, 2));
+
+        assertThat(result.problem()).isNull();
+        assertThat(result.verified()).isEqualTo(2);
+        assertThat(result.figures()).containsKey("timeline");
+
+        target.tamper(records -> records.subList(0, records.size() - 1));
+        assertThat(lastRecordOfEach.run(run(2000, 2)).problem()).contains("were acknowledged");
+    }
+
+    @Test
     void stopsCancelledRunAndStillTracksItsLogs() {
         ProgressMonitor impatient = new ProgressMonitor() {
             private int looks;

@@ -31,6 +31,7 @@ import picocli.CommandLine.Option;
             BenchCommand.Recovery.class,
             BenchCommit.class,
             BenchCompare.class,
+            BenchChart.class,
             BenchMicro.class
         })
 public final class BenchCommand extends CommandGroup {
@@ -81,6 +82,9 @@ public final class BenchCommand extends CommandGroup {
         @ArgGroup
         private Pace pace = new Pace();
 
+        @Mixin
+        private final VerifyOption verify = new VerifyOption();
+
         @Override
         LoadPlan plan() {
             return timedPlan(pace.window, pace.rate, Long.MAX_VALUE);
@@ -88,7 +92,7 @@ public final class BenchCommand extends CommandGroup {
 
         @Override
         Workload workload() {
-            return new WriteLoad();
+            return new WriteLoad(verify.bytes());
         }
     }
 

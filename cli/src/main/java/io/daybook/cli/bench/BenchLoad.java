@@ -56,7 +56,19 @@ abstract class BenchLoad implements Callable<Integer> {
     /** What the benchmark appends to. */
     enum Target {
         LEDGER,
-        STREAM
+        STREAM;
+
+        /** Returns the name on the command line and in reports. */
+        String noun() {
+            return this == LEDGER ? "ledger" : "stream";
+        }
+
+        /** Returns how many appends of {@code bytes} a client keeps in flight on {@code logs} logs in total. */
+        long windowMax(ClientConfig client, long logs, long bytes) {
+            long limit =
+                    this == LEDGER ? LedgerLoad.inFlightMax(client, logs, bytes) : STREAM_BYTES_IN_FLIGHT_MAX / bytes;
+            return Math.max(1, Math.min(limit, 1_000_000));
+        }
     }
 
     @Mixin
@@ -147,28 +159,17 @@ abstract class BenchLoad implements Callable<Integer> {
         if (rate != null && !(rate > 0)) {
             throw new IllegalArgumentException("a rate of %s appends nothing; use a rate above 0".formatted(rate));
         }
-        long windowMax = windowMax(Math.max(1, size.bytes()), Math.max(1, logs()));
+        long windowMax = target.windowMax(client.read().client(), Math.max(1, logs()), Math.max(1, size.bytes()));
         if (window != null && window > windowMax) {
             throw new IllegalArgumentException(
                     "a window of %,d appends of %s is more than the client keeps in flight for %d %ss; use at most %,d, or raise --ledgers"
-                            .formatted(window, size, logs(), targetName(), windowMax));
+                            .formatted(window, size, logs(), target.noun(), windowMax));
         }
         long chosen = window != null
                 ? window
                 : rate != null ? windowMax : Math.min(windowMax, Math.max(DEFAULT_WINDOW, logs()));
         return new LoadPlan(
                 (int) size.bytes(), (int) chosen, rate == null ? 0 : rate, logs(), volume, warmup, duration);
-    }
-
-    private long windowMax(long bytes, long count) {
-        long limit = target == Target.LEDGER
-                ? LedgerLoad.inFlightMax(client.read().client(), count, bytes)
-                : STREAM_BYTES_IN_FLIGHT_MAX / bytes;
-        return Math.max(1, Math.min(limit, 1_000_000));
-    }
-
-    private String targetName() {
-        return target == Target.LEDGER ? "ledger" : "stream";
     }
 
     @Override

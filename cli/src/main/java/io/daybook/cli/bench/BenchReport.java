@@ -45,8 +45,7 @@ final class BenchReport {
         this.command = command(arguments.originalArgs(), cluster.isTemporary());
         this.environment = Environment.of(cluster.directory());
         environment.put("cluster", cluster.description());
-        environment.put("Daybook", version());
-        environment.put("source", source());
+        environment.putAll(program());
         this.figures = new LinkedHashMap<>(result.figures());
         figures.put("replication", replication.toString());
         figures.put("throwAway", cluster.isTemporary());
@@ -173,6 +172,14 @@ final class BenchReport {
                         : String.format(Locale.ROOT, "%.0f µs", micros);
     }
 
+    /** Returns the version and the commit of this program, by label. */
+    static Map<String, String> program() {
+        Map<String, String> facts = new LinkedHashMap<>();
+        facts.put("Daybook", version());
+        facts.put("source", source());
+        return facts;
+    }
+
     private static String version() {
         return Objects.requireNonNullElse(ProgramInfo.version(), "not packaged");
     }
@@ -207,7 +214,12 @@ final class BenchReport {
                         .noneMatch(argument -> argument.equals("--local") || argument.startsWith("--data"))) {
             all.add("--local");
         }
-        return "./daybook " + all.stream().map(BenchReport::quoted).collect(Collectors.joining(" "));
+        return commandLine(all);
+    }
+
+    /** Returns the shell command that runs this program with {@code arguments}. */
+    static String commandLine(List<String> arguments) {
+        return "./daybook " + arguments.stream().map(BenchReport::quoted).collect(Collectors.joining(" "));
     }
 
     private static String quoted(String argument) {

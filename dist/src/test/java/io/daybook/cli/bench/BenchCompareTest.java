@@ -6,6 +6,7 @@ import io.daybook.cli.CommandOutcome;
 import io.daybook.cli.support.ExitCode;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,6 +33,24 @@ final class BenchCompareTest {
     }
 
     @Test
+    void rejectsAPeerThatCannotRunTheWorkload() {
+        compare("--with", "pulsar").assertFailed(ExitCode.USAGE, "'pulsar'", "bookkeeper-tuned");
+        compare("--with", "floor,kafka").assertFailed(ExitCode.USAGE, "kafka has no ledgers", "--target stream");
+        compare("--with", "bookkeeper", "--target", "stream").assertFailed(ExitCode.USAGE, "has no streams");
+        compare("--with", "floor", "--replication", "4/3/2").assertFailed(ExitCode.USAGE, "floor cannot stripe");
+        compare("--target", "stream", "--size", "1MiB").assertFailed(ExitCode.USAGE, "distributedlog", "--size");
+        compare("--with", "floor,floor").assertFailed(ExitCode.USAGE, "twice");
+    }
+
+    @Test
+    void rejectsOptionsThatWouldHaveNoEffect() {
+        compare("--with", "floor", "--stock-set", "a=b").assertFailed(ExitCode.USAGE, "one product");
+        compare("--target", "stream", "--with", "kafka,distributedlog", "--stock-client-set", "a=b")
+                .assertFailed(ExitCode.USAGE, "one product");
+        compare("--verify-last", "0B").assertFailed(ExitCode.USAGE, "--verify-last");
+    }
+
+    @Test
     void rejectsClassPathWithoutBookKeeper() {
         compare("--stock-class-path", directory + "/*")
                 .assertFailed(ExitCode.USAGE, directory.toString(), "bookkeeper-server");
@@ -51,12 +70,14 @@ final class BenchCompareTest {
 
     @Test
     void parsesOnlyTheTopLevelFiguresOfAClient() throws Exception {
-        assertThat(ComparisonRunner.figures(
-                        "{\"entries\":7,\"P50us\":1.5,\"case\":\"x\",\"environment\":{\"a\":1},\"keep\":true}"))
+        assertThat(
+                        ComparisonRunner.figures(
+                                "{\"entries\":7,\"P50us\":1.5,\"case\":\"x\",\"environment\":{\"a\":1},\"keep\":true,\"timeline\":[3,4]}"))
                 .containsEntry("entries", 7)
                 .containsEntry("P50us", 1.5)
                 .containsEntry("case", "x")
-                .hasSize(3);
+                .containsEntry("timeline", List.of(3, 4))
+                .hasSize(4);
     }
 
     private static CommandOutcome compare(String... arguments) {

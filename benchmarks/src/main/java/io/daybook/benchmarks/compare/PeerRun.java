@@ -1,0 +1,136 @@
+package io.daybook.benchmarks.compare;
+
+import io.daybook.base.time.Clock;
+import io.daybook.benchmarks.child.Child;
+import io.daybook.benchmarks.child.Children;
+import io.daybook.benchmarks.child.JavaCommand;
+import io.daybook.benchmarks.floor.FloorAdapter;
+import io.daybook.benchmarks.load.VerificationException;
+import io.daybook.benchmarks.peer.PeerClient;
+import io.daybook.benchmarks.peer.PeerResult;
+import io.daybook.benchmarks.peer.PeerTask;
+import io.daybook.bookie.disk.Directories;
+import io.daybook.ledger.Replication;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import javax.tools.JavaCompiler;
+import javax.tools.ToolProvider;
+import org.HdrHistogram.Histogram;
+
+/** Runs the write workload with a peer's client, each time in a new {@link PeerClient} process. Not thread-safe. */
+public final class PeerRun {
+    /**
+     * One class of each jar that the load generator needs. Daybook's other libraries stay off the client's class path,
+     * because they would clash with the peer's versions.
+     */
+    private static final List<Class<?>> LOAD_GENERATOR =
+            List.of(PeerClient.class, Clock.class, Replication.class, Histogram.class);
+
+    private final Path directory;
+    private final String classPath;
+    private final String adapter;
+
+    private PeerRun(Path directory, String classPath, String adapter) {
+        this.directory = directory;
+        this.classPath = classPath;
+        this.adapter = adapter;
+    }
+
+    /**
+     * Prepares the client of the floor.
+     *
+     * @param directory an existing directory for the client's files
+     */
+    public static PeerRun ofFloor(Path directory) {
+        return new PeerRun(directory, System.getProperty("java.class.path"), FloorAdapter.class.getName());
+    }
+
+    /**
+     * Prepares the client of {@code release}, by compiling its adapter.
+     *
+     * @param directory an existing directory for the client's files
+     * @throws IOException if there is no compiler, or the adapter does not compile against this release
+     */
+    public static PeerRun of(StockRelease release, Path directory) throws IOException {
+        String adapter = release.product().adapter();
+        Path classes = Directories.create(directory.resolve("adapter"));
+        List<Path> entries = new ArrayList<>(List.of(classes));
+        for (Class<?> type : LOAD_GENERATOR) {
+            entries.add(location(type));
+        }
+        String classPath = release.classPath(entries);
+        compile(adapter, classPath, classes);
+        return new PeerRun(directory, classPath, adapter);
+    }
+
+    private static void compile(String adapter, String classPath, Path classes) throws IOException {
+        JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
+        if (compiler == null) {
+            throw new IOException(
+                    "cannot compile %s: this Java installation has no compiler; use a JDK".formatted(adapter));
+        }
+        Path source = classes.resolve(adapter + ".java");
+        try (InputStream resource = PeerRun.class.getResourceAsStream("/adapters/" + source.getFileName())) {
+            if (resource == null) {
+                throw new IOException(
+                        "resource /adapters/%s is missing from the class path".formatted(source.getFileName()));
+            }
+            Files.write(source, resource.readAllBytes());
+        }
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        String[] args = {"-proc:none", "-nowarn", "-cp", classPath, "-d", classes.toString(), source.toString()};
+        if (compiler.run(null, output, output, args) != 0) {
+            throw new IOException("%s does not compile against this release: %s"
+                    .formatted(
+                            adapter,
+                            output.toString(StandardCharsets.UTF_8)
+                                    .lines()
+                                    .findFirst()
+                                    .orElse("the compiler printed no message")));
+        }
+    }
+
+    private static Path location(Class<?> type) throws IOException {
+        try {
+            return Path.of(
+                    type.getProtectionDomain().getCodeSource().getLocation().toURI());
+        } catch (URISyntaxException notAFile) {
+            throw new IOException(
+                    "cannot locate the jar of %s: %s".formatted(type.getName(), notAFile.getMessage()), notAFile);
+        }
+    }
+
+    /**
+     * Runs {@code task}, and returns the figures under the keys that {@code daybook bench write} uses.
+     *
+     * @param clients the group in which the client's process runs; closing the group aborts the run
+     * @throws IOException if the client fails
+     * @throws VerificationException if the records that were read back differ from the acknowledged ones
+     */
+    public Map<String, Object> run(PeerTask task, Children clients) throws IOException {
+        Path resultFile = directory.resolve("result");
+        List<String> args = new ArrayList<>(List.of(adapter, resultFile.toString()));
+        args.addAll(task.arguments());
+        Child client = clients.startLogged(
+                "the client",
+                new JavaCommand(PeerJvmOptions.client(directory), classPath, PeerClient.class.getName(), args),
+                directory.resolve("client.log"));
+        if (client.exitCode() != 0) {
+            throw new IOException("the client exited without a result: " + client.lastLogLine());
+        }
+        PeerResult result = PeerResult.parse(Files.readAllLines(resultFile));
+        String problem = result.problem();
+        if (problem != null) {
+            throw new VerificationException(problem);
+        }
+        return result.figures();
+    }
+}

@@ -1,0 +1,115 @@
+package io.daybook.cli.bench;
+
+import io.daybook.base.error.FileReason;
+import io.daybook.base.exec.ThreadLoop;
+import io.daybook.base.exec.Threads;
+import io.daybook.base.time.SystemClock;
+import io.daybook.benchmarks.compare.DataDisk;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.FileTrees;
+import io.daybook.cli.support.ShutdownSignal;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Gives each step of a comparison a temporary directory, and deletes it afterwards. It aborts the step if this process
+ * is interrupted or the disk is about to fill up.
+ *
+ * <p>Thread safety: for use by one thread. A second thread watches the free space.
+ */
+final class ComparisonWorkspace {
+    private static final long WATCH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private final Path parent;
+    private final ShutdownSignal shutdown;
+    // Stops the processes of the current step.
+    private final ShutdownActions abort = new ShutdownActions();
+
+    private volatile boolean diskFull;
+
+    /** A step that keeps its files in the given directory. */
+    interface Step<T> {
+        T run(Path directory) throws IOException;
+    }
+
+    ComparisonWorkspace(Path parent, ShutdownSignal shutdown) {
+        this.parent = parent;
+        this.shutdown = shutdown;
+        Threads.onExit(abort::run);
+    }
+
+    /** Registers an action that stops processes of the current step. */
+    void onAbort(Runnable action) {
+        abort.add(action);
+    }
+
+    /** Fails the command unless the disk has {@code bytes} of free space. */
+    void requireSpace(long bytes) throws IOException {
+        long free = Files.getFileStore(parent).getUsableSpace();
+        if (free < bytes) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "a run may need %,.1f GB, but the disk of %s has only %,.1f GB free; shorten --warmup or --duration, or choose another disk with --data"
+                            .formatted(bytes / 1e9, parent, free / 1e9));
+        }
+    }
+
+    <T> T run(Step<T> step) throws IOException {
+        checkNotAborted();
+        Path directory = Files.createTempDirectory(parent, "daybook-compare-");
+        try (ThreadLoop watcher = ThreadLoop.start("db-bench-space", SystemClock.INSTANCE)) {
+            watcher.execute(() -> watchSpace(watcher));
+            T result = step.run(directory);
+            checkNotAborted();
+            return result;
+        } catch (IOException | RuntimeException failed) {
+            // An abort stops the child processes. In that case, report the reason for the abort and not this failure.
+            if (!(failed instanceof CommandFailure)) {
+                checkNotAborted();
+            }
+            throw failed;
+        } finally {
+            abort.clear();
+            delete(directory);
+        }
+    }
+
+    private void watchSpace(ThreadLoop watcher) {
+        if (parent.toFile().getUsableSpace() < DataDisk.RESERVE_BYTES / 2) {
+            diskFull = true;
+            abort.run();
+        } else {
+            watcher.schedule(WATCH_INTERVAL_NANOS, () -> watchSpace(watcher));
+        }
+    }
+
+    private void checkNotAborted() {
+        if (diskFull) {
+            throw new CommandFailure(
+                    ExitCode.FAILED,
+                    "the run was stopped because the disk of %s was almost full; shorten --warmup or --duration, or choose another disk with --data"
+                            .formatted(parent));
+        }
+        if (shutdown.received() || abort.shuttingDown()) {
+            String message = "interrupted; there is no result";
+            // Print the message here, because the process exits as soon as the ShutdownSignal is closed.
+            System.err.println("daybook: " + message);
+            throw CommandFailure.quiet(ExitCode.INTERRUPTED, message);
+        }
+    }
+
+    private void delete(Path directory) {
+        try (FileChannel parentDirectory = FileChannel.open(parent)) {
+            FileTrees.delete(directory);
+            // The sync makes the file system free the blocks now, and not during the next system's run.
+            parentDirectory.force(true);
+        } catch (IOException e) {
+            System.err.println(
+                    "daybook: cannot remove %s (%s); remove it manually".formatted(directory, FileReason.of(e)));
+        }
+    }
+}
