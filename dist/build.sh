@@ -219,28 +219,6 @@ if [ "${1:-}" = bench ] && [ "${2:-}" = micro ]; then
     run_micro "$@"
 fi
 
-# Downloads the BookKeeper release for `bench compare`. Its jars must never be on Daybook's class path.
-fetch_stock() {
-    ls "$root"/bookie/target/stock-lib/bookkeeper-server-*.jar >/dev/null 2>&1 && return
-    find_maven
-    lock
-    say "fetching the stock release of BookKeeper …"
-    log=$app/stock.log
-    # shellcheck disable=SC2086
-    if ! (cd "$root" && mvn -q -B -Dquick -DskipTests=false ${DAYBOOK_MAVEN_OPTS:-} -pl bookie dependency:copy@stock-release) >"$log" 2>&1 </dev/null; then
-        grep '^\[ERROR\]' "$log" | head -n 5 >&2
-        fail "the stock release cannot be fetched; the full log is $log. Use --stock-class-path to name a local copy."
-    fi
-    unlock
-}
-
-if [ "${1:-}" = bench ] && [ "${2:-}" = compare ]; then
-    case " $* " in
-        *" --stock-class-path"* | *" --help "* | *" -h "*) ;;
-        *) fetch_stock ;;
-    esac
-fi
-
 # The class archive may be created in the background, which must not start a build.
 if stale && ! { [ "${1:-}" = --archive-classes ] && [ -n "$lib" ]; }; then
     if [ -n "$lib" ] && [ -d "$app/$lib" ] && ! why=$(find_maven 2>&1); then
