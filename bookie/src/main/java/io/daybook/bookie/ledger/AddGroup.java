@@ -8,6 +8,7 @@ import io.daybook.ledger.protocol.EntryGroup;
 import io.daybook.ledger.protocol.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,11 @@ public abstract class AddGroup implements DurableLog.Completion {
     final boolean highPriority;
     final int count;
 
+    // The next group of the same journal append, and the highest LAC in this group's entries. Used by FrameAppend.
+    @Nullable
+    AddGroup next;
+
+    long lac;
     // Whether the buffer holds one bare entry, without the length prefix that entries have in an EntryGroup.
     private final boolean single;
     // Null after the entries were passed to the journal or the group was rejected.
@@ -158,7 +164,12 @@ public abstract class AddGroup implements DurableLog.Completion {
 
     /** Returns a cursor over {@link #entries}, positioned before the first entry. */
     final EntryGroup cursor() {
-        return single ? EntryGroup.ofOne(entries()) : new EntryGroup(entries());
+        return new EntryGroup(entries(), single);
+    }
+
+    /** Returns a view of {@link #entries} for {@link EntryCheck}. The groups of a frame share one view. */
+    final @Nullable ByteBuffer view() {
+        return frame != null ? frame.view() : EntryCheck.viewOf(entries());
     }
 
     /** Returns the frame from which the entries are borrowed, or null if this group owns them. */

@@ -10,6 +10,7 @@ import io.daybook.ledger.digest.EntryHeader;
 import io.daybook.ledger.protocol.EntryGroup;
 import io.daybook.ledger.protocol.Status;
 import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -67,8 +68,7 @@ final class Adds {
             put(ledger, group);
         } else if (!group.single()) {
             addIndividually(ledger, group, 0);
-        } else if (!check.acceptable(
-                group.entries(), EntryHeader.entryId(group.entries()), group.recovery, ledger.digest())) {
+        } else if (!check.acceptable(group.entries(), group.view(), group.recovery, ledger.digest())) {
             group.refuse(Status.BAD_REQUEST);
         } else {
             checkForDuplicate(ledger, group);
@@ -82,11 +82,12 @@ final class Adds {
     private boolean newAndInOrder(HostedLedger ledger, AddGroup group) {
         ByteBuf entries = group.entries();
         EntryGroup cursor = group.cursor();
+        ByteBuffer view = group.view();
         long last = ledger.lastEntry();
         boolean valid = true;
         while (valid && cursor.next()) {
             long entry = EntryHeader.entryId(entries);
-            valid = entry > last && check.acceptable(entries, entry, group.recovery, ledger.digest());
+            valid = entry > last && check.acceptable(entries, view, group.recovery, ledger.digest());
             last = entry;
         }
         cursor.rewind();
@@ -222,7 +223,7 @@ final class Adds {
      */
     private void handleDuplicate(HostedLedger ledger, AddGroup group, ByteBuf copy) {
         DigestType digest = ledger.digest();
-        if (digest != null && !check.digestMatches(copy, digest)) {
+        if (digest != null && !check.digestMatches(copy, EntryCheck.viewOf(copy), digest)) {
             copy.release();
             put(ledger, group);
         } else if (digest != null && !EntryCheck.sameContent(copy, group.entries(), digest)) {

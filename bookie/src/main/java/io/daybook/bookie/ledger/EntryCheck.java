@@ -16,13 +16,24 @@ final class EntryCheck {
     private final CRC32C crc32c = new CRC32C();
 
     /**
+     * Returns an NIO view that has the same indices as {@code buffer}, or null if the buffer is not contiguous. Netty
+     * allocates two objects for each view of a slice, so one view should serve all entries in the buffer.
+     */
+    static @Nullable ByteBuffer viewOf(ByteBuf buffer) {
+        return buffer.nioBufferCount() == 1
+                ? buffer.nioBuffer(0, buffer.capacity()).slice()
+                : null;
+    }
+
+    /**
      * Returns whether the entry is well-formed and matches its checksum (R21).
      *
      * @param body the entry, at least {@link EntryHeader#IDS_SIZE} bytes long
-     * @param entryId the entry id in {@code body}
+     * @param view the result of {@link #viewOf} for the buffer {@code body}
      * @param digest the ledger's digest type, or null if it is unknown, in which case only the entry id is checked
      */
-    boolean acceptable(ByteBuf body, long entryId, boolean recovery, @Nullable DigestType digest) {
+    boolean acceptable(ByteBuf body, @Nullable ByteBuffer view, boolean recovery, @Nullable DigestType digest) {
+        long entryId = EntryHeader.entryId(body);
         if (entryId < 0) {
             return false;
         }
@@ -39,7 +50,7 @@ final class EntryCheck {
                 return false;
             }
         }
-        return digestMatches(body, digest);
+        return digestMatches(body, view, digest);
     }
 
     /**
@@ -59,28 +70,25 @@ final class EntryCheck {
     }
 
     /** Verifies the entry's checksum. An HMAC digest always passes, because verifying it requires the password. */
-    boolean digestMatches(ByteBuf body, DigestType digest) {
+    boolean digestMatches(ByteBuf body, @Nullable ByteBuffer view, DigestType digest) {
         if (body.readableBytes() < EntryHeader.SIZE + digest.size()) {
             return false;
         }
         int at = body.readerIndex() + EntryHeader.SIZE;
         return switch (digest) {
-            case CRC32 -> body.getLong(at) == computeChecksum(crc32, body, digest);
-            case CRC32C -> body.getUnsignedInt(at) == computeChecksum(crc32c, body, digest);
+            case CRC32 -> body.getLong(at) == computeChecksum(crc32, body, view, digest);
+            case CRC32C -> body.getUnsignedInt(at) == computeChecksum(crc32c, body, view, digest);
             case HMAC, DUMMY -> true;
         };
     }
 
-    private static long computeChecksum(Checksum checksum, ByteBuf body, DigestType digest) {
+    private static long computeChecksum(Checksum checksum, ByteBuf body, @Nullable ByteBuffer view, DigestType digest) {
         checksum.reset();
         int payloadAt = EntryHeader.SIZE + digest.size();
-        if (body.nioBufferCount() == 1) {
-            // Netty reuses this ByteBuffer, which avoids an allocation.
-            ByteBuffer view = body.internalNioBuffer(body.readerIndex(), body.readableBytes());
-            int from = view.position();
-            int end = view.limit();
-            checksum.update(view.limit(from + EntryHeader.SIZE));
-            checksum.update(view.limit(end).position(from + payloadAt));
+        if (view != null) {
+            int from = body.readerIndex();
+            checksum.update(view.limit(from + EntryHeader.SIZE).position(from));
+            checksum.update(view.limit(body.writerIndex()).position(from + payloadAt));
         } else {
             feed(checksum, body, body.readerIndex(), EntryHeader.SIZE);
             feed(checksum, body, body.readerIndex() + payloadAt, body.readableBytes() - payloadAt);

@@ -3,7 +3,8 @@ package io.daybook.bookie.ledger;
 import io.daybook.base.exec.Loop;
 import io.daybook.bookie.DurableLog;
 import io.netty.buffer.ByteBuf;
-import java.util.Arrays;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Combines the add groups of one request frame into as few journal appends as possible. Accepted groups that are
@@ -12,10 +13,9 @@ import java.util.Arrays;
  * <p>Used on one loop, while the frame is being dispatched to the ledgers.
  */
 public final class FrameAppend {
-    private static final int INITIAL_CAPACITY = 4;
-
     // Borrowed from the caller.
     private final ByteBuf frame;
+    private final @Nullable ByteBuffer view;
     private final Loop loop;
     private final DurableLog log;
     private final ExplicitLac.Queue explicitLacs;
@@ -24,15 +24,22 @@ public final class FrameAppend {
     private int from;
     private int to;
     private int entries;
-    private int count;
-    private AddGroup[] groups = new AddGroup[INITIAL_CAPACITY];
-    private long[] lacs = new long[INITIAL_CAPACITY];
+    // The collected groups, as a linked list.
+    private @Nullable AddGroup first;
+    private @Nullable AddGroup last;
 
     FrameAppend(ByteBuf frame, Loop loop, DurableLog log, ExplicitLac.Queue explicitLacs) {
         this.frame = frame;
+        this.view = EntryCheck.viewOf(frame);
         this.loop = loop;
         this.log = log;
         this.explicitLacs = explicitLacs;
+    }
+
+    /** Returns the frame's view for {@link EntryCheck}. */
+    @Nullable
+    ByteBuffer view() {
+        return view;
     }
 
     /**
@@ -40,18 +47,19 @@ public final class FrameAppend {
      */
     void add(AddGroup group, long lac) {
         int start = group.entries().readerIndex();
-        if (count > 0 && start != to) {
+        if (last != null && start != to) {
             append();
         }
-        if (count == groups.length) {
-            groups = Arrays.copyOf(groups, count * 2);
-            lacs = Arrays.copyOf(lacs, count * 2);
+        if (last == null) {
+            first = group;
+            from = start;
+        } else {
+            last.next = group;
         }
-        from = count == 0 ? start : from;
+        last = group;
         to = group.entries().writerIndex();
         entries += group.count;
-        lacs[count] = lac;
-        groups[count++] = group;
+        group.lac = lac;
         group.drop();
     }
 
@@ -60,26 +68,23 @@ public final class FrameAppend {
      * completing long polls can take a while.
      */
     public void append() {
-        if (count == 0) {
+        AddGroup appended = first;
+        if (appended == null) {
             return;
         }
-        AddGroup[] appended = groups;
-        long[] confirmed = lacs;
-        int number = count;
         ByteBuf bytes = frame.retainedSlice(from, to - from);
         int records = entries;
-        groups = new AddGroup[INITIAL_CAPACITY];
-        lacs = new long[INITIAL_CAPACITY];
+        first = null;
+        last = null;
         entries = 0;
-        count = 0;
         log.appendAll(bytes, records, loop, failure -> {
-            for (int i = 0; i < number; i++) {
-                appended[i].done(failure);
+            for (AddGroup group = appended; group != null; group = group.next) {
+                group.done(failure);
             }
         });
         explicitLacs.appendAll();
-        for (int i = 0; i < number; i++) {
-            appended[i].ledger().raiseLac(confirmed[i]);
+        for (AddGroup group = appended; group != null; group = group.next) {
+            group.ledger().raiseLac(group.lac);
         }
     }
 }

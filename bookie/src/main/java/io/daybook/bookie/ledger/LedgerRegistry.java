@@ -5,6 +5,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.ledger.protocol.Status;
 import io.netty.buffer.ByteBuf;
 import java.security.MessageDigest;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Must be used only on its loop.
  */
 public final class LedgerRegistry {
+    // A power of two.
+    private static final int RECENT_SLOTS = 1 << 14;
+
     private final Loop loop;
     private final LedgerServices services;
     private final int residentMax;
@@ -27,6 +31,8 @@ public final class LedgerRegistry {
     // A chained hash table is faster here than open addressing: consecutive ids get adjacent buckets, and a removal
     // moves no other entries.
     private final Map<Long, HostedLedger> ledgers = new LinkedHashMap<>();
+    // A direct-mapped cache of the map. A lookup here boxes no id, and causes two fewer CPU cache misses.
+    private final @Nullable HostedLedger[] recent = new HostedLedger[RECENT_SLOTS];
     private final LongPolls polls;
     private final ExplicitLac.Queue explicitLacs;
     private final Adds adds;
@@ -54,17 +60,31 @@ public final class LedgerRegistry {
 
     /** Returns the object for a ledger, creating it if necessary. It may be used only within the current task. */
     public HostedLedger ledger(long ledgerId) {
-        HostedLedger ledger = ledgers.get(ledgerId);
-        if (ledger == null) {
-            if (ledgers.size() >= sweepThreshold) {
-                sweep();
-            }
-            ledger = new HostedLedger(ledgerId, loop, services, this);
-            ledgers.put(ledgerId, ledger);
-            ledger.load();
+        HostedLedger ledger = recent[slotOf(ledgerId)];
+        if (ledger == null || ledger.id() != ledgerId) {
+            ledger = findOrLoad(ledgerId);
         }
         ledger.getAndSetUsed(true);
         return ledger;
+    }
+
+    private HostedLedger findOrLoad(long ledgerId) {
+        HostedLedger ledger = ledgers.get(ledgerId);
+        if (ledger != null) {
+            recent[slotOf(ledgerId)] = ledger;
+            return ledger;
+        }
+        if (ledgers.size() >= sweepThreshold) {
+            sweep();
+        }
+        ledger = new HostedLedger(ledgerId, loop, services, this);
+        ledgers.put(ledgerId, ledger);
+        ledger.load();
+        return ledger;
+    }
+
+    private static int slotOf(long ledgerId) {
+        return (int) ledgerId & RECENT_SLOTS - 1;
     }
 
     /** Adds entries to a ledger (R14 to R22). */
@@ -152,11 +172,13 @@ public final class LedgerRegistry {
      */
     void sweep() {
         ledgers.values().removeIf(ledger -> !ledger.getAndSetUsed(false) && ledger.idle());
+        Arrays.fill(recent, null);
         sweepThreshold = Math.max(residentMax, ledgers.size() + Math.max(1, residentMax / 4));
     }
 
     void drop(HostedLedger ledger) {
         HostedLedger dropped = ledgers.remove(ledger.id());
+        recent[slotOf(ledger.id())] = null;
         Check.state(
                 dropped == null || dropped == ledger, "two HostedLedger objects existed for ledger %s", ledger.id());
     }

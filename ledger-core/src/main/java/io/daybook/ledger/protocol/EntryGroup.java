@@ -28,12 +28,13 @@ public final class EntryGroup {
         this(group, false);
     }
 
-    /** Creates a cursor over a single entry that has no length prefix. */
-    public static EntryGroup ofOne(ByteBuf entry) {
-        return new EntryGroup(entry, true);
-    }
-
-    private EntryGroup(ByteBuf group, boolean single) {
+    /**
+     * Creates a cursor that is positioned before the first entry.
+     *
+     * @param group the entries
+     * @param single whether {@code group} is a single entry that has no length prefix
+     */
+    public EntryGroup(ByteBuf group, boolean single) {
         this.single = single;
         this.group = group;
         this.from = group.readerIndex();

@@ -89,6 +89,13 @@ public final class AddBatcher {
                 @Nullable UnreachableException failure);
 
         /**
+         * Loads the state that {@link #onAdds} needs for {@code entry} into the CPU's cache. Changes nothing.
+         *
+         * @return a meaningless value that depends on all loads, so that the compiler does not remove them
+         */
+        long prefetch(long entry);
+
+        /**
          * Reports that adds were not sent because of an unexpected exception. This writer must end; other writers on
          * the loop continue (R96).
          */
@@ -194,7 +201,7 @@ public final class AddBatcher {
      */
     public final class BookieBatch {
         private final BookieId bookie;
-        private Senders senders = new Senders();
+        private Senders senders = new Senders(1, 1);
         private byte[] key = new byte[0];
         // The start of the range in the chunk.
         private int from;
@@ -273,7 +280,7 @@ public final class AddBatcher {
             to = 0;
             copies = null;
             if (bytes != null) {
-                senders = new Senders();
+                senders = sent.successor();
                 try {
                     bookies.add(bookie, new Request.GroupAdd(Tag.V2, key, sent.count, bytes), timeout, sent);
                 } catch (RuntimeException error) {
@@ -290,8 +297,7 @@ public final class AddBatcher {
      * form one section.
      */
     private static final class Senders implements Bookies.AddListener {
-        private static final int INITIAL_ENTRIES = 16;
-        private static final int INITIAL_SECTIONS = 4;
+        private static final int PREFETCH_SECTIONS_MIN = 4;
 
         // Elements per section in the sections array, at the following three offsets.
         private static final int FIELDS_PER_SECTION = 3;
@@ -301,15 +307,32 @@ public final class AddBatcher {
         private static final int END = 2;
 
         private int count;
-        private long[] entries = new long[INITIAL_ENTRIES];
+        private long[] entries;
         // The writer of each section.
-        private Sender[] senders = new Sender[INITIAL_SECTIONS];
+        private Sender[] senders;
         // The slot, generation and end of each section.
-        private int[] sections = new int[INITIAL_SECTIONS * FIELDS_PER_SECTION];
+        private int[] sections;
         // The index of the last section.
         private int last = -1;
         // The section that was reported last. The search resumes there, because results usually arrive in order.
         private int lastReported;
+        // Never read. Storing the result of a prefetch keeps the compiler from removing its loads.
+        @SuppressWarnings("UnusedVariable")
+        private long prefetchSink;
+
+        Senders(int entryCapacity, int sectionCapacity) {
+            entries = new long[entryCapacity];
+            senders = new Sender[sectionCapacity];
+            sections = new int[sectionCapacity * FIELDS_PER_SECTION];
+        }
+
+        /**
+         * Returns an empty object for the next batch, which is likely to resemble this one. The capacity shrinks slowly,
+         * because the last batch of a pass is usually smaller than the first batch of the next pass.
+         */
+        private Senders successor() {
+            return new Senders(Math.max(count, entries.length * 7 / 8), Math.max(last + 1, senders.length * 7 / 8));
+        }
 
         private void add(Sender sender, int slot, int generation, long entry) {
             if (count == entries.length) {
@@ -333,6 +356,9 @@ public final class AddBatcher {
 
         @Override
         public void onAdds(BookieId bookie, int from, int to, Status status, @Nullable UnreachableException failure) {
+            if (last >= PREFETCH_SECTIONS_MIN && to - from == count) {
+                prefetch();
+            }
             int at = from;
             int index = start(lastReported) <= from ? lastReported : 0;
             while (at < to) {
@@ -351,6 +377,18 @@ public final class AddBatcher {
                 }
                 lastReported = index++;
             }
+        }
+
+        /**
+         * Prefetches the state of all writers. The CPU overlaps the cache misses of this short loop, whereas it would
+         * stall on each of them while it processes the results.
+         */
+        private void prefetch() {
+            long sum = 0;
+            for (int section = 0; section <= last; section++) {
+                sum += senders[section].prefetch(entries[start(section)]);
+            }
+            prefetchSink = sum;
         }
 
         private int start(int section) {

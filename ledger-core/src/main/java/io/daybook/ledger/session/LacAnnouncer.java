@@ -50,6 +50,11 @@ public final class LacAnnouncer {
         }
     }
 
+    /** Returns the LAC that was sent last, or -1 if there is none. */
+    public long announced() {
+        return announced;
+    }
+
     /** Checks again before sending, because a callback in this pass may have appended an entry that carries the LAC. */
     private void onPassEnd() {
         scheduled = false;

@@ -64,6 +64,8 @@ public final class AppendProtocol<T> {
     private boolean draining = true;
     // Set when the writer closes the ledger by itself, after too many ensemble changes.
     private @Nullable WriterFailure forcedCloseReason;
+    // Whether a bookie has ever responded BUSY. Until then, an ack need not access the backoff state.
+    private boolean everBusy;
     private int changes;
     private long lastAddConfirmed = -1;
     // Total payload bytes of all submitted entries.
@@ -186,6 +188,19 @@ public final class AppendProtocol<T> {
         return failure;
     }
 
+    /**
+     * Reads the state that confirming {@code entry} and appending the next entry use, and returns a meaningless value;
+     * see {@link QuorumWriter#prefetch}.
+     */
+    long prefetch(long entry) {
+        return window.prefetch(entry) + change.failed() + ledgerState.lastFragmentFrom() + lag.bytesSinceCheck();
+    }
+
+    /** Returns whether {@code entry} lacks exactly one acknowledgement for its ack quorum. */
+    boolean lacksOneAck(long entry) {
+        return Long.bitCount(window.acks(entry)) == replication.ackQuorum() - 1 && window.pending(entry);
+    }
+
     // ---- events
 
     /**
@@ -228,7 +243,9 @@ public final class AppendProtocol<T> {
             @Nullable String requestError) {
         boolean stored = requestError == null && status == Status.OK;
         if (stored && mode != Mode.DEAD && ensemble.serves(slot, bookie, generation)) {
-            busy.accepted(slot);
+            if (everBusy) {
+                busy.accepted(slot);
+            }
             for (int i = from; i < to; i++) {
                 window.acknowledge(entries[i], slot);
             }
@@ -512,6 +529,7 @@ public final class AppendProtocol<T> {
             return;
         }
         window.refuse(entry, slot);
+        everBusy = true;
         if (busy.backingOff(slot)) {
             // A backoff is already running, after which all refused entries are resent.
             return;

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The window owns the bodies of pending entries, and releases each when it is confirmed or dropped. Not thread-safe.
  */
 public final class AppendWindow<T> {
-    private static final int INITIAL_CAPACITY = 256;
+    // The ring starts small, so that a writer with few entries in flight keeps reusing the same cache lines.
+    private static final int INITIAL_CAPACITY = 4;
     // A ring of this capacity takes about 3 MiB.
     private static final int TRACKED_ENTRIES_MAX = 1 << 16;
 
@@ -136,6 +137,12 @@ public final class AppendWindow<T> {
     /** Returns the slots that have acknowledged a tracked entry, as a bit mask. */
     long acks(long entryId) {
         return slotMasks[((int) entryId & mask) * MASKS_PER_ENTRY + ACKS];
+    }
+
+    /** Reads the ring positions of an entry, and returns a meaningless value; see {@link QuorumWriter#prefetch}. */
+    long prefetch(long entryId) {
+        int index = (int) entryId & mask;
+        return lengths[index] + references.length;
     }
 
     /** Records that a pending entry was sent to {@code slot}. */

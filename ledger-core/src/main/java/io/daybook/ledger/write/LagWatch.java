@@ -34,6 +34,10 @@ final class LagWatch {
         this.lagPossible = replication.ackQuorum() < replication.writeQuorum();
     }
 
+    long bytesSinceCheck() {
+        return bytesSinceCheck;
+    }
+
     /** Counts bytes that were sent, and returns whether the next check is due. */
     boolean due(int bytes) {
         bytesSinceCheck += bytes;

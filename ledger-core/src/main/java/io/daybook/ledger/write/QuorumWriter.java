@@ -89,6 +89,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     private @Nullable BackPressure backPressure;
     // Set before the writer is published.
     private boolean stopOnRefusal;
+    // Whether an add has ever failed without a response. Until then, no entry can be suspected of being oversized.
+    private boolean anyAddFailed;
     // The first refusal, if stopOnRefusal is set.
     private volatile @Nullable LedgerException stoppedBy;
     private volatile LedgerMetadata metadata;
@@ -329,6 +331,9 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     }
 
     void drainQueued() {
+        if (!hasQueued()) {
+            return;
+        }
         for (HandOver.Link<QueuedAppend> link = handOver.takeAll(); link != null; link = link.next()) {
             QueuedAppend queued = link.item();
             push(queued.payload(), queued.bytes(), queued.promise());
@@ -393,6 +398,31 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
         batch.add(this, slot, generation, entry, masterKey, body);
     }
 
+    /**
+     * {@inheritDoc}
+     *
+     * <p>A writer's state is spread over about twenty objects. With hundreds of writers on a loop, the entries that
+     * pass through the CPU's caches evict these objects between one response and the next. An ack needs few of
+     * them, unless it confirms the entry: the application then often appends the next one.
+     */
+    @Override
+    public long prefetch(long entry) {
+        long members = protocol.ensemble().size();
+        if (!protocol.lacksOneAck(entry)) {
+            return members;
+        }
+        return members
+                + protocol.prefetch(entry)
+                + progress.confirmed()
+                + progress.queued()
+                + announcer.announced()
+                + batches.length
+                + masterKey.length
+                + ledger.value()
+                + digest.overhead()
+                + (loop.inLoop() ? 1 : 0);
+    }
+
     @Override
     public void onAdds(
             BookieId bookie,
@@ -404,10 +434,11 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
             Status status,
             @Nullable UnreachableException failure) {
         // Check.state is not used here, because its varargs would allocate an array per response.
-        if (!loop.inLoop()) {
+        if (!clientLoop.loop().inLoop()) {
             onBroken(new BrokenInvariantException("a response arrived on a loop other than the writer's"));
-        } else if (failure == null && !oversizedEntries.isProbing()) {
-            if (status == Status.OK && entries[from] > protocol.lastAddConfirmed()) {
+        } else if (failure == null && !(anyAddFailed && oversizedEntries.isProbing())) {
+            long confirmed = protocol.lastAddConfirmed();
+            if (status == Status.OK && entries[from] > confirmed) {
                 progress.onBookieAck(entries[from], clientLoop);
             }
             try {
@@ -415,8 +446,14 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
             } catch (RuntimeException broken) {
                 onBroken(broken);
             }
-            afterEvent();
+            // Most acks confirm no entry, and then change nothing that other threads or readers can see.
+            if (status != Status.OK
+                    || protocol.lastAddConfirmed() != confirmed
+                    || protocol.mode() != AppendProtocol.Mode.RUN) {
+                afterEvent();
+            }
         } else {
+            anyAddFailed = true;
             // A large entry is always sent alone, so a result for several entries is never about an oversized one.
             long entry = to - from == 1 ? entries[from] : -1;
             String requestError = failure == null ? null : failure.getMessage();
@@ -547,7 +584,12 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
 
     /** Returns whether no append is queued or in flight. */
     boolean idle() {
-        return protocol.idle() && handOver.isEmpty();
+        return protocol.idle() && !hasQueued();
+    }
+
+    /** Checks the flag first, which saves two cache misses if only the loop appends. */
+    private boolean hasQueued() {
+        return progress.shared() && !handOver.isEmpty();
     }
 
     /**
