@@ -23,6 +23,7 @@ import io.daybook.cli.support.ShutdownSignal;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.Namespace;
+import io.daybook.proxy.client.ProxyClientConfig;
 import io.daybook.proxy.client.ProxyNamespace;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
@@ -302,8 +303,11 @@ abstract class BenchLoad implements Callable<Integer> {
                 }
             }
             if (proxyAddress != null) {
-                try (ProxyNamespace namespace = ProxyNamespace.connect("daybook://" + proxyAddress)
-                                .join();
+                ProxyClientConfig proxyConfig =
+                        ProxyClientConfig.builder().loops(config.loops()).build();
+                try (ProxyNamespace namespace =
+                                (ProxyNamespace) ProxyNamespace.connect("daybook://" + proxyAddress, proxyConfig)
+                                        .join();
                         LoadTarget streams =
                                 streams(connection, namespace, namespace, namespace::loop, "proxied-stream")) {
                     return run(streams, plan, cluster, progress);

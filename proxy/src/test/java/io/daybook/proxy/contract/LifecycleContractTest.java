@@ -22,8 +22,10 @@ import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.function.Supplier;
@@ -43,6 +45,34 @@ class LifecycleContractTest extends ClientContract {
                 .forEach((key, value) -> assertThatThrownBy(() -> kind.connect(Map.of(key, value)))
                         .as(key)
                         .isInstanceOf(ConfigProblems.class));
+    }
+
+    @Test
+    void spreadsStreamsOverConfiguredLoops() {
+        try (Daybook client = kind.connect(Map.of("client.loops", "3"))) {
+            Set<Thread> threads = new HashSet<>();
+            // Stream ids are random. Two of three loops remain unused by 40 streams less than once in 10^18 runs.
+            for (int i = 0; i < 40 && threads.size() < 2; i++) {
+                LogStream stream = await(client.async().create(newName()));
+                Thread first = await(onStreamThread(stream, Thread::currentThread));
+                assertThat(await(onStreamThread(stream, Thread::currentThread))).isSameAs(first);
+                threads.add(first);
+            }
+
+            assertThat(threads).hasSize(2);
+            assertThat(client.async().metrics().series())
+                    .filteredOn(series -> series.name().equals("daybook.client.loop.cpu.milliseconds"))
+                    .extracting(series -> series.tags().get(1))
+                    .containsExactly("0", "1", "2");
+        }
+    }
+
+    @Test
+    void rejectsInvalidNumberOfLoops() {
+        for (String loops : List.of("0", "65", "many")) {
+            assertThatThrownBy(() -> kind.connect(Map.of("client.loops", loops)))
+                    .hasMessageContaining("client.loops");
+        }
     }
 
     @Test
