@@ -316,6 +316,29 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
     }
 
     @Test
+    void endsTheSessionBeforeCloseReturns() {
+        ZooKeeperMetaStore client = await(ZooKeeperMetaStore.open(server.uri(), Duration.ofSeconds(60), loop));
+        await(client.create("/closing", new byte[0], MetaStore.Mode.EPHEMERAL, loop));
+
+        client.close();
+
+        assertThat(await(store.getLinearizable("/closing", loop))).isNull();
+    }
+
+    @Test
+    void appliesTheSystemPropertiesOfZooKeeper() {
+        String property = "zookeeper.ssl.trustStore.type";
+        System.setProperty(property, "PEM");
+        try (ZooKeeperMetaStore client = await(ZooKeeperMetaStore.open(server.uri(), SESSION_TIMEOUT, loop))) {
+            assertThat(client.connection())
+                    .extracting(handle -> handle.getClientConfig().getProperty(property))
+                    .isEqualTo("PEM");
+        } finally {
+            System.clearProperty(property);
+        }
+    }
+
+    @Test
     void usesTheNegotiatedSessionTimeout() {
         Duration requestedTimeout = Duration.ofMinutes(5);
         try (ZooKeeperMetaStore client = await(ZooKeeperMetaStore.open(server.uri(), requestedTimeout, loop))) {
