@@ -54,6 +54,19 @@ final class BenchCompareProcessTest {
                 .contains("\"case\":\"ledger/write/1024B/w1000/l1/half\"", "\"maxEntriesPerS\":{\"daybook\":");
     }
 
+    @Test
+    @Timeout(value = 5, unit = TimeUnit.MINUTES)
+    void runsSeveralPeersInEachRoundAndVerifiesThoseThatCanRead() throws Exception {
+        List<String> lines = compare("--with", "floor,bookkeeper-tuned", "--ledgers", "4", "--verify-last", "4KiB");
+
+        assertThat(lines).hasSize(4);
+        assertThat(lines.subList(0, 3))
+                .allSatisfy(line -> assertThat(line).contains("\"timeline\":[", "\"diskBytesPerByte\":"))
+                .extracting(line -> number(line, "verified"))
+                .containsExactly(4L, 0L, 4L);
+        assertThat(lines.get(3)).contains("{\"name\":\"floor\"", "{\"name\":\"bookkeeper-tuned\"", "\"diskMBs\":");
+    }
+
     private static long number(String line, String name) {
         Matcher found = Pattern.compile("\"" + name + "\":(\\d+)").matcher(line);
         assertThat(found.find()).as(line).isTrue();

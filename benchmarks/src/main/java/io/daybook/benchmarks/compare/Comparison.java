@@ -81,6 +81,15 @@ public final class Comparison {
         theirs.add(new LinkedHashMap<>(peerRun));
     }
 
+    /** Returns the share of the JIT compilers in the CPU time of a run, from 0 to 1, or 0 if it is unknown. */
+    public static double compilerShare(Map<String, Object> run) {
+        return run.get(Figure.TOTAL_CPU.key) instanceof Number total
+                        && run.get(Figure.CPU.key) instanceof Number withoutCompilers
+                        && total.doubleValue() > 0
+                ? 1 - withoutCompilers.doubleValue() / total.doubleValue()
+                : 0;
+    }
+
     /** Returns the number of pairs added so far. */
     public int pairs() {
         return ours.size();

@@ -24,7 +24,7 @@ public final class ComparisonChart {
 
     private static final List<Column> COLUMNS = List.of(
             new Column("appends per second (more is better)", 195, 230, Bars::perSecond, "%,.0f"),
-            new Column("p99 in ms (less is better)", 515, 120, bars -> bars.p99Micros() / 1000, "%,.1f"),
+            new Column("p99 in ms (less is better)", 505, 120, bars -> bars.p99Micros() / 1000, "%,.1f"),
             new Column("CPU per append in µs (less is better)", 685, 120, Bars::cpuMicros, "%,.1f"));
 
     private ComparisonChart() {}

@@ -43,6 +43,13 @@ final class ComparisonTest {
     }
 
     @Test
+    void computesTheCompilersShareOfTheCpuTime() {
+        assertThat(Comparison.compilerShare(Map.of("cpuUsPerEntry", 8.0, "cpuNoJitUsPerEntry", 6.0)))
+                .isEqualTo(0.25);
+        assertThat(Comparison.compilerShare(Map.of())).isZero();
+    }
+
+    @Test
     void hasNoRowsWithoutRuns() {
         assertThat(comparison.rows()).isEmpty();
         assertThat(comparison.pairs()).isZero();

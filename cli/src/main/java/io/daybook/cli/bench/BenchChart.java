@@ -8,6 +8,7 @@ import io.daybook.benchmarks.compare.Comparison.Figure;
 import io.daybook.benchmarks.compare.ComparisonChart;
 import io.daybook.benchmarks.compare.ComparisonChart.Bars;
 import io.daybook.benchmarks.compare.ComparisonChart.Group;
+import io.daybook.benchmarks.compare.Peer;
 import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
@@ -115,7 +116,9 @@ final class BenchChart implements Callable<Integer> {
         for (JsonNode peer : peers) {
             String name =
                     peer.path("name").asText() + " " + peer.path("version").asText();
-            systems.add(bars(name.strip(), peer, "peer"));
+            // The name alone would hide that this peer promises less than the others.
+            String note = peer.path("name").asText().equals(Peer.KAFKA.toString()) ? ", no fsync" : "";
+            systems.add(bars(name.strip() + note, peer, "peer"));
         }
         String title = String.format(
                 Locale.ROOT,

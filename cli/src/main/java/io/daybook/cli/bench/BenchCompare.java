@@ -47,6 +47,7 @@ import picocli.CommandLine.Spec;
         })
 final class BenchCompare implements Callable<Integer> {
     private static final int DEFAULT_WINDOW = 1000;
+    private static final double WARM_COMPILER_SHARE_MAX = 0.1;
 
     @Mixin
     private final OutputOptions output = new OutputOptions();
@@ -160,6 +161,12 @@ final class BenchCompare implements Callable<Integer> {
                     ExitCode.PROBLEMS,
                     "the verification of %s failed: %s".formatted(system, mismatch.getMessage()),
                     mismatch);
+        }
+        double compilerShare = Comparison.compilerShare(figures);
+        if (compilerShare > WARM_COMPILER_SHARE_MAX) {
+            System.err.printf(
+                    "  %s was still warming up: JIT compilers took %d%% of its CPU time; use a longer --warmup%n",
+                    system, Math.round(compilerShare * 100));
         }
         figures.put("rep", rep);
         if (output.json()) {
