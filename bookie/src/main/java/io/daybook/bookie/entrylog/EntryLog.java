@@ -53,6 +53,7 @@ public final class EntryLog {
     private final Disk disk;
     private final Loop loop;
     private final DurableFiles durableFiles;
+    private final DowngradeGuard downgradeGuard;
     private final ConcurrentSkipListMap<Long, Path> paths = new ConcurrentSkipListMap<>();
     // Directories with a test write in flight.
     private final Set<Path> probing = new TreeSet<>();
@@ -75,6 +76,7 @@ public final class EntryLog {
         this.disk = disk;
         this.loop = loop;
         this.durableFiles = new DurableFiles(disk, loop);
+        this.downgradeGuard = new DowngradeGuard(directories.get(0), disk, loop);
     }
 
     /**
@@ -139,6 +141,11 @@ public final class EntryLog {
         long number = nextNumber++;
         paths.put(number, path(number));
         return number;
+    }
+
+    /** Gives a journal file the name of the entry log {@code number} as well, which is the first step of adopting it. */
+    public Promise<Void> link(Path journalFile, long number) {
+        return downgradeGuard.ensure().thenCompose(guarded -> disk.link(journalFile, path(number), loop));
     }
 
     /** Reads the table of contents of a listed file; see {@link EntryLogFile#contents}. */
@@ -373,7 +380,7 @@ public final class EntryLog {
 
     private static void classify(Path directory, String name, FoundFiles found) {
         Path file = Layout.file(directory, name);
-        if (name.endsWith(PARTIAL)) {
+        if (name.endsWith(PARTIAL) && !name.equals(DowngradeGuard.NAME)) {
             found.leftovers.add(file);
         } else if (Layout.isEntryLog(name)) {
             long number = Layout.entryLogNumber(name);

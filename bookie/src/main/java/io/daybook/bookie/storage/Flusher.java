@@ -447,7 +447,7 @@ public final class Flusher {
         /** Turns a journal file into the entry log {@code number}. If that fails, the flush copies all entries. */
         private void adopt(AdoptedFile file, long number, Consumer<EntryLogWriter> next) {
             Path path = entryLog.path(number);
-            Promise<@Nullable EntryLogWriter> opening = disk.link(file.path(), path, loop)
+            Promise<@Nullable EntryLogWriter> opening = entryLog.link(file.path(), number)
                     .thenCompose(linked ->
                             EntryLogWriter.adopt(disk, path, number, file.end(), file.runs(number), buffer, loop))
                     .handle((opened, problem) -> {
