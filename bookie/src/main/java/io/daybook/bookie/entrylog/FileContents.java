@@ -21,6 +21,16 @@ public record FileContents(long file, boolean complete, List<LedgerNote> notes, 
         runs = runs.stream().sorted(RUN_ORDER).toList();
     }
 
+    /**
+     * Returns the runs by their position in the file, so that the runs of a block are adjacent. In an adopted file, this
+     * order differs from that of {@link #runs}.
+     */
+    public List<EntryRun> runsInFileOrder() {
+        return runs.stream()
+                .sorted(Comparator.comparingLong(EntryRun::blockOffset))
+                .toList();
+    }
+
     /** Returns the contents of a missing or unreadable file, which are empty and incomplete. */
     public static FileContents lost(long file) {
         return new FileContents(file, false, List.of(), List.of());

@@ -134,7 +134,7 @@ final class Scrub {
                 log.warn("cannot scrub entry-log file {}: {}", file.number(), String.valueOf(failure));
                 loop.execute(this::nextFile);
             } else {
-                read(contents.runs(), 0);
+                read(contents.runsInFileOrder(), 0);
             }
         });
     }

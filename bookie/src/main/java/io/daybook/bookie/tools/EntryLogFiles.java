@@ -111,7 +111,7 @@ public final class EntryLogFiles {
         }
         DiskFile opened = bookie.await(() -> bookie.disk().open(path, Access.READ, bookie.loop()));
         try {
-            List<EntryRun> runs = contents.runs();
+            List<EntryRun> runs = contents.runsInFileOrder();
             int from = 0;
             for (int i = 1; i <= runs.size(); i++) {
                 if (i == runs.size()
