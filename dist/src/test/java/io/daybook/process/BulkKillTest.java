@@ -1,0 +1,92 @@
+package io.daybook.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.process.KilledBookie.Moment;
+import io.netty.util.ResourceLeakDetector;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Repeatedly kills bookies with SIGKILL under bulk load, and checks that they still have every acknowledged entry. Each
+ * is the only bookie of its cluster, so no replica can hide a loss. The property {@code daybook.kills} sets the number
+ * of kills.
+ */
+@Tag("long")
+@Timeout(value = 3, unit = TimeUnit.HOURS)
+class BulkKillTest {
+    private static final int KILLS = Integer.getInteger("daybook.kills", 20);
+    // Restarts take most of the time and leave a processor idle, so two clusters share the kills.
+    private static final int CLUSTERS = 2;
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init") // JUnit sets it
+    private Path directory;
+
+    private final AtomicInteger remaining = new AtomicInteger(KILLS);
+    private final Map<Moment, Integer> moments = new EnumMap<>(Moment.class); // guarded by this
+
+    @Test
+    void keepsEveryAcknowledgedEntry() throws Exception {
+        long seed = Long.getLong("daybook.seed", 1);
+        System.out.println("BulkKillTest seed " + seed);
+        Random seeds = new Random(seed);
+        List<Callable<Void>> clusters = new ArrayList<>();
+        for (int i = 0; i < CLUSTERS; i++) {
+            Path home = directory.resolve("bookie-" + i);
+            Random random = new Random(seeds.nextLong());
+            clusters.add(() -> killRepeatedly(home, random));
+        }
+
+        ResourceLeakDetector.Level leakDetection = ResourceLeakDetector.getLevel();
+        // Tracking every buffer would slow the clients down too much for bulk load.
+        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
+        ExecutorService threads = Executors.newFixedThreadPool(CLUSTERS);
+        try {
+            for (Future<Void> cluster : threads.invokeAll(clusters)) {
+                cluster.get();
+            }
+        } finally {
+            threads.shutdownNow();
+            ResourceLeakDetector.setLevel(leakDetection);
+        }
+
+        assertThat(moments.getOrDefault(Moment.NOT_BULK, 0))
+                .as("the kills that missed the bulk path")
+                .isLessThanOrEqualTo(KILLS / 5);
+    }
+
+    private Void killRepeatedly(Path home, Random random) throws Exception {
+        try (KilledBookie bookie = new KilledBookie(home)) {
+            bookie.startBookie();
+            while (remaining.getAndDecrement() > 0) {
+                count(bookie.killAndVerify(random));
+            }
+            bookie.verifyAndDeleteAll();
+            return null;
+        } finally {
+            // After a failure, the other cluster stops too.
+            remaining.set(0);
+        }
+    }
+
+    private synchronized void count(Moment moment) {
+        moments.merge(moment, 1, Integer::sum);
+        int kills = moments.values().stream().mapToInt(Integer::intValue).sum();
+        System.out.printf("%d kills without a loss: %s%n", kills, moments);
+    }
+}
