@@ -50,7 +50,8 @@ class BulkFileToolsTest {
     @TempDir
     private static Path crashed;
 
-    // Two trickles around the bulk load, so that a block of copied entries has ledger ids on both sides of adopted runs.
+    // Two trickles around the bulk load, so that a block of copied entries has ledger ids on both sides of adopted
+    // runs.
     private static final List<SingleCopyLoad> LOADS = new ArrayList<>();
     private static SingleCopyLoad bulk;
 
@@ -75,7 +76,8 @@ class BulkFileToolsTest {
             bulk = SingleCopyLoad.bulk(client, 4 << 10);
             LOADS.add(bulk);
             LOADS.add(SingleCopyLoad.trickle(client));
-            Awaiting.until("several files are adopted", () -> BulkFiles.in(entries).size() >= 4);
+            Awaiting.until(
+                    "several files are adopted", () -> BulkFiles.in(entries).size() >= 4);
             armed.set(true);
             Awaiting.until("a flush stalls", stalled::get);
             LOADS.forEach(SingleCopyLoad::abandon);
@@ -159,7 +161,8 @@ class BulkFileToolsTest {
     void losesOnlyTheRunOfADamagedRecord() throws IOException {
         EntryFile file = adoptedFiles().get(0);
         EntryRun run = runsOf(file).stream()
-                .filter(each -> each.isAdopted() && each.ledgerId() == bulk.ledger().value())
+                .filter(each ->
+                        each.isAdopted() && each.ledgerId() == bulk.ledger().value())
                 .findFirst()
                 .orElseThrow();
         flip(file.path(), run.blockEnd() - 1);
@@ -210,7 +213,8 @@ class BulkFileToolsTest {
 
     @Test
     void reportsADamagedRecordInABulkJournalFile() throws IOException {
-        // The files that the stalled flush has linked are followed by a later group, so damage in them is not a torn write.
+        // The files that the stalled flush has linked are followed by a later group, so damage in them is not a torn
+        // write.
         List<Path> linked = new ArrayList<>();
         for (Path file : BulkFiles.in(crashed.resolve("bookie-0/journal"))) {
             if ((int) Files.getAttribute(file, "unix:nlink") == 2) {

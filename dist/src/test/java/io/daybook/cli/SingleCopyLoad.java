@@ -108,7 +108,9 @@ public final class SingleCopyLoad {
 
     /** Fails if an append has failed. */
     public void assertRunning() {
-        assertThat(failure).as("the failure of an append to ledger %s", ledger()).isNull();
+        assertThat(failure)
+                .as("the failure of an append to ledger %s", ledger())
+                .isNull();
     }
 
     /** Waits until about {@code bytes} more bytes, and at least one more entry, have been acknowledged. */
