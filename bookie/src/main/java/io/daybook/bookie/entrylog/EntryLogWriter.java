@@ -109,9 +109,14 @@ public final class EntryLogWriter {
         return adoptedBytes;
     }
 
-    /** Ends the current run, because the ledger's next entries are in an adopted run. */
+    /**
+     * Ends the current run, because the ledger's next entries are in an adopted run. This also ends the block: a scan
+     * without the footer would otherwise join the run with the next one, across the ids of the adopted run.
+     */
     public void endRun() {
-        collector.finish();
+        if (collector.hasOpenRun()) {
+            finishBlock();
+        }
     }
 
     public long number() {

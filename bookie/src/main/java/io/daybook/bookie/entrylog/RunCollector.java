@@ -31,6 +31,11 @@ final class RunCollector {
         bytes += recordBytes;
     }
 
+    /** Returns whether the most recent record is an entry whose run the next entry can continue. */
+    boolean hasOpenRun() {
+        return count > 0;
+    }
+
     /** Ends the current run, because the next entry is not adjacent to it. */
     void finish() {
         if (count > 0) {

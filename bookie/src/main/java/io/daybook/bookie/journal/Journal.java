@@ -541,6 +541,8 @@ public final class Journal implements DurableLog {
         BookieException.Stopped stopped = failure;
         Check.state(stopped != null, "the journal was not stopped after a failed commit");
         group.complete(stopped);
+        // If another failure stopped the journal first, the queue could not be processed during this commit.
+        loop.execute(this::processQueue);
     }
 
     /** Stops the journal permanently, so that all pending and later appends fail (R32). */

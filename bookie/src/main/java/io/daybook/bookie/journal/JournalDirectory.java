@@ -155,21 +155,48 @@ final class JournalDirectory {
                         ? CompletableFuture.<Void>completedFuture(null)
                         : disk.syncDirectory(parent, loop))
                 .thenCompose(created -> JournalContents.read(disk, directory, loop))
-                .thenCompose(contents ->
-                        deleteAll(contents.unfinished(), disk, directory, loop).thenApply(deleted -> contents))
                 .thenCompose(contents -> {
                     var markFile = new MarkFile(disk, directory, loop, contents.mark());
                     int salt = replayed.salt() != 0 ? replayed.salt() : (int) entropy.nextLong() | 1;
                     var damaged = new TreeSet<Long>(replayed.damagedFiles());
                     var opened = new JournalDirectory(config, target, disk, loop, markFile, salt, damaged);
 
-                    return (contents.isNew()
+                    return opened.deleteTemporaryFiles(contents)
+                            .thenCompose(deleted -> contents.isNew()
                                     ? markFile.create(new JournalPosition(1, 0), 0, salt)
                                     : opened.readHeaders(contents, replayed.tail())
                                             .thenRun(() -> opened.classifyFiles(contents))
                                             .thenCompose(found -> opened.releaseAllIfIdle(replayed)))
                             .thenApply(done -> opened);
                 });
+    }
+
+    /** Deletes all temporary files except an intact standby file, with which the journal can start on a full disk. */
+    private CompletableFuture<Void> deleteTemporaryFiles(JournalContents contents) {
+        CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
+        for (String name : contents.unfinished()) {
+            Path path = config.directory().resolve(name);
+            done = done.thenCompose(before -> path.equals(Layout.standbyJournalFile(config.directory()))
+                    ? keepStandbyIfIntact(path)
+                    : disk.delete(path, loop));
+        }
+        return done;
+    }
+
+    private CompletableFuture<Void> keepStandbyIfIntact(Path path) {
+        return readFileHeader(path).thenCompose(header -> {
+            if (header == null || !JournalFormat.isReadable(header) || header.bulk() || header.salt() != salt) {
+                return disk.delete(path, loop);
+            }
+            return DurableFiles.with(disk.open(path, Access.READ, loop), DiskFile::size)
+                    .thenCompose(size -> {
+                        if (size < header.capacity()) {
+                            return disk.delete(path, loop);
+                        }
+                        standbyCapacity = header.capacity();
+                        return loop.completed(null);
+                    });
+        });
     }
 
     /**
@@ -180,7 +207,8 @@ final class JournalDirectory {
         long firstUnused = tail.offset() <= JournalFormat.FILE_HEADER ? tail.file() : tail.file() + 1;
         CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
         for (long number : contents.files()) {
-            done = done.thenCompose(before -> readFileHeader(number)).thenAccept(header -> {
+            Path path = Layout.journalFile(config.directory(), number);
+            done = done.thenCompose(before -> readFileHeader(path)).thenAccept(header -> {
                 if (header == null || !JournalFormat.isReadable(header)) {
                     notRecyclable.add(number);
                     return;
@@ -216,8 +244,7 @@ final class JournalDirectory {
     }
 
     /** Completes with the header of a file, or with null if the header is invalid or cannot be read. */
-    private CompletableFuture<@Nullable FileHeader> readFileHeader(long number) {
-        Path path = Layout.journalFile(config.directory(), number);
+    private CompletableFuture<@Nullable FileHeader> readFileHeader(Path path) {
         ByteBuf head = Unpooled.buffer(JournalFormat.BLOCK, JournalFormat.BLOCK);
         return DurableFiles.with(disk.open(path, Access.READ, loop), file -> file.read(0, JournalFormat.BLOCK, head))
                 .handle((count, failure) -> {
@@ -618,13 +645,5 @@ final class JournalDirectory {
                 });
             }
         });
-    }
-
-    private static CompletableFuture<Void> deleteAll(List<String> names, Disk disk, Path directory, Loop loop) {
-        CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
-        for (String name : names) {
-            done = done.thenCompose(before -> disk.delete(directory.resolve(name), loop));
-        }
-        return done;
     }
 }

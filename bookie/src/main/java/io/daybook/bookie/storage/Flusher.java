@@ -350,6 +350,8 @@ public final class Flusher {
         private List<BulkFile> bulkFiles;
         // The files that the current attempt has yet to adopt.
         private final ArrayDeque<AdoptedFile> toAdopt = new ArrayDeque<>();
+        // The journal data in the files that the current attempt has finished.
+        private long adoptedBytes;
         private int rotated;
         // Retries the current step when a full disk has space again. Null during steps that need no disk space.
         private @Nullable Runnable retryStep;
@@ -394,6 +396,7 @@ public final class Flusher {
             files.forEach(file -> delete(file.number()));
             files.clear();
             contents.clear();
+            adoptedBytes = 0;
             currentFile = 0;
             begin(new WriteRateLimiter(loop.clock().nanos(), 0, bytes()));
         }
@@ -481,7 +484,7 @@ public final class Flusher {
                     then(to.finish(), finished -> {
                         measure(metrics.sync, finishStartNanos, to);
                         metrics.written.add(finished.listing().size() - to.adoptedBytes());
-                        metrics.adopted.add(to.adoptedBytes());
+                        adoptedBytes += to.adoptedBytes();
                         writer = null;
                         currentFile = 0;
                         files.add(finished.listing());
@@ -559,6 +562,7 @@ public final class Flusher {
                 }
                 return;
             }
+            metrics.adopted.add(adoptedBytes);
             metrics.publish.record(loop.clock().nanos() - publishStartNanos);
             releaseCachesAndJournal();
         }

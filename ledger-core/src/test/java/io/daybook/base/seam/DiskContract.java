@@ -249,6 +249,38 @@ public abstract class DiskContract {
     }
 
     @Test
+    void sharesDataBetweenLinksUntilBothAreDeleted() {
+        DiskFile first = create("a");
+        on(() -> first.write(0, text("one")));
+        on(() -> disk().createDirectories(path("d"), loop()));
+
+        on(() -> disk().link(path("a"), path("d/b"), loop()));
+        on(() -> first.write(3, text("two")));
+        close(first);
+        on(() -> disk().delete(path("a"), loop()));
+
+        DiskFile second = on(() -> disk().open(path("d/b"), Access.READ, loop()));
+        assertThat(read(second, 0, 10)).isEqualTo("onetwo");
+        close(second);
+    }
+
+    @Test
+    void failsToLinkOverAnExistingFile() {
+        close(create("a"));
+        close(create("b"));
+
+        assertThatThrownBy(() -> on(() -> disk().link(path("a"), path("b"), loop())))
+                .isInstanceOf(FileAlreadyExistsException.class);
+    }
+
+    @Test
+    void failsToLinkAMissingFile() {
+        assertThatThrownBy(() -> on(() -> disk().link(path("absent"), path("b"), loop())))
+                .isInstanceOf(NoSuchFileException.class);
+        assertThat(names()).isEmpty();
+    }
+
+    @Test
     void deletesFilesAndEmptyDirectories() {
         close(create("a"));
         on(() -> disk().createDirectories(path("d"), loop()));

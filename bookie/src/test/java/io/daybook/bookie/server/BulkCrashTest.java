@@ -1,0 +1,265 @@
+package io.daybook.bookie.server;
+
+import static io.daybook.bookie.server.JournaledStore.ENTRY_BYTES;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.base.exec.Promise;
+import io.daybook.bookie.index.EntryIndex;
+import io.daybook.sim.PlantedProgram;
+import io.daybook.sim.SimDisk.CrashOutcome;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.IntUnaryOperator;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Injects a power failure at every disk step of the bulk path, and damage into every part of an adopted file. No
+ * acknowledged data may be lost without being reported, and no wrong data may be served.
+ */
+final class BulkCrashTest {
+    private static final CrashOutcome[] OUTCOMES = CrashOutcome.values();
+
+    private static JournaledStore start(long seed) {
+        var bookie = new JournaledStore(seed);
+        bookie.journalFileSize = DataSize.kibibytes(64);
+        bookie.writeCache = DataSize.mebibytes(2);
+        return bookie.start();
+    }
+
+    /** Enters bulk mode, flushes several files while appends continue, leaves bulk mode, and flushes again. */
+    private static void write(JournaledStore bookie) {
+        bookie.enterBulkMode(1);
+        bookie.appendNext(1, 24);
+        bookie.fence(3);
+        bookie.appendScattered(3);
+        bookie.appendNext(2, 24, 2, ENTRY_BYTES);
+        bookie.awaitAppends();
+
+        Promise<Void> flushed = bookie.store.flush(bookie.main());
+        bookie.appendNext(1, 24);
+        bookie.fence(2);
+        bookie.awaitAppends();
+        bookie.await(flushed);
+        assertThat(bookie.adoptedBytes()).isGreaterThan(24 * ENTRY_BYTES);
+
+        bookie.leaveBulkMode();
+        bookie.flush();
+    }
+
+    /** Checks the recovered data, and checks it again after the journal has reused its released files. */
+    private static void verifyRecovery(JournaledStore bookie) {
+        bookie.verify();
+        bookie.appendNext(50, 90);
+        bookie.awaitAppends();
+        bookie.crash();
+        bookie.start().verify();
+        assertThat(bookie.failures).isEmpty();
+        assertThat(bookie.rejections).isEmpty();
+    }
+
+    /** Crashes at every {@code stride}th disk step, and returns the number of crashes. */
+    private static int crashWhileWriting(int stride, IntUnaryOperator outcomeOfStep) {
+        for (int step = 1; ; step += stride) {
+            CrashOutcome outcome = OUTCOMES[outcomeOfStep.applyAsInt(step) % OUTCOMES.length];
+            JournaledStore bookie = start(step * 31L + outcome.ordinal());
+            bookie.lastStep = bookie.disk.steps + step;
+            boolean interrupted = bookie.isInterrupted(() -> write(bookie));
+            EntryIndex index = bookie.index;
+            bookie.node.disk().nextCrash(outcome);
+            bookie.crash();
+            bookie.index = step % 4 < 2 ? index : bookie.index;
+            try {
+                verifyRecovery(bookie.start());
+            } catch (AssertionError violation) {
+                throw new AssertionError(
+                        "after a crash at step %d with outcome %s".formatted(step, outcome), violation);
+            }
+            if (!interrupted) {
+                return step / stride;
+            }
+        }
+    }
+
+    @Test
+    void survivesCrashesAtSampledSteps() {
+        assertThat(crashWhileWriting(7, step -> step)).isGreaterThan(30);
+    }
+
+    @Tag("long")
+    @ParameterizedTest
+    @EnumSource
+    void survivesCrashAtEveryStep(CrashOutcome outcome) {
+        assertThat(crashWhileWriting(1, step -> outcome.ordinal())).isGreaterThan(200);
+    }
+
+    @Test
+    void survivesSecondCrashAtSampledStepsOfRecovery() {
+        assertThat(crashTwice(67, 23)).isGreaterThan(10);
+    }
+
+    @Tag("long")
+    @Test
+    void survivesSecondCrashAtEveryStepOfRecovery() {
+        assertThat(crashTwice(5, 1)).isGreaterThan(1000);
+    }
+
+    /** The first crash is alternately a power failure and the death of the process, which leaves unsynced data. */
+    private static int crashTwice(int firstStride, int secondStride) {
+        int crashes = 0;
+        boolean writing = true;
+        for (int first = firstStride; writing; first += firstStride) {
+            boolean recovering = true;
+            for (int second = 1 + first % secondStride; recovering; second += secondStride) {
+                JournaledStore bookie = start(first * 1000L + second);
+                bookie.lastStep = bookie.disk.steps + first;
+                writing = bookie.isInterrupted(() -> write(bookie));
+                if (first % 2 == 0) {
+                    bookie.crash();
+                } else {
+                    bookie.node.kill();
+                    bookie.node.restart();
+                }
+                bookie.lastStep = bookie.disk.steps + second;
+                recovering = bookie.isInterrupted(bookie::start);
+                bookie.crash();
+                try {
+                    verifyRecovery(bookie.start());
+                } catch (AssertionError violation) {
+                    throw new AssertionError("after crashes at steps %d and %d".formatted(first, second), violation);
+                }
+                crashes++;
+            }
+        }
+        return crashes;
+    }
+
+    @Tag("long")
+    @ParameterizedTest
+    @ValueSource(strings = {"BULK_ACKS_BEFORE_SYNC", "BULK_FILE_RECYCLED", "ADOPTED_TAIL_NOT_SYNCED"})
+    void findsPlantedBug(String bug) {
+        assertThatThrownBy(() -> PlantedProgram.play(bug, Search.class)).hasMessageContaining("after a crash at step");
+    }
+
+    /** The search that must find the planted bugs. */
+    static final class Search implements Runnable {
+        @Override
+        public void run() {
+            crashWhileWriting(1, step -> step);
+        }
+    }
+
+    // ---- damage
+
+    @Test
+    void neverServesSampledFlippedBitsOrReportsThemAsAbsence() {
+        flipBits(997, 101);
+    }
+
+    @Tag("long")
+    @Test
+    void neverServesAnyFlippedBitOrReportsItAsAbsence() {
+        // Every field of the journal's headers has at least four bytes.
+        flipBits(3, 1);
+    }
+
+    /**
+     * Flips bits of an adopted file one at a time, and undoes each flip. The reads use the old index, a rebuilt index,
+     * and an index that is rebuilt without the footer.
+     *
+     * @param journalStride the distance in bytes between flips in the journal's data
+     * @param tailStride the distance in bits between flips in the blocks that the flush has appended
+     */
+    private static void flipBits(int journalStride, int tailStride) {
+        var search = new FlipSearch();
+        for (int at = 0; at < search.tailStart; at += journalStride) {
+            if (!search.isPadding(at) || at % 7 == 0) {
+                search.flip(at, at % 8);
+            }
+        }
+        for (int bit = search.tailStart * 8; bit < search.content.length * 8; bit += tailStride) {
+            if (!search.isPadding(bit / 8) || bit % 97 == 0) {
+                search.flip(bit / 8, bit % 8);
+            }
+        }
+        assertThat(search.noticed).isGreaterThan(20);
+        assertThat(search.flips - search.noticed).isGreaterThan(20);
+    }
+
+    /** A bookie whose only entry log is a small adopted file with a fence, adopted entries and copied entries. */
+    private static final class FlipSearch {
+        private JournaledStore bookie;
+        private Path file;
+        private EntryIndex intactIndex;
+        private byte[] content;
+        private int tailStart;
+        private int flips;
+        private int noticed;
+
+        FlipSearch() {
+            create();
+        }
+
+        private void create() {
+            bookie = new JournaledStore(1);
+            bookie.writeCache = DataSize.mebibytes(1);
+            bookie.start().enterBulkMode(1);
+            bookie.appendNext(1, 8);
+            bookie.awaitAppends();
+            bookie.delete(1);
+            bookie.flush();
+            long other = bookie.nextLedgerOnSameLoop(2);
+            for (int round = 0; round < 4; round++) {
+                bookie.appendNext(other, 1, 1, 32);
+                bookie.appendNext(2, 1, 1, 32);
+                bookie.appendNext(other, 1, 1, 32);
+                bookie.appendNext(2, 3, 1 + round, 3200);
+            }
+            bookie.fence(other);
+            bookie.awaitAppends();
+            bookie.flush();
+            List<Path> files = bookie.adoptedFiles();
+            assertThat(files).hasSize(1);
+            file = files.get(0);
+            content = bookie.node.disk().content(file);
+            tailStart = (int) bookie.adoptedBytes();
+            intactIndex = bookie.index;
+        }
+
+        boolean isPadding(int at) {
+            int from = Math.max(0, at - 16);
+            int to = Math.min(content.length, at + 16);
+            return Arrays.equals(content, from, to, new byte[to - from], 0, to - from);
+        }
+
+        void flip(int at, int bit) {
+            int variant = flips++ % 3;
+            bookie.crash();
+            bookie.index = variant == 0 ? intactIndex : bookie.index;
+            toggle(at, bit, variant == 2);
+            try {
+                noticed += bookie.start().verifyOrCountDamage() > 0 ? 1 : 0;
+            } catch (AssertionError violation) {
+                throw new AssertionError("with bit %d of byte %d flipped".formatted(bit, at), violation);
+            }
+            toggle(at, bit, variant == 2);
+            if (bookie.store.suspect()) {
+                // A suspect store reports no absence, which would hide the result of the later flips.
+                create();
+            }
+        }
+
+        private void toggle(int at, int bit, boolean alsoTrailer) {
+            bookie.node.disk().flipBit(file, at, bit);
+            if (alsoTrailer) {
+                bookie.node.disk().flipBit(file, content.length - 40, (bit + 1) % 8);
+            }
+        }
+    }
+}
