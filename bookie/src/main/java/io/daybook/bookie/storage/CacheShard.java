@@ -100,6 +100,10 @@ final class CacheShard {
         }
         if (active.bytes() >= pool.bytesMax() / 2) {
             requestFlush();
+        } else if (flushing != null && active.bytes() >= pool.bytesMax() / 4) {
+            // Half of the free space is used up. A flush that pauses gets less of a saturated disk than the journal, so
+            // the cache would fill up, and all appends would wait for the rest of the flush.
+            flusher.disablePacing();
         } else if (!flushSpedUp && active.bytes() >= pool.bytesMax() / 8) {
             // The active cache has reached a quarter of the size that triggers a flush.
             flushSpedUp = true;

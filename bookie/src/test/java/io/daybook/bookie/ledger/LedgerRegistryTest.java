@@ -13,6 +13,16 @@ class LedgerRegistryTest {
         evictsConsecutiveLedgers(1_000);
     }
 
+    @Test
+    void keepsLedgersApartWhoseIdsHaveTheSameLowBits() {
+        LedgerBench bench = new LedgerBench(1);
+        bench.loop.enter(() -> {
+            for (long id : new long[] {7, 7, 7 + (1L << 32), 7 + (1L << 32), 7}) {
+                assertThat(bench.registry.ledger(id).id()).isEqualTo(id);
+            }
+        });
+    }
+
     /** A sweep blocks its loop, so it must stay linear. It normally takes a tenth of a second. */
     @Test
     @Tag("benchmark")
@@ -28,6 +38,8 @@ class LedgerRegistryTest {
         HostedLedger[] first = new HostedLedger[1];
         bench.loop.enter(() -> {
             first[0] = registry.ledger(0);
+            // The second lookup also enters the ledger into the cache of recent ones.
+            assertThat(registry.ledger(0)).isSameAs(first[0]);
             for (long id = 1; id < ledgers; id++) {
                 registry.ledger(id);
             }

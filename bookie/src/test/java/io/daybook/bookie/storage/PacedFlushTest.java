@@ -12,9 +12,9 @@ final class PacedFlushTest {
     // With 1 KiB each, these entries fill slightly less than half of the write cache.
     private static final int ENTRIES = 1900;
     private static final Duration STEP = Duration.ofMillis(2);
+    private static final Duration SLOW_WRITE = Duration.ofMillis(50);
 
-    private final StoreFixture fixture =
-            new StoreFixture(new SimWorld(1), StoreFixture.config(DataSize.mebibytes(4), DataSize.gibibytes(1)));
+    private StoreFixture fixture = newFixture();
     private long next;
     private int newsAsked;
 
@@ -49,6 +49,25 @@ final class PacedFlushTest {
     }
 
     @Test
+    void stopsPausingBeforeNextCacheIsFull() {
+        long withPauses = flushNanosAfterBurst(ENTRIES / 3);
+
+        assertThat(flushNanosAfterBurst(ENTRIES * 2 / 3)).isLessThan(withPauses - SLOW_WRITE.toNanos() / 2);
+    }
+
+    /** Returns the virtual time that a running flush still takes on a slow disk after a burst of new entries. */
+    private long flushNanosAfterBurst(int entries) {
+        fixture = newFixture();
+        fillSlowly();
+        fixture.node.disk().latency(SLOW_WRITE, Duration.ofMillis(1));
+        long begun = fixture.world.now();
+        put(entries);
+        assertThat(fixture.world.runUntil(() -> fixture.released > 0, Duration.ofSeconds(5)))
+                .isTrue();
+        return fixture.world.now() - begun;
+    }
+
+    @Test
     void cachesThatFillQuicklyAreFlushedWithoutTheDeletionCheck() {
         startWithAHangingDeletionCheck();
 
@@ -72,6 +91,10 @@ final class PacedFlushTest {
         }
 
         assertThat(newsAsked).isOne();
+    }
+
+    private static StoreFixture newFixture() {
+        return new StoreFixture(new SimWorld(1), StoreFixture.config(DataSize.mebibytes(4), DataSize.gibibytes(1)));
     }
 
     private void startWithAHangingDeletionCheck() {
