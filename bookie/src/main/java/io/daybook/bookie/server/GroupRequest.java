@@ -9,7 +9,10 @@ import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,50 +58,57 @@ final class GroupRequest {
             complete(StatusResponses.forRequest(request, Status.BAD_REQUEST), charge);
             return;
         }
-        FrameAppend shared = session.serverLoop().ledgers().share(entries);
-        Runs run = new Runs(entries);
-        while (run.next()) {
-            add(run.ledgerId, run.first, run.count, entries, shared);
+        if (dispatcher.loopCount() == 1) {
+            addInPlace(entries);
+        } else {
+            distribute(entries);
         }
-        shared.append();
         entries.release();
     }
 
-    /**
-     * Adds a run of entries to their ledger.
-     *
-     * @param first the index of the run's first entry in the request
-     * @param entries the run's entries; borrowed
-     */
-    private void add(long ledgerId, int first, int count, ByteBuf entries, FrameAppend shared) {
-        if (ledgerId < 0) {
-            onOutcome(first, count, Status.BAD_REQUEST);
-            return;
-        }
-        if (!session.mayAppend(request, ledgerId)) {
-            onOutcome(first, count, Status.UNAUTHORIZED);
-            return;
-        }
-        ServerLoop connectionLoop = session.serverLoop();
-        ServerLoop owner = dispatcher.ownerOf(ledgerId);
-        if (owner == connectionLoop) {
-            Part part = new Part(owner, first, count, entries, shared);
-            owner.ledgers().add(ledgerId, part);
-            part.retainEntries();
-            return;
-        }
-        Part part = new Part(owner, first, count, entries.retainedSlice(), null);
-        connectionLoop.queueTo(owner).add(new CrossLoopQueue.Task() {
-            @Override
-            public void run() {
-                owner.ledgers().add(ledgerId, part);
+    /** Adds all entries on the connection's loop, which owns every ledger. Borrows {@code entries}. */
+    private void addInPlace(ByteBuf entries) {
+        ServerLoop owner = session.serverLoop();
+        FrameAppend shared = owner.ledgers().share(entries);
+        for (Runs run = new Runs(entries); run.next(); ) {
+            if (admit(run)) {
+                new Part(owner, run.first, run.count, entries, shared).start(run.ledgerId);
             }
+        }
+        shared.append();
+    }
 
-            @Override
-            public void discard() {
-                part.drop();
+    /** Passes each loop the entries of its ledgers, in one task. Borrows {@code entries}. */
+    private void distribute(ByteBuf entries) {
+        int start = entries.readerIndex();
+        int end = entries.writerIndex();
+        @Nullable Share[] shares = new @Nullable Share[dispatcher.loopCount()];
+        for (Runs run = new Runs(entries); run.next(); ) {
+            if (admit(run)) {
+                ServerLoop owner = dispatcher.ownerOf(run.ledgerId);
+                Share share = shares[owner.number()];
+                if (share == null) {
+                    share = new Share(owner);
+                    shares[owner.number()] = share;
+                }
+                share.add(run, entries.readerIndex(), entries.readableBytes());
             }
-        });
+        }
+        entries.setIndex(start, end);
+        for (Share share : shares) {
+            if (share != null) {
+                share.send(entries);
+            }
+        }
+    }
+
+    /** Returns whether the client may add the entries of a run. If not, records their outcome. */
+    private boolean admit(Runs run) {
+        if (run.ledgerId >= 0 && session.mayAppend(request, run.ledgerId)) {
+            return true;
+        }
+        onOutcome(run.first, run.count, run.ledgerId < 0 ? Status.BAD_REQUEST : Status.UNAUTHORIZED);
+        return false;
     }
 
     /** Records the outcome of {@code number} entries, starting at the index {@code first}. */
@@ -185,16 +195,81 @@ final class GroupRequest {
         }
     }
 
+    /**
+     * The runs of the request whose ledgers belong to one loop. The connection's loop collects them, and then hands
+     * this object over to that loop.
+     */
+    private final class Share implements CrossLoopQueue.Task {
+        private final ServerLoop owner;
+        private final List<Span> spans = new ArrayList<>();
+        private int bytes;
+        // The runs, one after another. Empty until they are sent.
+        private ByteBuf entries = Unpooled.EMPTY_BUFFER;
+
+        Share(ServerLoop owner) {
+            this.owner = owner;
+        }
+
+        void add(Runs run, int offset, int size) {
+            spans.add(new Span(run.first, run.count, offset, size));
+            bytes += size;
+        }
+
+        /** Starts the adds on the owner's loop. Borrows {@code frame}, which holds all entries of the request. */
+        void send(ByteBuf frame) {
+            int start = spans.get(0).offset();
+            Span last = spans.get(spans.size() - 1);
+            if (last.offset() + last.size() - start == bytes) {
+                entries = frame.retainedSlice(start, bytes);
+            } else {
+                // Only adjacent runs share a journal append, and an append per run costs more than this copy.
+                entries = dispatcher.allocator().directBuffer(bytes);
+                spans.forEach(span -> entries.writeBytes(frame, span.offset(), span.size()));
+            }
+            if (owner == session.serverLoop()) {
+                run();
+            } else {
+                session.serverLoop().queueTo(owner).add(this);
+            }
+        }
+
+        @Override
+        public void run() {
+            FrameAppend shared = owner.ledgers().share(entries);
+            int offset = 0;
+            for (Span span : spans) {
+                entries.setIndex(offset, offset + span.size());
+                offset += span.size();
+                new Part(owner, span.first(), span.count(), entries, shared).start(EntryGroup.firstLedger(entries));
+            }
+            shared.append();
+            entries.release();
+        }
+
+        @Override
+        public void discard() {
+            entries.release();
+        }
+    }
+
+    /** The position of a run in the request: its first entry and number of entries, and its offset and size in bytes. */
+    private record Span(int first, int count, int offset, int size) {}
+
     /** One run of entries. Confined to the loop of its ledger. */
     private final class Part extends AddGroup {
         private final ServerLoop owner;
         // The index of the run's first entry in the request.
         private final int first;
 
-        Part(ServerLoop owner, int first, int count, ByteBuf entries, @Nullable FrameAppend shared) {
+        Part(ServerLoop owner, int first, int count, ByteBuf entries, FrameAppend shared) {
             super(entries, count, shared, request.masterKey(), request.tag().highPriority());
             this.owner = owner;
             this.first = first;
+        }
+
+        void start(long ledgerId) {
+            owner.ledgers().add(ledgerId, this);
+            retainEntries();
         }
 
         @Override

@@ -229,9 +229,13 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
         serverLoops.forEach(each -> each.loop().execute(() -> each.ledgers().stop()));
     }
 
+    int loopCount() {
+        return serverLoops.size();
+    }
+
     /** Returns the loop that owns a ledger. */
     ServerLoop ownerOf(long ledgerId) {
-        return serverLoop(loops.of(ledgerId));
+        return serverLoops.get(loops.indexOf(ledgerId));
     }
 
     private ServerLoop serverLoop(Loop loop) {

@@ -51,6 +51,11 @@ final class ServerLoop {
         all.forEach(other -> queues.add(new CrossLoopQueue(loop, other.loop)));
     }
 
+    /** Returns the index of this loop among the bookie's serving loops. */
+    int number() {
+        return number;
+    }
+
     Loop loop() {
         return loop;
     }
