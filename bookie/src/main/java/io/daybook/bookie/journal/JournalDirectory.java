@@ -224,7 +224,10 @@ final class JournalDirectory {
                 }
             });
         }
-        return done;
+        // A killed process may have renamed a prepared file without syncing the directory. A power failure would then
+        // undo the rename, and lose the groups that have been written to the file since.
+        return done.thenCompose(
+                read -> unused.isEmpty() ? loop.completed(null) : disk.syncDirectory(config.directory(), loop));
     }
 
     /**
