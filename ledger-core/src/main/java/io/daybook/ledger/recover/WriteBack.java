@@ -28,6 +28,10 @@ import org.jspecify.annotations.Nullable;
  * <p>This object owns each entry until an ack quorum has stored it. One instance serves one recovery attempt.
  */
 final class WriteBack {
+    // A failed bookie is chosen again if there is no other. Without a limit, two bookies that both fail immediately
+    // would replace each other in a busy loop.
+    private static final int ENSEMBLE_CHANGES_MAX = 32;
+
     private final int attempt;
     private final LedgerId ledger;
     private final Fragment snapshot;
@@ -40,6 +44,7 @@ final class WriteBack {
     private final AppendWindow<Long> window;
     // The ensembles of the fragments that are not yet in the metadata, by first entry (R52).
     private final TreeMap<Long, List<BookieId>> localFragments = new TreeMap<>();
+    private int ensembleChanges;
 
     /** Creates a write-back whose first entry will be {@code first}. */
     WriteBack(
@@ -151,6 +156,12 @@ final class WriteBack {
         trace.note("slot %s: %s %s", slot, ensemble.member(slot), why);
         effects.bookieFailed(ensemble.member(slot), why);
         EnsembleChange.Plan plan = change.plan((members, slots) -> effects.pick(replication, members, slots));
+        if (plan.verdict() == EnsembleChange.Verdict.CHANGE && ++ensembleChanges > ENSEMBLE_CHANGES_MAX) {
+            return new LedgerException.RecoveryUndecided(
+                    "ledger %s cannot be recovered now: bookies were replaced %d times while entries were written back, and then %s failed; try again when more bookies are up"
+                            .formatted(ledger, ENSEMBLE_CHANGES_MAX, change.describe()),
+                    null);
+        }
         Choice replacements = plan.replacements();
         switch (plan.verdict()) {
             case CHANGE -> replace(plan.members());
