@@ -31,6 +31,9 @@ final class ClusterRun {
      */
     private static final long EMPTY_BOOKIE_BYTES_MAX = 256 << 10;
 
+    // The number of importers that append to one stream together under bulk load.
+    private static final int BULK_IMPORTERS = 4;
+
     private final SimWorld world;
     private final SimRandom random;
     private final SimCluster cluster;
@@ -58,9 +61,17 @@ final class ClusterRun {
     }
 
     void run() {
+        if (cluster.isBulk()) {
+            // With slow syncs, appends queue up in the journals.
+            cluster.bookies()
+                    .forEach(bookie -> bookie.node().disk().latency(Duration.ofNanos(10_000), Duration.ofMillis(3)));
+        }
         startImporters("first");
         operator.create("a");
         operator.create("b");
+        if (cluster.isBulk()) {
+            appendInBulk("a");
+        }
         if (random.flip()) {
             faults.startBackgroundFaults();
         }
@@ -85,7 +96,11 @@ final class ClusterRun {
     private void startImporters(String generation) {
         importers.values().forEach(Importer::stop);
         for (String name : Catalog.NAMES) {
-            importers.put(name, new Importer(cluster, catalog, name, generation + "-" + name));
+            String producer = generation + "-" + name;
+            importers.put(name, new Importer(cluster, catalog, name, producer, Duration.ofMillis(500)));
+            for (int i = 0; cluster.isBulk() && i < BULK_IMPORTERS; i++) {
+                importers.put(name + i, new Importer(cluster, catalog, name, producer + i, Duration.ofMillis(1)));
+            }
         }
     }
 
@@ -97,10 +112,19 @@ final class ClusterRun {
             faults.injectFault();
         }
         importer(random.flip() ? name : anyName()).append((int) random.magnitude(1, 30));
+        if (cluster.isBulk() && random.below(3) == 0) {
+            appendInBulk(name);
+        }
         world.runFor(Duration.ofNanos(random.magnitude(10_000_000, pauseMax.toNanos())));
         streams.sampleHeads();
         if (restored != null) {
             restored.checkIds(faults.victim());
+        }
+    }
+
+    private void appendInBulk(String name) {
+        for (int i = 0; i < BULK_IMPORTERS; i++) {
+            importer(name + i).append(12);
         }
     }
 

@@ -34,6 +34,7 @@ final class Importer {
     private final Catalog catalog;
     private final String name;
     private final String producer;
+    private final long pauseNanosMax;
 
     /**
      * The time of the first attempt, for each sequence number whose outcome is unknown. Such an attempt may have
@@ -46,13 +47,15 @@ final class Importer {
     private boolean stopped;
     private @Nullable Throwable lastFailure;
 
-    Importer(SimCluster cluster, Catalog catalog, String name, String producer) {
+    /** @param pauseMax the maximum pause between an acknowledgement and the next record, at least a millisecond */
+    Importer(SimCluster cluster, Catalog catalog, String name, String producer, Duration pauseMax) {
         this.cluster = cluster;
         this.world = cluster.world();
         this.random = world.random("importer " + producer);
         this.catalog = catalog;
         this.name = name;
         this.producer = producer;
+        this.pauseNanosMax = pauseMax.toNanos();
     }
 
     /** Appends {@code records} more records. */
@@ -121,7 +124,7 @@ final class Importer {
             stream.add(new Acknowledgement(producer, sequence, result.firstOffset(), sentNanos, world.now()));
             attempt++;
             if (--remaining > 0) {
-                sendLater(random.magnitude(1_000_000, 500_000_000));
+                sendLater(random.magnitude(1_000_000, pauseNanosMax));
             }
         });
     }

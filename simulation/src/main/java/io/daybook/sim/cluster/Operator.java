@@ -49,7 +49,8 @@ final class Operator {
         this.layout = cluster.layout();
         this.catalog = catalog;
         this.client = world.await(cluster.connect(cluster.newNode("operator")));
-        this.recordBytes = (int) random.magnitude(1_000, 40_000);
+        // Under bulk load, an entry holds several records, and must still fit into a journal file.
+        this.recordBytes = (int) random.magnitude(cluster.recordBytesMin(), cluster.isBulk() ? 8_000 : 40_000);
     }
 
     SimCluster.Client client() {

@@ -107,6 +107,19 @@ final class SimCluster {
         return world;
     }
 
+    /** Returns whether this run puts the bookies under bulk load at times, so that their journals write bulk files. */
+    boolean isBulk() {
+        return world.random("bulk load").below(3) == 1;
+    }
+
+    /**
+     * Returns the minimum size of a record, which exceeds the control records of a segment. Bulk load has more
+     * producers, and therefore larger control records.
+     */
+    int recordBytesMin() {
+        return isBulk() ? 4_000 : 1_000;
+    }
+
     ClusterLayout layout() {
         return layout;
     }

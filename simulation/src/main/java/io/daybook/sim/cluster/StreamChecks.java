@@ -28,12 +28,14 @@ final class StreamChecks {
 
     private final SimWorld world;
     private final Catalog catalog;
+    private final int recordBytesMin;
     private final Namespace namespace;
 
     /** The true time at which the simulation started, in milliseconds since the epoch. */
     private final long originMillis;
 
     StreamChecks(SimCluster cluster, Catalog catalog, String node) {
+        this.recordBytesMin = cluster.recordBytesMin();
         this.world = cluster.world();
         this.catalog = catalog;
         this.namespace = world.await(cluster.connect(cluster.newNode(node))).namespace();
@@ -93,7 +95,7 @@ final class StreamChecks {
             long bytes = info.recordCount() * each.getValue().payload("", 0).length();
             boolean expired = retention.ageMax().equals(Operator.SHORT_AGE)
                     && (info.recordCount() > 0
-                            || info.segments().stream().anyMatch(segment -> segment.bytes() > 1_000));
+                            || info.segments().stream().anyMatch(segment -> segment.bytes() > recordBytesMin));
             long limit = retention.sizeMax().bytes();
             boolean tooLarge = limit > 0 && bytes >= Math.max(2 * limit, limit + (512 << 10));
             if (expired || tooLarge) {

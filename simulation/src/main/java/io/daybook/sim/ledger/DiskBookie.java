@@ -56,13 +56,16 @@ final class DiskBookie implements SimBookie {
         JournalConfig journal = new JournalConfig(
                         directory, DataSize.kibibytes(64), DataSize.kibibytes(16), DataSize.mebibytes(2), true)
                 .with(journals);
-        int disks = Math.max(1, node.world().random("disks of " + node.name()).below(4));
+        // A bookie with several data disks uses no bulk files.
+        int disks = plan.bulk()
+                ? 1
+                : Math.max(1, node.world().random("disks of " + node.name()).below(4));
         for (int i = 0; i < disks; i++) {
             data.add(directory.resolve(i == 0 ? "data" : "data-" + i));
         }
         StorageConfig storage = new StorageConfig(
                 data,
-                DataSize.mebibytes(1),
+                DataSize.mebibytes(plan.bulk() ? 2 : 1),
                 DataSize.mebibytes(1),
                 DataSize.kibibytes(64),
                 DataSize.mebibytes(1),
@@ -86,6 +89,11 @@ final class DiskBookie implements SimBookie {
                 base.labels(),
                 new GcConfig(Duration.ofNanos(plan.spanNanos() / 4), Duration.ofNanos(plan.spanNanos() / 8)),
                 base.repair());
+        if (plan.bulk()) {
+            // The disk is busy for most of the time, so that a fault often interrupts a write or a sync.
+            node.disk()
+                    .latency(Duration.ofNanos(10_000), Duration.ofNanos(Math.min(plan.spanNanos() / 150, 2_000_000)));
+        }
         node.program(restarted -> start());
     }
 
@@ -182,7 +190,12 @@ final class DiskBookie implements SimBookie {
 
     @Override
     public void overloaded(boolean on) {
-        // Not injected: the real journal has no way to simulate a full queue.
+        // The real journal has no way to simulate a full queue. A bulk file can find the disk full instead. If the
+        // next write is to a prewritten file, its journal fails.
+        if (on && plan.bulk()) {
+            node.disk().fullForNextWrite();
+            journalFailed = true;
+        }
     }
 
     @Override

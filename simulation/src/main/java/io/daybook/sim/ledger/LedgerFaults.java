@@ -175,6 +175,11 @@ final class LedgerFaults implements ProtocolStep.Listener {
         }
     }
 
+    /** Cuts the power of all bookies now. */
+    void crashAllBookies() {
+        bookies.forEach(bookie -> injectFault(Kind.CRASH, bookie, clients.get(0)));
+    }
+
     @Override
     public void reached(ProtocolStep step, String bookie, String client) {
         for (int i = 0; i < triggeredFaults.size(); i++) {

@@ -43,6 +43,7 @@ import java.util.List;
  * @param triggeredFaults the number of faults that are triggered by a {@link ProtocolStep}
  * @param takeovers the number of clients that recover the ledger during the fault phase, 0 to 3
  * @param restartAtEnd whether all bookies lose power once more after the ledger is closed
+ * @param bulk whether the writer appends bursts of large entries, so that journals on disk write bulk files
  */
 record LedgerPlan(
         int bookies,
@@ -71,7 +72,8 @@ record LedgerPlan(
         int timedFaults,
         int triggeredFaults,
         int takeovers,
-        boolean restartAtEnd) {
+        boolean restartAtEnd,
+        boolean bulk) {
     private static final long MILLI = 1_000_000L;
 
     LedgerPlan {
@@ -84,13 +86,17 @@ record LedgerPlan(
     }
 
     static LedgerPlan draw(SimRandom random) {
+        return draw(random, false);
+    }
+
+    static LedgerPlan draw(SimRandom random, boolean bulk) {
         boolean small = random.below(8) != 0;
         Replication replication = replication(random);
         int spare = random.below(8);
         int bookies = replication.ensemble() + (spare == 0 ? 0 : spare < 5 ? 1 : 2);
         // A separate generator, so that these draws do not change the runs of recorded seeds.
         SimRandom kind = random.split("kind of writer");
-        long span = random.magnitude(2 * MILLI, (small ? 300 : 3_000) * MILLI);
+        long span = random.magnitude((bulk ? 20 : 2) * MILLI, (small ? 300 : 3_000) * MILLI);
         return new LedgerPlan(
                 bookies,
                 random.below(4) == 0 ? 2 : 1,
@@ -103,12 +109,12 @@ record LedgerPlan(
                 replication,
                 DigestType.values()[random.below(DigestType.values().length)],
                 random.below(4) == 0 ? Password.of("secret") : Password.EMPTY,
-                config(random, span),
+                config(random, span, bulk),
                 random.flip(),
                 random.flip() ? 0 : (int) random.between(1, 3),
-                (int) (small ? random.magnitude(1, 8) : random.magnitude(3, 40)),
-                random.flip() ? 0 : random.magnitude(span / 100, span / 4),
-                (int) random.magnitude(1, 10),
+                (int) (bulk ? random.between(40, 120) : small ? random.magnitude(1, 8) : random.magnitude(3, 40)),
+                bulk ? span / 30 : random.flip() ? 0 : random.magnitude(span / 100, span / 4),
+                (int) (bulk ? random.between(8, 16) : random.magnitude(1, 10)),
                 Math.max(0, random.split("neighbours").below(8) - 5),
                 random.below(3) == 0,
                 random.below(4) == 0,
@@ -118,7 +124,8 @@ record LedgerPlan(
                 random.below(3) == 0 ? 0 : (int) random.magnitude(1, small ? 5 : 12),
                 random.below(3) == 0 ? 0 : (int) random.between(1, 3),
                 takeovers(random),
-                random.below(8) == 0);
+                random.below(8) == 0,
+                bulk);
     }
 
     private static int takeovers(SimRandom random) {
@@ -155,13 +162,13 @@ record LedgerPlan(
         return all;
     }
 
-    private static ClientConfig config(SimRandom random, long span) {
+    private static ClientConfig config(SimRandom random, long span, boolean bulk) {
         long shortest = Math.max(2 * MILLI, span / 50);
         int changes = random.below(8);
         return new ClientConfig(
                 Duration.ofNanos(random.magnitude(shortest, 2 * span + 10 * MILLI)),
                 Duration.ofNanos(random.magnitude(shortest, 2 * span + 10 * MILLI)),
-                (int) random.magnitude(1, 32),
+                (int) random.magnitude(bulk ? 8 : 1, 32),
                 DataSize.bytes(random.magnitude(64 << 10, 1 << 20)),
                 DataSize.kibibytes(64),
                 DataSize.bytes(random.magnitude(4 << 10, 1 << 20)),

@@ -150,6 +150,9 @@ final class LedgerRun {
         for (int i = 0; i < plan.timedFaults(); i++) {
             scheduler.schedule(random.between(0, plan.spanNanos()), faults::injectFault);
         }
+        if (plan.bulk() && random.flip()) {
+            scheduler.schedule(random.between(plan.spanNanos() / 10, plan.spanNanos() / 3), faults::crashAllBookies);
+        }
         if (random.below(16) == 0) {
             scheduler.schedule(random.between(0, plan.spanNanos()), () -> {
                 if (writerNode.isRunning()) {
@@ -176,7 +179,8 @@ final class LedgerRun {
                 case 1 -> random.magnitude(50_000, plan.spanNanos());
                 default -> at + random.magnitude(1_000, plan.spanNanos() / 4);
             };
-            scheduler.schedule(at, takeover::startOnce);
+            // A journal needs some time under bulk load before it starts a bulk file.
+            scheduler.schedule(plan.bulk() ? Math.max(at, plan.spanNanos() / 4) : at, takeover::startOnce);
         }
     }
 

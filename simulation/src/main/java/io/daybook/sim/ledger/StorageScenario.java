@@ -9,7 +9,7 @@ import io.daybook.sim.SimWorld;
 
 /**
  * The {@code takeover-on-disk} scenario. It is the {@link LedgerScenario} with complete bookies, whose journal, entry
- * logs and index are on simulated disks.
+ * logs and index are on simulated disks. A third of the runs put the bookies under bulk load.
  */
 public final class StorageScenario implements Scenario {
     @Override
@@ -25,8 +25,9 @@ public final class StorageScenario implements Scenario {
     @Override
     public ScenarioResult run(long seed, Options options) {
         SimRandom random = new SimRandom(seed).split("storage plan");
+        boolean bulk = random.split("bulk load").below(3) == 1;
         SimMode mode = SimMode.values()[random.below(SimMode.values().length)];
-        LedgerPlan plan = LedgerPlan.draw(random);
+        LedgerPlan plan = LedgerPlan.draw(random, bulk);
         SimWorld world = new SimWorld(seed, mode, SimFaults.none());
         return ScenarioResult.of(world, options, () -> new LedgerRun(world, plan, true).run());
     }

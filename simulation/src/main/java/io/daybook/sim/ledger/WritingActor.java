@@ -241,12 +241,21 @@ final class WritingActor {
         });
     }
 
-    private byte[] payload(long id) {
-        int size = switch (random.below(16)) {
+    /** Under bulk load, the last third of the entries is small again, so that the journals recycle their files. */
+    private int payloadSize(long id) {
+        if (plan.bulk() && id < plan.entries() * 2L / 3 && random.below(8) != 0) {
+            // The entry almost fills its journal blocks, because padding does not count as bulk data.
+            return (int) (4_096 * random.between(1, 4) - random.between(200, 500));
+        }
+        return switch (random.below(16)) {
             case 0 -> 0;
             case 1 -> (int) random.between(4_000, 6_000);
             default -> (int) random.magnitude(8, 600);
         };
+    }
+
+    private byte[] payload(long id) {
+        int size = payloadSize(id);
         byte[] bytes = new byte[size];
         Arrays.fill(bytes, (byte) random.nextLong());
         byte[] prefix = ("entry " + id).getBytes(StandardCharsets.US_ASCII);

@@ -60,6 +60,15 @@ final class LedgerSimulationTest {
         assertPasses(new StorageScenario(), FIRST_SEED + 250, 2_000);
     }
 
+    /** In this run, a recovery's only replacements are two bookies whose connections fail immediately. */
+    @Test
+    void limitsEnsembleChangesOfRecovery() {
+        ScenarioResult result = new StorageScenario().run(20_260_149, WITHOUT_TRACE);
+
+        assertThat(result.failure()).isNull();
+        assertThat(result.events()).isLessThan(100_000);
+    }
+
     private static void assertPasses(Scenario scenario, long first, int runs) {
         Summary summary =
                 new SimRunner(SystemClock.INSTANCE, System.out, THREADS).run(scenario, first, runs, WITHOUT_TRACE);
@@ -98,7 +107,19 @@ final class LedgerSimulationTest {
                 "BLIND_WRITES"
             })
     void findsAPlantedBug(String bug) {
-        Scenario planted = SimRunner.scenario("takeover!" + bug);
+        assertFinds("takeover!" + bug);
+    }
+
+    /** These bugs need bulk files, so this test also fails if the scenario no longer reaches them. */
+    @Tag("long")
+    @ParameterizedTest
+    @ValueSource(strings = {"BULK_ACKS_BEFORE_SYNC", "BULK_FILE_RECYCLED", "ADOPTED_TAIL_NOT_SYNCED"})
+    void findsAPlantedBugInBulkFiles(String bug) {
+        assertFinds("takeover-on-disk!" + bug);
+    }
+
+    private static void assertFinds(String bug) {
+        Scenario planted = SimRunner.scenario(bug);
         for (long seed = FIRST_SEED; seed < FIRST_SEED + PLANTED_RUNS; seed++) {
             if (!planted.run(seed, WITHOUT_TRACE).passed()) {
                 return;
