@@ -50,6 +50,8 @@ public final class GarbageCollection {
     private boolean started;
     private boolean lowOnSpace;
     private boolean suspended;
+    // Whether an operator has requested the next round.
+    private boolean requested;
 
     public GarbageCollection(
             GcConfig config,
@@ -100,10 +102,15 @@ public final class GarbageCollection {
         lowOnSpace = low;
     }
 
-    /** Requests a round that includes an absence scan. It starts now, or when the current round has finished. */
+    /**
+     * Requests a round that includes an absence scan, and that waits for no periodic sweep or flush. It starts now, or
+     * when the current round has finished.
+     */
     public void collect() {
         nextScan = Deadline.after(loop.clock(), Duration.ZERO);
         if (started) {
+            requested = true;
+            store.expediteCompaction();
             rounds.trigger();
         }
     }
@@ -121,20 +128,39 @@ public final class GarbageCollection {
     }
 
     private Promise<Void> runRound() {
+        boolean expedited = requested;
+        requested = false;
         if (suspended) {
             return loop.completed(null);
         }
         long startNanos = loop.clock().nanos();
         boolean aggressive = lowOnSpace;
-        return sweepIfDue()
-                .thenCompose(swept -> scanIfDue())
+        // A sweep in progress may already have passed the latest tombstones, so a requested round starts its own.
+        Promise<Void> search = expedited ? tombstoneSweep.idle().thenCompose(idle -> sweep()) : sweepIfDue();
+        return search.thenCompose(swept -> scanIfDue())
                 .exceptionally(failure -> {
                     LOG.info(
                             "cannot search for deleted ledgers, will retry: {}",
                             Futures.cause(failure).getMessage());
                     return null;
                 })
-                .thenCompose(scanned -> rounds.isClosed() ? loop.completed(null) : compact(aggressive, startNanos));
+                .thenCompose(scanned -> expedited && !rounds.isClosed() ? flushDeletions() : loop.completed(null))
+                .thenCompose(flushed -> rounds.isClosed() || suspended
+                        ? loop.completed(null)
+                        : compact(aggressive, expedited || requested, startNanos));
+    }
+
+    /**
+     * Flushes the write caches, because compaction selects files by the index, which learns of a deletion only from a
+     * flush. The round continues after a failure, because compaction can free space on a full disk without a flush.
+     */
+    private Promise<Void> flushDeletions() {
+        return store.flush(loop).exceptionally(failure -> {
+            LOG.info(
+                    "cannot flush before garbage collection, so recent deletions may free no space yet: {}",
+                    Futures.cause(failure).getMessage());
+            return null;
+        });
     }
 
     private Promise<Void> sweepIfDue() {
@@ -154,8 +180,12 @@ public final class GarbageCollection {
         return absenceScan.run();
     }
 
-    private Promise<Void> compact(boolean aggressive, long roundStartNanos) {
-        return store.compact(aggressive, loop).handle((freedBytes, failure) -> {
+    private Promise<Void> compact(boolean aggressive, boolean expedited, long roundStartNanos) {
+        Promise<Long> compaction = store.compact(aggressive, loop);
+        if (expedited) {
+            store.expediteCompaction();
+        }
+        return compaction.handle((freedBytes, failure) -> {
             metrics.rounds.record(loop.clock().nanos() - roundStartNanos);
             if (failure != null) {
                 metrics.failures.increment();

@@ -68,6 +68,11 @@ final class TombstoneSweep {
         return currentSweep;
     }
 
+    /** Completes when the sweep in progress, if any, has finished. */
+    Promise<Void> idle() {
+        return currentSweep == null || currentSweep.isDone() ? loop.completed(null) : currentSweep;
+    }
+
     /** Makes the next sweep list all slices. Versions can repeat after the metadata was restored from a backup. */
     void forgetVersions() {
         Arrays.fill(processedVersions, -1);

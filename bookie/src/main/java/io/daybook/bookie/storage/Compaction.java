@@ -134,6 +134,15 @@ final class Compaction {
         return round.freed;
     }
 
+    /** Makes the current round start the flushes that it needs. Unlike an urgent round, it selects no more files. */
+    void expedite() {
+        if (running != null && !running.expedited) {
+            running.expedited = true;
+            // The round may be waiting for a flush.
+            flusher.request();
+        }
+    }
+
     /** Makes the current round finish without starting on another file. */
     void suspend() {
         if (running != null) {
@@ -181,6 +190,7 @@ final class Compaction {
         private final List<FileContents> compacted = new ArrayList<>();
 
         private boolean urgent;
+        private boolean expedited;
         // Whether anything was copied since the last flush.
         private boolean copied;
         private long bytes;
@@ -484,7 +494,8 @@ final class Compaction {
                 freed.complete(bytes);
             } else if (copied) {
                 copied = false;
-                then(urgent ? flusher.flush(loop) : flusher.nextFlush(loop), flushed -> verify(new ArrayList<>()));
+                Promise<Void> flush = urgent || expedited ? flusher.flush(loop) : flusher.nextFlush(loop);
+                then(flush, flushed -> verify(new ArrayList<>()));
             } else {
                 verify(new ArrayList<>());
             }

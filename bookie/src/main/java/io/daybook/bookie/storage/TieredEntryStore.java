@@ -477,6 +477,11 @@ public final class TieredEntryStore implements EntryStore {
         entryLog.probeDisks();
     }
 
+    /** Makes a running {@link #compact} flush the entries that it copies, instead of waiting for a periodic flush. */
+    public void expediteCompaction() {
+        loops.flush().execute(compaction::expedite);
+    }
+
     /** Makes a running {@link #compact} finish without starting on another file. */
     public void endCompaction() {
         loops.flush().execute(compaction::suspend);

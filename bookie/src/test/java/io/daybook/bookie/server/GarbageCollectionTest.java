@@ -17,6 +17,8 @@ import io.daybook.ledger.digest.LedgerKeys;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.identity.OperatorCommands;
 import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.protocol.Tag;
@@ -48,6 +50,7 @@ final class GarbageCollectionTest {
     private final SimNode admin = world.node("admin");
     private final SimPeer peer = new SimPeer(world, world.node("client"));
     private LedgerMetadataStore ledgers;
+    private OperatorCommandStore commands;
     // How often the bookie has listed all ledgers of the cluster.
     private int lists;
 
@@ -56,6 +59,7 @@ final class GarbageCollectionTest {
         ClusterLayout cluster =
                 world.await(ClusterLayout.init(admin.metaStore(), URI, admin.entropy(), admin.loop("admin")));
         ledgers = new LedgerMetadataStore(admin.metaStore(), cluster, admin.entropy());
+        commands = new OperatorCommandStore(admin.metaStore(), cluster);
         Map<String, Object> settings = Map.of("bookie.folder", "/bookie", "bookie.bind", "b1", "metadata.uri", URI);
         BookieConfig config = BookieConfig.from(ConfigTree.of("test", settings));
         BookieSeams seams = BookieServerTest.seams(node);
@@ -104,6 +108,12 @@ final class GarbageCollectionTest {
         world.await(ledgers.delete(new LedgerId(id), 0, admin.loop("admin")));
     }
 
+    /** Requests a collection, and runs for less than the intervals of sweeps and flushes. */
+    private void collect() {
+        world.await(commands.update(new BookieId("b1"), OperatorCommands::withCollection, admin.loop("admin")));
+        world.runFor(Duration.ofSeconds(3));
+    }
+
     /** Returns the total size of the entry logs in bytes. */
     private long size() {
         Path entries = Path.of("/bookie/data/entries");
@@ -134,6 +144,28 @@ final class GarbageCollectionTest {
         assertThat(size()).isBetween((long) ENTRY_BYTES, 4L * ENTRY_BYTES);
         assertThat(read(5)).isEqualTo(Status.OK);
         assertThat(List.of(read(1), read(4))).containsOnly(Status.NO_SUCH_LEDGER);
+    }
+
+    @Test
+    void freesSpaceInOneRequestedCollection() {
+        for (long id = 1; id <= 8; id++) {
+            ledgerWithAnEntry(id);
+        }
+        world.runFor(Duration.ofMinutes(2));
+        assertThat(size()).isGreaterThan(8 * ENTRY_BYTES);
+
+        // The remaining ledger has to be copied, which needs a second flush.
+        for (long id = 1; id < 8; id++) {
+            delete(id);
+        }
+        collect();
+        assertThat(size()).isBetween((long) ENTRY_BYTES, 2L * ENTRY_BYTES);
+        assertThat(read(8)).isEqualTo(Status.OK);
+
+        // The previous sweep is too recent for a periodic round to start another.
+        delete(8);
+        collect();
+        assertThat(size()).isLessThan(ENTRY_BYTES);
     }
 
     @Test
