@@ -108,7 +108,7 @@ final class ConfigTreeTest {
                                         "daybook.yaml:4: 'bookie.journal.group-size-max': '512KB' is not a size: the unit is one of B, KiB, MiB,"
                                                 + " GiB, TiB; did you mean KiB?",
                                         "daybook.yaml:5: 'bookie.journal.pause' is 2h but must be from 0s to 1h",
-                                        "daybook.yaml:6: 'bookie.journal.files': 'many' is not a whole number below 2147483648",
+                                        "daybook.yaml:6: 'bookie.journal.files': 'many' is not a whole number from 1 to 100",
                                         "daybook.yaml:7: 'bookie.journal.sync': 'yes' is neither true nor false",
                                         "daybook.yaml:8: unknown key 'bookie.journal.group-size-mix'; did you mean"
                                                 + " 'bookie.journal.group-size-max'?"));
@@ -143,11 +143,19 @@ final class ConfigTreeTest {
     void reportsUnknownFlagsAndVariables() {
         assertThat(problems(file().flag("bookie.journal.file", "1")))
                 .containsExactly(
-                        "--set bookie.journal.file: unknown key 'bookie.journal.file'; did you mean 'bookie.journal.files'?");
+                        "--set bookie.journal.file: unknown key; did you mean 'bookie.journal.files'?");
         assertThat(problems(file().environment(
                                 Map.of("DAYBOOK_BOOKIE_JOURNAL_FILE", "1", "DAYBOOK_METADATA", "x", "DAYBOOKS", "y"))))
                 .containsExactly("environment variable DAYBOOK_BOOKIE_JOURNAL_FILE overrides no key; did you mean"
                         + " 'DAYBOOK_BOOKIE_JOURNAL_FILES'?");
+    }
+
+    @Test
+    void namesTheKeyOfAFlagOnceAndGivesItsRange() {
+        assertThat(problems(file().flag("bookie.journal.files", "two")))
+                .containsExactly("--set bookie.journal.files: 'two' is not a whole number from 1 to 100");
+        assertThat(problems(file().flag("bookie.journal.files", "0")))
+                .containsExactly("--set bookie.journal.files is 0 but must be from 1 to 100");
     }
 
     @Test

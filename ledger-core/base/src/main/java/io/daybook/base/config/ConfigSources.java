@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  * that have been read, and the problems found.
  */
 final class ConfigSources {
+    /** The origin of a value from the command line is this prefix and the key. */
+    static final String FLAG = "--set ";
+
     // Longer keys are truncated in messages. Real keys are less than half as long.
     private static final int NAME_MAX = 200;
     // The maximum number of "did you mean" suggestions. Each one costs a search, and a file with more unknown keys than
@@ -58,7 +61,18 @@ final class ConfigSources {
     }
 
     void problem(String origin, String message) {
-        problems.add(origin.isEmpty() ? message : origin + ": " + message);
+        problems.add(withOrigin(origin, message));
+    }
+
+    /** Puts the origin before a message. The origin of a flag includes the key, so the message does not repeat it. */
+    private static String withOrigin(String origin, String message) {
+        if (origin.startsWith(FLAG)) {
+            String key = "'" + origin.substring(FLAG.length()) + "'";
+            if (message.startsWith(key)) {
+                return origin + message.substring(key.length());
+            }
+        }
+        return origin.isEmpty() ? message : origin + ": " + message;
     }
 
     /** Returns the origin of the value of {@code path}, or the name of the file if it is unset. */
@@ -92,8 +106,7 @@ final class ConfigSources {
                 return;
             }
             if (isSection(path)) {
-                all.add("%s: '%s' is a section with keys of its own and takes no value"
-                        .formatted(value.origin(), path));
+                all.add(withOrigin(value.origin(), "'%s' is a section with keys of its own and takes no value".formatted(path)));
                 return;
             }
             String parent = enclosingSetting(path);
@@ -107,7 +120,8 @@ final class ConfigSources {
                 return;
             }
             String hint = all.size() < SUGGESTIONS_MAX ? suggestion(path) : "";
-            all.add("%s: unknown key '%s'%s".formatted(value.origin(), path, hint));
+            String key = value.origin().equals(FLAG + path) ? "" : " '" + path + "'";
+            all.add("%s: unknown key%s%s".formatted(value.origin(), key, hint));
         });
     }
 

@@ -132,7 +132,7 @@ public final class ConfigTree implements ConfigSection {
 
     @Override
     public int integer(String key, int defaultValue, int min, int max) {
-        return bounded(key, "number", defaultValue, min, max, ConfigTree::parseInteger, Object::toString);
+        return bounded(key, "number", defaultValue, min, max, text -> parseInteger(text, min, max), Object::toString);
     }
 
     @Override
@@ -269,12 +269,12 @@ public final class ConfigTree implements ConfigSection {
         }
     }
 
-    private static Integer parseInteger(String text) {
+    private static Integer parseInteger(String text, int min, int max) {
         try {
             return Integer.parseInt(text.strip());
         } catch (NumberFormatException notANumber) {
             throw new IllegalArgumentException(
-                    "'%s' is not a whole number below 2147483648".formatted(text), notANumber);
+                    "'%s' is not a whole number from %d to %d".formatted(text, min, max), notANumber);
         }
     }
 
@@ -317,7 +317,7 @@ public final class ConfigTree implements ConfigSection {
 
         /** Adds a value from the command line, as in {@code --set path=text}. */
         public Builder flag(String path, String text) {
-            flags.put(path, new ConfigValue(Shape.SCALAR, List.of(WrittenValue.plain(text)), "--set " + path));
+            flags.put(path, new ConfigValue(Shape.SCALAR, List.of(WrittenValue.plain(text)), ConfigSources.FLAG + path));
             return this;
         }
 
