@@ -97,10 +97,23 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
 
     /** Runs a command or prints its help. Also handles a failure while the help is printed, such as a closed pipe. */
     int execute(ParseResult parsed) {
+        rejectUnknownCommand(parsed);
         try {
             return new RunLast().execute(parsed);
         } catch (CommandFailure failure) {
             return report(failure);
+        }
+    }
+
+    /** Picocli ignores unmatched arguments next to --help or --version, and would print the help of the parent. */
+    private static void rejectUnknownCommand(ParseResult parsed) {
+        for (ParseResult level = parsed; level != null; level = level.subcommand()) {
+            List<String> unmatched = level.unmatched();
+            if (!level.commandSpec().subcommands().isEmpty()
+                    && !unmatched.isEmpty()
+                    && !unmatched.get(0).startsWith("-")) {
+                throw new UnmatchedArgumentException(level.commandSpec().commandLine(), unmatched);
+            }
         }
     }
 

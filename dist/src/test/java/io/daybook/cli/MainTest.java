@@ -81,6 +81,15 @@ class MainTest {
                 List.of("simulate", "--runs", "0"));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"strem", "stream apend", "bench compar", "strem append"})
+    void reportsAnUnknownCommandDespiteTheHelpOption(String words) {
+        CommandOutcome plain = CommandOutcome.daybook(words.split(" "));
+
+        CommandOutcome.daybook((words + " --help").split(" "))
+                .assertFailed(ExitCode.USAGE, "did you mean", plain.err().strip());
+    }
+
     @Test
     void reportsTheAddressOfAnUnreachableClusterAndHowToStartOne() {
         int code = Main.execute("ledger", "list", "--metadata", "zk+hierarchical://127.0.0.1:1/ledgers");
