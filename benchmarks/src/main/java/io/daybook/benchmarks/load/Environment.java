@@ -6,12 +6,17 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Describes the machine and the JVM on which a benchmark ran. */
 public final class Environment {
     private static final String UNKNOWN = "unknown";
+    // Linux writes "kB" for units of 1024 bytes.
+    private static final Pattern KIBIBYTES = Pattern.compile("(\\d+) kB");
 
     private Environment() {}
 
@@ -25,7 +30,7 @@ public final class Environment {
         facts.put("Java", "%s (%s)".formatted(System.getProperty("java.version"), System.getProperty("java.vm.name")));
         facts.put("cores", Integer.toString(Runtime.getRuntime().availableProcessors()));
         facts.put("processor", procValue(Path.of("/proc/cpuinfo"), "model name"));
-        facts.put("memory", procValue(Path.of("/proc/meminfo"), "MemTotal"));
+        facts.put("memory", memory());
         facts.put(
                 "system",
                 "%s %s, %s"
@@ -35,6 +40,13 @@ public final class Environment {
                                 System.getProperty("os.arch")));
         facts.put("disk", data == null ? UNKNOWN + ": the servers are external" : disk(data));
         return facts;
+    }
+
+    private static String memory() {
+        Matcher total = KIBIBYTES.matcher(procValue(Path.of("/proc/meminfo"), "MemTotal"));
+        return total.matches()
+                ? String.format(Locale.ROOT, "%.1f GiB", Double.parseDouble(total.group(1)) / (1 << 20))
+                : UNKNOWN;
     }
 
     private static String disk(Path directory) {

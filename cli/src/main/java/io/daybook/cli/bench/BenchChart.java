@@ -2,6 +2,7 @@ package io.daybook.cli.bench;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.MappingIterator;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.daybook.base.error.FileReason;
 import io.daybook.benchmarks.compare.Comparison.Figure;
@@ -55,6 +56,8 @@ final class BenchChart implements Callable<Integer> {
 
     @Override
     public Integer call() {
+        // This also protects the inputs, because a valid result is never SVG.
+        ReportFormat.SVG.checkReplaceable(svg);
         List<Group> groups = new ArrayList<>();
         results.forEach(file -> groups.addAll(read(file)));
         try {
@@ -81,13 +84,12 @@ final class BenchChart implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    /** Returns a group for each summary in {@code file}. The other lines are the single runs behind the summaries. */
+    /** Returns a group for each summary in {@code file}. The other values are the runs behind the summaries. */
     private static List<Group> read(Path file) {
         List<Group> groups = new ArrayList<>();
-        try {
-            ObjectMapper mapper = new ObjectMapper();
-            for (String line : Files.readAllLines(file, StandardCharsets.UTF_8)) {
-                JsonNode result = mapper.readTree(line);
+        try (MappingIterator<JsonNode> values =
+                new ObjectMapper().readerFor(JsonNode.class).readValues(Files.readAllBytes(file))) {
+            for (JsonNode result : values.readAll()) {
                 if (result.path("peers").has(0)) {
                     groups.add(group(result));
                 }

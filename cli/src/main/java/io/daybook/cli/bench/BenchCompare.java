@@ -1,6 +1,7 @@
 package io.daybook.cli.bench;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.base.config.Durations;
 import io.daybook.base.time.SystemClock;
 import io.daybook.benchmarks.compare.Comparison;
 import io.daybook.benchmarks.compare.DataDisk;
@@ -130,11 +131,13 @@ final class BenchCompare implements Callable<Integer> {
             workspace.requireSpace(DataDisk.spaceNeeded(
                     workload.plan(), workload.replication().writeQuorum(), bandwidth, workload.halfRate()));
             for (int rep = 1; rep <= reps; rep++) {
-                Map<String, Object> ours = run("daybook", rep, runner::runDaybook);
+                Map<String, Object> ours = run(workload, "daybook", rep, runner::runDaybook);
                 for (Pairs pairs : results) {
                     Peer peer = pairs.peer();
                     pairs.comparison()
-                            .add(ours, run(peer.toString(), rep, () -> runner.runPeer(peer, pairs.release())));
+                            .add(
+                                    ours,
+                                    run(workload, peer.toString(), rep, () -> runner.runPeer(peer, pairs.release())));
                 }
             }
         }
@@ -151,8 +154,15 @@ final class BenchCompare implements Callable<Integer> {
         Map<String, Object> run() throws IOException;
     }
 
-    private Map<String, Object> run(String system, int rep, SystemRun run) throws IOException {
-        System.err.printf("run %d of %s …%n", rep, system);
+    private Map<String, Object> run(ComparisonCase workload, String system, int rep, SystemRun run) throws IOException {
+        System.err.printf(
+                "run %d of %d on %s: starting a cluster, then %s of warm-up and %s of measurement%s …%n",
+                rep,
+                reps,
+                system,
+                Durations.format(workload.plan().warmup()),
+                Durations.format(workload.plan().duration()),
+                workload.halfRate() ? " at each of two rates" : "");
         Map<String, Object> figures;
         try {
             figures = run.run();

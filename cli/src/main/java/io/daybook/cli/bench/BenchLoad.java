@@ -273,6 +273,7 @@ abstract class BenchLoad implements Callable<Integer> {
                         ExitCode.USAGE,
                         "--html %s cannot be written; choose a file in a writable directory".formatted(html));
             }
+            ReportFormat.HTML.checkReplaceable(html);
         }
         load.checkData();
         for (long pid : serverPids) {

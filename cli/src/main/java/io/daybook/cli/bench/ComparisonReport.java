@@ -81,12 +81,7 @@ record ComparisonReport(
             JsonOutput.print(summary());
             return;
         }
-        System.out.printf(
-                Locale.ROOT,
-                "%s, replication %s, medians of %d runs each%n",
-                workload.name(),
-                workload.replication(),
-                reps);
+        System.out.println(heading());
         System.out.printf(
                 Locale.ROOT,
                 "%s cores of %s, memory %s; disk %s, %,d MB/s%n",
@@ -103,6 +98,11 @@ record ComparisonReport(
                             .map(ComparisonReport::text)
                             .toList()));
         }
+    }
+
+    String heading() {
+        String runs = reps == 1 ? "one run each" : "medians of " + reps + " runs each";
+        return "%s, replication %s, %s".formatted(workload.name(), workload.replication(), runs);
     }
 
     Summary summary() {

@@ -2,9 +2,11 @@ package io.daybook.cli.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.daybook.benchmarks.compare.Comparison;
 import io.daybook.benchmarks.compare.Peer;
 import io.daybook.benchmarks.compare.StockRelease;
+import io.daybook.benchmarks.load.Environment;
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.cli.CommandOutcome;
 import io.daybook.cli.bench.ComparisonReport.Pairs;
@@ -32,10 +34,10 @@ final class BenchChartTest {
         return comparison;
     }
 
-    private static String summary() {
+    private static ComparisonReport report() {
         LoadPlan plan = new LoadPlan(1024, 1000, 0, 1, 1024, Duration.ZERO, Duration.ofSeconds(1));
         StockRelease release = StockRelease.fromClassPath(StockRelease.Product.BOOKKEEPER, "bookkeeper-server-4.1.jar");
-        ComparisonReport report = new ComparisonReport(
+        return new ComparisonReport(
                 new ComparisonCase("ledger", plan, Replication.DEFAULT, false, 1000, 1),
                 1,
                 Map.of(),
@@ -44,7 +46,10 @@ final class BenchChartTest {
                 List.of(
                         new Pairs(Peer.FLOOR, null, comparison(5000)),
                         new Pairs(Peer.BOOKKEEPER_TUNED, release, comparison(1000))));
-        return new String(JsonOutput.toBytes(report.summary()), StandardCharsets.UTF_8);
+    }
+
+    private static String summary() {
+        return new String(JsonOutput.toBytes(report().summary()), StandardCharsets.UTF_8);
     }
 
     private CommandOutcome chart(String svg, Path result) {
@@ -75,6 +80,37 @@ final class BenchChartTest {
                 .contains("1 ledger, 1 KiB, 1000 outstanding, replication 3/3/2, disk 400 MB/s")
                 .containsSubsequence(
                         "daybook", "4,000", "2.5", "unknown", "floor", "5,000", "bookkeeper-tuned 4.1", "1,000");
+    }
+
+    @Test
+    void readsPrettyPrintedResultsAndReplacesItsOwnChart() throws Exception {
+        String pretty = new ObjectMapper().readTree(summary()).toPrettyString();
+        Path result = Files.write(directory.resolve("result"), List.of("{", "\"rep\": 1", "}", pretty));
+
+        assertThat(chart("chart.svg", result).text()).contains("floor");
+        assertThat(chart("chart.svg", result).code()).isZero();
+    }
+
+    @Test
+    void refusesToOverwriteAFileOfAnotherFormat() throws Exception {
+        Path first = Files.writeString(directory.resolve("first"), summary());
+        Path second = Files.writeString(directory.resolve("second"), summary());
+
+        chart("first", second).assertFailed(ExitCode.USAGE, "--svg", "would overwrite");
+        chart("first", first).assertFailed(ExitCode.USAGE, "--svg", "would overwrite");
+        CommandOutcome.daybook("bench", "write", "--data", directory.toString(), "--html", first.toString())
+                .assertFailed(ExitCode.USAGE, "--html", "would overwrite");
+
+        assertThat(first).hasContent(summary());
+        ReportFormat.HTML.checkReplaceable(Files.writeString(second, "<!DOCTYPE html>\n<html lang=\"en\">"));
+        ReportFormat.SVG.checkReplaceable(Files.writeString(second, "<?xml version=\"1.0\"?>\n<!-- a -->\n<svg>"));
+        ReportFormat.SVG.checkReplaceable(Files.writeString(second, ""));
+    }
+
+    @Test
+    void describesASingleRunAndTheMemoryInPlainWords() {
+        assertThat(Environment.of(null).get("memory")).matches("\\d+\\.\\d GiB|unknown");
+        assertThat(report().heading()).endsWith("replication 3/3/2, one run each");
     }
 
     @Test

@@ -142,8 +142,7 @@ final class ConfigTreeTest {
     @Test
     void reportsUnknownFlagsAndVariables() {
         assertThat(problems(file().flag("bookie.journal.file", "1")))
-                .containsExactly(
-                        "--set bookie.journal.file: unknown key; did you mean 'bookie.journal.files'?");
+                .containsExactly("--set bookie.journal.file: unknown key; did you mean 'bookie.journal.files'?");
         assertThat(problems(file().environment(
                                 Map.of("DAYBOOK_BOOKIE_JOURNAL_FILE", "1", "DAYBOOK_METADATA", "x", "DAYBOOKS", "y"))))
                 .containsExactly("environment variable DAYBOOK_BOOKIE_JOURNAL_FILE overrides no key; did you mean"

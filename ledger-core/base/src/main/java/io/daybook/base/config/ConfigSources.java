@@ -106,7 +106,8 @@ final class ConfigSources {
                 return;
             }
             if (isSection(path)) {
-                all.add(withOrigin(value.origin(), "'%s' is a section with keys of its own and takes no value".formatted(path)));
+                all.add(withOrigin(
+                        value.origin(), "'%s' is a section with keys of its own and takes no value".formatted(path)));
                 return;
             }
             String parent = enclosingSetting(path);

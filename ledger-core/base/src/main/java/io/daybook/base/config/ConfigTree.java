@@ -317,7 +317,8 @@ public final class ConfigTree implements ConfigSection {
 
         /** Adds a value from the command line, as in {@code --set path=text}. */
         public Builder flag(String path, String text) {
-            flags.put(path, new ConfigValue(Shape.SCALAR, List.of(WrittenValue.plain(text)), ConfigSources.FLAG + path));
+            flags.put(
+                    path, new ConfigValue(Shape.SCALAR, List.of(WrittenValue.plain(text)), ConfigSources.FLAG + path));
             return this;
         }
 
