@@ -55,6 +55,8 @@ class LauncherArchiveTest {
                 mv daybook* daybook-moved && check path
                 printf 'own option: ' && DAYBOOK_JAVA_OPTS=-Xshare:on daybook*/bin/daybook dev
                 printf 'benchmark: ' && daybook*/bin/daybook bench write
+                printf 'bookie: ' && daybook*/bin/daybook bookie start
+                printf 'proxy: ' && daybook*/bin/daybook proxy start
                 ls daybook*/lib | grep -c jsa
                 """);
 
@@ -68,6 +70,8 @@ class LauncherArchiveTest {
                         "path: default",
                         "own option: default",
                         "benchmark: default",
+                        "bookie: default",
+                        "proxy: default",
                         "2");
     }
 
