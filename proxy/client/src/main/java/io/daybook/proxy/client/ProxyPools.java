@@ -10,14 +10,19 @@ import io.daybook.base.seam.HostPort;
 import io.daybook.base.time.Clock;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsContexts;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
+import io.netty.channel.ChannelException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,8 +40,20 @@ final class ProxyPools {
     private final List<ProxyPool> pools;
     private final Loops loops;
 
-    /** Creates the pools. Throws TlsException if the TLS files cannot be used. */
+    /**
+     * Creates the pools. Throws TlsException if the TLS files cannot be used, and Unavailable if a loop cannot be
+     * created. Nothing stays open then.
+     */
     ProxyPools(List<HostPort> addresses, ProxyClientConfig config, Clock clock) {
+        this(addresses, config, clock, (index, threads) -> new ProxyClientLoop(index, threads, clock));
+    }
+
+    /** Creates the pools with the loops that {@code newLoop} returns for each index. */
+    ProxyPools(
+            List<HostPort> addresses,
+            ProxyClientConfig config,
+            Clock clock,
+            BiFunction<Integer, ThreadFactory, ProxyClientLoop> newLoop) {
         TlsConfig files = config.tls();
         BearerToken token = new BearerToken(config.tokenFile(), clock);
         this.tls = files == null ? null : TlsContexts.open(files, ProxyClientLoop.NAME);
@@ -44,7 +61,18 @@ final class ProxyPools {
         AtomicInteger preferred = new AtomicInteger();
         List<ProxyPool> created = new ArrayList<>();
         for (int index = 0; index < config.loops(); index++) {
-            ProxyClientLoop loop = new ProxyClientLoop(index, threads, clock);
+            ProxyClientLoop loop;
+            try {
+                loop = newLoop.apply(index, threads);
+            } catch (ChannelException noSelector) {
+                release(created);
+                throw new StreamException.Unavailable(
+                        Outcome.NOT_APPLIED,
+                        "cannot create %d event loops for the proxy client: %s; raise the limit on open files, or lower client.loops"
+                                .formatted(
+                                        config.loops(), Objects.requireNonNullElse(noSelector.getCause(), noSelector)),
+                        noSelector);
+            }
             ChannelSource channels = new ChannelSource(loop, tls, files != null && files.oldVersions(), blockingWork);
             ProxyClientMetrics loopMetrics = new ProxyClientMetrics(metrics);
             String tag = Integer.toString(index);
@@ -79,7 +107,11 @@ final class ProxyPools {
                 pools.stream().map(pool -> Futures.own(pool.shutDown())).toArray(CompletableFuture<?>[]::new);
         // A channel that is still connecting or shutting down submits tasks to its loop, so the loop must outlive it.
         main().loop().await(CompletableFuture.allOf(terminated), TERMINATION_TIMEOUT);
-        pools.forEach(pool -> pool.loop().close());
+        release(pools);
+    }
+
+    private void release(List<ProxyPool> stopped) {
+        stopped.forEach(pool -> pool.loop().close());
         blockingWork.shutdownNow();
         if (tls != null) {
             tls.close();
