@@ -8,7 +8,7 @@ import java.util.List;
  * Collects a journal's bulk files, and hands them to the flush that requests the next checkpoint.
  *
  * <p>A file is handed over only after a group in a later file is durable. The flush truncates the file, and replay
- * then relies on that later group to tell where the file must end.
+ * then uses the header of that later group to determine where the file must end.
  *
  * <p>Thread safety: confined to the journal loop, except for {@link #isActive}, {@link #generation} and
  * {@link #nextGeneration}.
