@@ -1,7 +1,7 @@
 /**
  * Measures the time and memory that many open streams cost; see {@link io.daybook.benchmarks.streams.IdleStreams}.
  *
- * <p>The streams are used through the public API, as in an application. The results are in docs/benchmarks.md.
+ * <p>The streams are used through the public API, as in an application.
  */
 @NullMarked
 package io.daybook.benchmarks.streams;
