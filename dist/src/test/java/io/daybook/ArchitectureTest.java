@@ -87,6 +87,7 @@ final class ArchitectureTest {
         "io.daybook.namespace.ownership",
         "io.daybook.namespace.retention",
         "io.daybook.namespace.metadata",
+        "io.daybook.namespace.summary",
         "io.daybook.proxy.owned"
     };
 
@@ -134,7 +135,7 @@ final class ArchitectureTest {
             // namespace
             "namespace",
             "namespace.metadata..",
-            "namespace.ownership.. namespace.retention.. namespace.access..",
+            "namespace.ownership.. namespace.retention.. namespace.access.. namespace.summary..",
             "namespace.client..",
             // metrics and administration
             "micrometer..",

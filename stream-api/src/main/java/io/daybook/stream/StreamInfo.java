@@ -46,7 +46,7 @@ public record StreamInfo(
      * @param state {@code NEXT} (created, but not yet written), {@code OPEN}, {@code CLOSED} or {@code LOST}
      * @param startOffset the offset of the first record; −1 in state {@code NEXT}
      * @param endOffset the offset after the last record; −1 until the segment is closed
-     * @param bytes the stored size of one copy; 0 until the segment is closed
+     * @param bytes the stored size of one copy; a lower bound until the segment is closed
      */
     public record Segment(long sequence, long ledger, String state, long startOffset, long endOffset, long bytes) {}
 }

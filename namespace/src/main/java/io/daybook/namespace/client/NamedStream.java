@@ -39,6 +39,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -284,7 +285,7 @@ record NamedStream(
     private Promise<StreamInfo> fenceAll(StreamMetadata deleted) {
         Deadline deadline = Deadline.after(loop().clock(), FENCE_TIMEOUT);
         return Async.forEach(loop(), deleted.unended(), 1, segment -> fence(segment, deadline))
-                .thenApply(fenced -> info(new Tail(deleted, deleted.endOfEnded())));
+                .thenApply(fenced -> info(new Tail(deleted, deleted.endOfEnded(), Map.of())));
     }
 
     private Promise<Void> fence(SegmentInfo segment, Deadline deadline) {
@@ -304,7 +305,13 @@ record NamedStream(
     }
 
     private static CursorInfo info(String name, CursorRecord cursor) {
-        return new CursorInfo(name, cursor.getOffset(), cursor.getHolder(), cursor.getKept(), cursor.getUpdatedMs());
+        return new CursorInfo(
+                name,
+                cursor.getOffset(),
+                cursor.getHolder(),
+                cursor.getKept(),
+                cursor.getUpdatedMs(),
+                cursor.getLeaseMs());
     }
 
     private static StreamInfo info(Tail tail) {
@@ -317,7 +324,7 @@ record NamedStream(
                     segment.state().name(),
                     segment.startOffset(),
                     segment.endOffset(),
-                    segment.bytes()));
+                    tail.bytes(segment)));
         }
         return new StreamInfo(
                 metadata.name(),

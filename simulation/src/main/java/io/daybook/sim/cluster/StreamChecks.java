@@ -95,7 +95,8 @@ final class StreamChecks {
             long bytes = info.recordCount() * each.getValue().payload("", 0).length();
             boolean expired = retention.ageMax().equals(Operator.SHORT_AGE)
                     && (info.recordCount() > 0
-                            || info.segments().stream().anyMatch(segment -> segment.bytes() > recordBytesMin));
+                            || info.segments().stream()
+                                    .anyMatch(segment -> segment.endOffset() >= 0 && segment.bytes() > recordBytesMin));
             long limit = retention.sizeMax().bytes();
             boolean tooLarge = limit > 0 && bytes >= Math.max(2 * limit, limit + (512 << 10));
             if (expired || tooLarge) {

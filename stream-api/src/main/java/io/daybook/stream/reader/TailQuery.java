@@ -19,6 +19,8 @@ import io.daybook.stream.record.RecordBatch;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +42,7 @@ public final class TailQuery {
     private final Promise<Tail> result;
     private final boolean skipsDeleted;
     private final List<LedgerId> notFound = new ArrayList<>(0);
+    private final Map<Long, Long> openBytes = new TreeMap<>();
 
     private TailQuery(
             StreamMetadataHandle metadataHandle,
@@ -60,12 +63,18 @@ public final class TailQuery {
      *
      * @param metadata the stream's metadata
      * @param offset the offset after the last committed record
+     * @param openBytes the confirmed size of the segments that have not ended, by sequence number
      */
-    public record Tail(StreamMetadata metadata, long offset) {
+    public record Tail(StreamMetadata metadata, long offset, Map<Long, Long> openBytes) {
+
+        /** Returns the stored size of a segment. The metadata has that size only after the segment has ended. */
+        public long bytes(SegmentInfo segment) {
+            return segment.endOffset() >= 0 ? segment.bytes() : openBytes.getOrDefault(segment.seq(), 0L);
+        }
 
         /** Returns this result with its offset raised to at least {@code committed}. */
         Tail atLeast(long committed) {
-            return committed <= offset ? this : new Tail(metadata, committed);
+            return committed <= offset ? this : new Tail(metadata, committed, openBytes);
         }
     }
 
@@ -106,7 +115,7 @@ public final class TailQuery {
 
     private void querySegments(StreamMetadata metadata, List<SegmentInfo> openSegments, long end) {
         if (openSegments.isEmpty()) {
-            result.complete(new Tail(metadata, end));
+            result.complete(new Tail(metadata, end, openBytes));
             return;
         }
         SegmentInfo segment = openSegments.get(0);
@@ -171,6 +180,8 @@ public final class TailQuery {
                     RecordBatch last =
                             RecordBatch.parse(entries.entries().get(0).payload().retainedSlice())) {
                 BatchHeader header = last.header();
+                openBytes.put(
+                        openSegments.get(0).seq(), entries.entries().get(0).length());
                 querySegments(metadata, header.control() ? following(openSegments) : remaining, header.endOffset());
             } catch (StreamException invalid) {
                 result.completeExceptionally(invalid);

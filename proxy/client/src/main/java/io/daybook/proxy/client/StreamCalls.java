@@ -266,7 +266,8 @@ final class StreamCalls {
                                     cursor.getOffset(),
                                     cursor.getHolder(),
                                     cursor.getKept(),
-                                    cursor.getUpdated())));
+                                    cursor.getUpdated(),
+                                    cursor.getLeaseMs())));
                     return page.getNext().isEmpty()
                             ? CompletableFuture.completedFuture(List.copyOf(found))
                             : cursorsAfter(page.getNext(), found);

@@ -64,7 +64,8 @@ final class CursorService extends CursorsGrpc.CursorsImplBase {
                 .setOffset(cursor.offset())
                 .setHolder(cursor.holder())
                 .setKept(cursor.kept())
-                .setUpdated(cursor.updatedMillis());
+                .setUpdated(cursor.updatedMillis())
+                .setLeaseMs(cursor.leaseMillis());
     }
 
     @Override

@@ -1,0 +1,88 @@
+package io.daybook.namespace.summary;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.base.time.Clock;
+import io.daybook.stream.Gap;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.Records;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamInfo;
+import java.time.Duration;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The size of a stream and the lag of its cursors at one moment. A summary is read from the metadata and the bookies,
+ * so it needs no owner and does not disturb one. Futures complete on an I/O thread, and fail like those of
+ * {@link LogStream}.
+ *
+ * @param info the offsets, settings, owner and segments; the tail includes the confirmed records of an open segment
+ * @param cursors the cursors, sorted by name
+ */
+public record StreamSummary(StreamInfo info, List<CursorLag> cursors) {
+    private static final ReaderOptions SKIPPING_GAPS = ReaderOptions.skipping(Gap.Reason.values());
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
+
+    public StreamSummary {
+        cursors = List.copyOf(cursors);
+    }
+
+    /**
+     * Reads the summary of a stream.
+     *
+     * @param stream the stream, from a direct client or a proxy client
+     * @param clock decides whether the lease of a cursor has expired
+     * @return a future with the summary. It fails with {@code NotFound} or {@code Deleted} if the stream is gone.
+     */
+    public static CompletableFuture<StreamSummary> of(LogStream stream, Clock clock) {
+        long startMillis = clock.millis();
+        // The cursors are read first, so that the tail is at least as recent as their offsets.
+        return Futures.own(stream.cursors()
+                .thenCompose(cursors -> stream.describe()
+                        .thenApply(info -> new StreamSummary(
+                                info,
+                                cursors.stream()
+                                        .map(cursor -> CursorLag.of(cursor, info, startMillis))
+                                        .toList()))));
+    }
+
+    /**
+     * Finds the timestamp of the oldest record that a cursor has not read and that still exists. The age of that record
+     * is the cursor's lag in time. This opens a reader, which costs more than a summary.
+     *
+     * @param stream the stream of the cursor
+     * @param cursor a cursor from a summary of {@code stream}
+     * @return a future with the timestamp in milliseconds since the epoch. It is empty if there is no such record, or
+     *     if the record does not arrive within 10 s.
+     */
+    public static CompletableFuture<OptionalLong> oldestUnreadMillis(LogStream stream, CursorLag cursor) {
+        if (cursor.records() <= cursor.truncated()) {
+            return CompletableFuture.completedFuture(OptionalLong.empty());
+        }
+        return Futures.own(stream.openReader(StartPosition.offset(cursor.offset() + cursor.truncated()), SKIPPING_GAPS)
+                .thenCompose(
+                        reader -> reader.next(1, 1, READ_TIMEOUT).whenComplete((records, failure) -> reader.close()))
+                .thenApply(StreamSummary::firstTimestamp));
+    }
+
+    private static OptionalLong firstTimestamp(Records records) {
+        return records.isEmpty()
+                ? OptionalLong.empty()
+                : OptionalLong.of(records.records().get(0).timestamp());
+    }
+
+    /**
+     * Returns the stored size of one replica, after compression. It includes the open segment, and the truncated part
+     * of the oldest segment.
+     */
+    public long bytes() {
+        return info.segments().stream().mapToLong(StreamInfo.Segment::bytes).sum();
+    }
+
+    /** Returns the largest lag of a cursor in records, or 0 if the stream has no cursors. */
+    public long lagMax() {
+        return cursors.stream().mapToLong(CursorLag::records).max().orElse(0);
+    }
+}

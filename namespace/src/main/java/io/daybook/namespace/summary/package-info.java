@@ -1,0 +1,9 @@
+/**
+ * Describes streams for operators. {@link io.daybook.namespace.summary.StreamSummary} computes the size of a stream and
+ * the lag of its cursors for the command line, the console and the metrics. Nothing here opens a writer or acquires a
+ * cursor.
+ */
+@NullMarked
+package io.daybook.namespace.summary;
+
+import org.jspecify.annotations.NullMarked;
