@@ -238,6 +238,13 @@ class ProxyTlsTest {
         }
     }
 
+    @Test
+    void connectsToOtherProxiesWithoutAServerOnlyCertificate() {
+        TlsConfig serverOnly = TlsConfig.of(authority.issueFor("proxy/server", true), authority.file());
+
+        assertThat(request(proxy(serverOnly, ClientAuth.OPTIONAL), serverOnly)).isEqualTo("503");
+    }
+
     @TestFactory
     Stream<DynamicTest> aClientRejectsAProxyWhoseCertificateIs() {
         Instant now = Instant.now();

@@ -17,12 +17,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Adds TLS to the inbound and outbound connections of a transport. A handshake times out after ten seconds, and the
  * number of concurrent inbound handshakes is limited. Methods must be called on the connection's loop.
  */
 final class TlsLayer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(TlsLayer.class);
     private static final long HANDSHAKE_TIMEOUT_MILLIS = TimeUnit.SECONDS.toMillis(10);
     private static final long CLOSE_NOTIFY_TIMEOUT_MILLIS = TimeUnit.SECONDS.toMillis(1);
 
@@ -45,8 +48,13 @@ final class TlsLayer implements AutoCloseable {
             return null;
         }
         boolean allowOldVersions = settings.files().oldVersions() || settings.mode() == TlsMode.COMPATIBLE;
-        return new TlsLayer(
-                settings.mode(), TlsContexts.open(settings.files().withOldVersions(allowOldVersions), name));
+        TlsContexts contexts = TlsContexts.open(settings.files().withOldVersions(allowOldVersions), name);
+        if (contexts.credentials().isServerOnly()) {
+            LOG.warn(
+                    "the certificate in {} lacks the extended key usage clientAuth, so bookies that authenticate their clients will reject connections from this process, also for repairs; issue a certificate with that usage",
+                    settings.files().certificate());
+        }
+        return new TlsLayer(settings.mode(), contexts);
     }
 
     /** Called once with the result of a handshake: null on success, otherwise the failure. */

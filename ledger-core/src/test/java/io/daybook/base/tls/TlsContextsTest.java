@@ -18,10 +18,14 @@ import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TlsContextsTest {
     @TempDir
@@ -74,10 +78,48 @@ class TlsContextsTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"RSA, 2048", "EC, 256", "EC, 384", "EC, 521"})
+    void readsPkcs1AndSec1Keys(String algorithm, int bits) throws Exception {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
+        generator.initialize(bits);
+        var pair = generator.generateKeyPair();
+        byte[] pkcs8 = pair.getPrivate().getEncoded();
+        // The key is the last element of PKCS#8: an octet string, after a version and an algorithm identifier.
+        int version = pkcs8[1] >= 0 ? 2 : 2 + (pkcs8[1] & 0x7f);
+        int octets = version + 5 + pkcs8[version + 4];
+        int start = octets + 2 + (pkcs8[octets + 1] >= 0 ? 0 : pkcs8[octets + 1] & 0x7f);
+        String pem = TestAuthority.pem(algorithm + " PRIVATE KEY", Arrays.copyOfRange(pkcs8, start, pkcs8.length));
+        Path key = TestAuthority.write(directory, "tls.key", pem);
+
+        TlsCredentials found = TlsCredentials.load(
+                new TlsConfig(authority.issue("proxy/p1", pair), key, authority.file(), null, false));
+
+        assertThat(found.key()).isEqualTo(pair.getPrivate());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"r--r-----", "rw-rw----"})
+    void acceptsTheModesThatKubernetesSets(String mode) throws Exception {
+        TlsConfig config = authority.peer("bookie/b1");
+        Files.setPosixFilePermissions(config.certificate(), PosixFilePermissions.fromString(mode));
+
+        assertThat(TlsCredentials.load(config).key()).isNotNull();
+    }
+
+    @Test
+    void recognizesServerOnlyCertificates() {
+        TlsConfig serverOnly = TlsConfig.of(authority.issueFor("proxy/p1", true), authority.file());
+
+        assertThat(TlsCredentials.load(serverOnly).isServerOnly()).isTrue();
+        assertThat(TlsCredentials.load(authority.peer("proxy/p2")).isServerOnly())
+                .isFalse();
+    }
+
     @Test
     void refusesSecretsThatOthersCanRead() throws Exception {
         TlsConfig config = authority.peer("bookie/b1");
-        Files.setPosixFilePermissions(config.certificate(), PosixFilePermissions.fromString("rw-r-----"));
+        Files.setPosixFilePermissions(config.certificate(), PosixFilePermissions.fromString("rw-r--r--"));
 
         assertThatThrownBy(() -> TlsCredentials.load(config))
                 .isInstanceOf(TlsException.class)
@@ -97,7 +139,11 @@ class TlsContextsTest {
         assertRejected(certificate, "no private key");
         assertRejected(key, "no certificate");
         assertRejected("", "no private key");
-        assertRejected(key.replace("PRIVATE KEY", "EC PRIVATE KEY") + certificate, "openssl pkcs8");
+        assertRejected(key.replace("PRIVATE KEY", "EC PRIVATE KEY") + certificate, "damaged");
+        assertRejected(key.replace("PRIVATE KEY", "RSA PRIVATE KEY") + certificate, "another key");
+        assertRejected(key.replace("PRIVATE KEY", "ENCRYPTED PRIVATE KEY") + certificate, "is encrypted");
+        assertRejected(key.replaceFirst("\n", "\nProc-Type: 4,ENCRYPTED\n") + certificate, "is encrypted");
+        assertRejected(key.replace("PRIVATE KEY", "OPENSSH PRIVATE KEY") + certificate, "use PKCS#8");
         assertRejected(key.substring(0, 60) + "\n-----END PRIVATE KEY-----\n" + certificate, "damaged");
         assertRejected(key + certificate.substring(0, 200) + "\n-----END CERTIFICATE-----\n", "cannot be read");
         assertRejected(weakKeyPem(), "too short");

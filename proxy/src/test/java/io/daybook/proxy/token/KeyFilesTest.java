@@ -181,7 +181,7 @@ class KeyFilesTest {
             Path file = file(content);
             assertThat(KeyFiles.verificationKeys(file)).containsExactly(TokenKey.secret(secret));
 
-            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
             assertThatThrownBy(() -> KeyFiles.verificationKeys(file)).hasMessageContaining("chmod 600");
             assertThatThrownBy(() -> KeyFiles.verificationKeys(file(content + "!")))
                     .hasMessageContaining("holds no key")

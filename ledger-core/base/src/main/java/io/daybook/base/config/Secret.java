@@ -15,7 +15,7 @@ import java.util.Set;
  * A sensitive string, such as a token, that must not appear in logs, messages or web pages. {@link #toString} hides it.
  */
 public final class Secret {
-    private static final Set<PosixFilePermission> GROUP_AND_OTHERS = PosixFilePermissions.fromString("---rwxrwx");
+    private static final Set<PosixFilePermission> OTHERS = PosixFilePermissions.fromString("------rwx");
 
     private final String text;
 
@@ -34,17 +34,16 @@ public final class Secret {
     }
 
     /**
-     * Checks that only the owner of {@code file} has access to it, if the file system has POSIX permissions.
+     * Checks that only the owner and the group of {@code file} have access to it, if the file system has POSIX
+     * permissions. Group access is accepted because Kubernetes ({@code fsGroup}) and systemd credentials always add it.
      *
-     * @throws IOException if the group or others have any permission; the message does not contain the secret
+     * @throws IOException if other users have any permission; the message does not contain the secret
      */
     public static void checkPrivate(Path file) throws IOException {
         if (file.getFileSystem().supportedFileAttributeViews().contains("posix")
-                && !Collections.disjoint(Files.getPosixFilePermissions(file), GROUP_AND_OTHERS)) {
+                && !Collections.disjoint(Files.getPosixFilePermissions(file), OTHERS)) {
             throw new FileSystemException(
-                    file.toString(),
-                    null,
-                    "it holds a secret, but is accessible to users other than its owner; run chmod 600 " + file);
+                    file.toString(), null, "it holds a secret, but all users have access to it; run chmod 600 " + file);
         }
     }
 

@@ -7,6 +7,7 @@ import java.security.PublicKey;
 import java.security.Signature;
 import java.security.cert.CertPathValidator;
 import java.security.cert.CertificateFactory;
+import java.security.cert.CertificateParsingException;
 import java.security.cert.PKIXParameters;
 import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
@@ -28,6 +29,9 @@ import org.jspecify.annotations.Nullable;
 public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> chain, List<X509Certificate> authorities) {
     private static final int RSA_BITS_MIN = 2048;
     private static final int EC_BITS_MIN = 256;
+    // The object identifiers of extended key usages (RFC 5280).
+    private static final String USAGE_CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+    private static final String USAGE_ANY = "2.5.29.37.0";
 
     public TlsCredentials {
         chain = List.copyOf(chain);
@@ -100,6 +104,19 @@ public record TlsCredentials(@Nullable PrivateKey key, List<X509Certificate> cha
                 .map(each -> each.getNotAfter().toInstant())
                 .min(Instant::compareTo)
                 .orElse(null);
+    }
+
+    /** Returns whether there is a certificate, and its extended key usage excludes client authentication. */
+    public boolean isServerOnly() {
+        if (chain.isEmpty()) {
+            return false;
+        }
+        try {
+            List<String> usages = chain.get(0).getExtendedKeyUsage();
+            return usages != null && !usages.contains(USAGE_CLIENT_AUTH) && !usages.contains(USAGE_ANY);
+        } catch (CertificateParsingException malformed) {
+            throw new TlsException("the extended key usage of the %s cannot be read".formatted(this), malformed);
+        }
     }
 
     /** Returns the identity in this process's certificate, or null if it has none. */

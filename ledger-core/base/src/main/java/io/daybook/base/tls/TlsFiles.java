@@ -8,17 +8,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
 import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
-import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,15 +30,13 @@ import org.jspecify.annotations.Nullable;
  * A snapshot of the contents of all files of a {@link TlsConfig}. Validation and use work on the same bytes, even if
  * the files change in between.
  *
- * <p>Reading blocks. A file with a key or password is rejected if its group or other users have access to it.
+ * <p>Reading blocks. A file with a key or password is rejected if all users have access to it.
  */
 final class TlsFiles {
     private static final long FILE_BYTES_MAX = 1 << 20;
-    private static final Pattern KEY =
-            Pattern.compile("-----BEGIN ([A-Z0-9 ]*)PRIVATE KEY-----([^-]*)-----END [A-Z0-9 ]*PRIVATE KEY-----");
+
     private static final Pattern CERTIFICATE =
             Pattern.compile("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----");
-    private static final List<String> ALGORITHMS = List.of("EC", "RSA", "EdDSA");
 
     private final TlsConfig config;
     private final Map<Path, byte[]> contents;
@@ -108,7 +103,12 @@ final class TlsFiles {
             return new TlsCredentials(null, List.of(), authorities);
         }
         Path keyFile = config.key() == null ? certificateFile : config.key();
-        PrivateKey key = isPkcs12(keyFile) ? fromStore(keyFile).key : pemKey(keyFile);
+        PrivateKey key = isPkcs12(keyFile)
+                ? fromStore(keyFile).key
+                : PemKeys.parse(
+                        keyFile,
+                        text(keyFile),
+                        () -> certificates(certificateFile).get(0).getPublicKey());
         if (key == null) {
             throw new TlsException("%s holds no private key".formatted(keyFile), null);
         }
@@ -138,36 +138,6 @@ final class TlsFiles {
                     malformed);
         }
         return found;
-    }
-
-    private @Nullable PrivateKey pemKey(Path file) {
-        Matcher found = KEY.matcher(text(file));
-        if (!found.find()) {
-            return null;
-        }
-        if (!found.group(1).isEmpty()) {
-            throw new TlsException(
-                    "the key in %s is in the form '%sPRIVATE KEY', not in PKCS#8; convert it with openssl pkcs8 -topk8 -nocrypt"
-                            .formatted(file, found.group(1)),
-                    null);
-        }
-        byte[] encoded;
-        try {
-            encoded = Base64.getMimeDecoder().decode(found.group(2));
-        } catch (IllegalArgumentException malformed) {
-            // The cause is omitted, because its message could contain part of the key.
-            throw new TlsException("the key in %s is damaged".formatted(file), null);
-        }
-        for (String algorithm : ALGORITHMS) {
-            try {
-                return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(encoded));
-            } catch (GeneralSecurityException wrongAlgorithm) {
-                // The key uses another algorithm, or is damaged.
-                continue;
-            }
-        }
-        throw new TlsException(
-                "the key in %s is damaged, or of another algorithm than %s".formatted(file, ALGORITHMS), null);
     }
 
     private String text(Path file) {

@@ -20,6 +20,8 @@ import java.util.List;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Configures TLS on Armeria servers and clients. If the certificate files are replaced, new connections use the new
@@ -29,23 +31,12 @@ import org.jspecify.annotations.Nullable;
  */
 @Internal
 public final class ProxyTls implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ProxyTls.class);
     private static final String[] TLS_1_3_ONLY = {"TLSv1.3"};
     private static final String[] TLS_1_2_AND_1_3 = {"TLSv1.3", "TLSv1.2"};
 
     private final TlsContexts contexts;
     private final String[] versions;
-    private final TlsProvider provider = new TlsProvider() {
-        @Override
-        public @Nullable TlsKeyPair keyPair(String host) {
-            TlsCredentials current = contexts.credentials();
-            return current.key() == null ? null : TlsKeyPair.of(current.key(), current.chain());
-        }
-
-        @Override
-        public @Nullable List<X509Certificate> trustedCertificates(String host) {
-            return contexts.credentials().authorities();
-        }
-    };
 
     private ProxyTls(TlsContexts contexts, boolean oldVersions) {
         this.contexts = contexts;
@@ -62,9 +53,14 @@ public final class ProxyTls implements AutoCloseable {
 
     /** Enables TLS on {@code server}. {@code clients} says whether clients must present a certificate. */
     public void protect(ServerBuilder server, ClientAuth clients) {
+        if (clients == ClientAuth.REQUIRE && contexts.credentials().isServerOnly()) {
+            LOG.warn(
+                    "the {} lacks the extended key usage clientAuth, so this proxy cannot forward requests to other proxies; issue a certificate with that usage, or set proxy.tls.clients to optional",
+                    contexts.credentials());
+        }
         server.tlsEngineType(TlsEngineType.JDK)
                 .tlsProvider(
-                        provider,
+                        new CurrentKeys(false),
                         ServerTlsConfig.builder()
                                 .clientAuth(clients)
                                 .tlsCustomizer(this::customize)
@@ -76,8 +72,30 @@ public final class ProxyTls implements AutoCloseable {
         return connections
                 .tlsEngineType(TlsEngineType.JDK)
                 .tlsProvider(
-                        provider,
+                        new CurrentKeys(true),
                         ClientTlsConfig.builder().tlsCustomizer(this::customize).build());
+    }
+
+    /** Provides the key and the authorities that are loaded when a connection is opened. */
+    private final class CurrentKeys implements TlsProvider {
+        private final boolean outgoing;
+
+        CurrentKeys(boolean outgoing) {
+            this.outgoing = outgoing;
+        }
+
+        @Override
+        public @Nullable TlsKeyPair keyPair(String host) {
+            TlsCredentials current = contexts.credentials();
+            // The peer would reject a server-only certificate. Without one, a proxy authenticates with its token.
+            boolean usable = !outgoing || !current.isServerOnly();
+            return current.key() != null && usable ? TlsKeyPair.of(current.key(), current.chain()) : null;
+        }
+
+        @Override
+        public List<X509Certificate> trustedCertificates(String host) {
+            return contexts.credentials().authorities();
+        }
     }
 
     private void customize(SslContextBuilder context) {
