@@ -67,7 +67,7 @@ final class ConfigBuildersTest {
         HostPort bind = new HostPort("localhost", 1);
         GcConfig gc = new GcConfig(seconds(1), seconds(2));
         RepairConfig repair = new RepairConfig(false, seconds(1), mib(1), true);
-        AdminConfig admin = new AdminConfig(false, bind, List.of("admin.example"));
+        AdminConfig admin = new AdminConfig(false, bind, List.of("admin.example"), true);
         SecurityConfig security = new SecurityConfig(tls, Path.of("rules"), "provider", true);
         JournalConfig journal = new JournalConfig(Path.of("j1"), mib(1), mib(2), mib(3), false, List.of(Path.of("j2")));
         StorageConfig storage =

@@ -7,6 +7,7 @@ import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ServerCacheControl;
+import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
@@ -14,12 +15,14 @@ import com.linecorp.armeria.server.ServerPort;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.file.FileService;
 import com.linecorp.armeria.server.file.HttpFile;
+import io.daybook.base.error.Check;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.metrics.LastMinute;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.TransportException;
 import io.daybook.base.time.SystemClock;
+import io.daybook.base.tls.TlsConfig;
 import io.daybook.micrometer.MetricsBinder;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import java.net.InetSocketAddress;
@@ -70,16 +73,20 @@ public final class AdminServer implements AutoCloseable {
     private final MetricsPage metricsPage;
     private final RequestGuard guard;
     private final Future<?> sampling;
+    private final @Nullable AdminTls tls;
     private final Map<LastMinute, MetricsBinder> binders = new ConcurrentHashMap<>();
 
     private AdminServer(Builder builder) {
         HostPort bind = builder.bind;
+        tls = builder.tls == null ? null : new AdminTls(builder.tls);
         metricsPage = new MetricsPage(builder.texts);
         guard = new RequestGuard(builder.names, builder.protectedPrefixes);
         // Armeria's own metrics are discarded. Each server gets a separate registry for them, because several servers
         // in one process would register the same names.
         ServerBuilder serverBuilder = Server.builder()
-                .http(new InetSocketAddress(bind.host(), bind.port()))
+                .port(
+                        new InetSocketAddress(bind.host(), bind.port()),
+                        tls == null ? SessionProtocol.HTTP : SessionProtocol.HTTPS)
                 .requestTimeout(REQUEST_TIMEOUT)
                 .idleTimeout(IDLE_TIMEOUT)
                 .maxConnectionAge(CONNECTION_AGE_MAX)
@@ -112,6 +119,9 @@ public final class AdminServer implements AutoCloseable {
                 .serviceUnder("/", AdminServer::notFound)
                 .decorator(guard);
         HeaderTimeout.install(serverBuilder, HEADER_TIMEOUT);
+        if (tls != null) {
+            tls.install(serverBuilder);
+        }
         builder.services.forEach((prefix, service) -> {
             serverBuilder.serviceUnder(prefix, service);
             if (!prefix.endsWith("/")) {
@@ -123,7 +133,7 @@ public final class AdminServer implements AutoCloseable {
         try {
             server.start().join();
         } catch (CompletionException e) {
-            metricsPage.close();
+            release();
             throw new TransportException(
                     "the admin server cannot listen at %s: %s; is the port in use?"
                             .formatted(bind, Futures.cause(e).getMessage()),
@@ -204,12 +214,20 @@ public final class AdminServer implements AutoCloseable {
     @Override
     public void close() {
         sampling.cancel(false);
-        server.stop().thenRun(metricsPage::close);
+        server.stop().thenRun(this::release);
+    }
+
+    private void release() {
+        metricsPage.close();
+        if (tls != null) {
+            tls.close();
+        }
     }
 
     /** Configures and starts an {@link AdminServer}. Not thread-safe. */
     public static final class Builder {
         private HostPort bind = new HostPort("127.0.0.1", 0);
+        private @Nullable TlsConfig tls;
         private final List<String> names = new ArrayList<>();
         private final Map<String, Supplier<@Nullable String>> checks = new LinkedHashMap<>();
         private final List<Consumer<AdminServer>> metricBindings = new ArrayList<>();
@@ -226,6 +244,18 @@ public final class AdminServer implements AutoCloseable {
          */
         public Builder bind(HostPort address) {
             bind = address;
+            return this;
+        }
+
+        /**
+         * Serves HTTPS instead of HTTP. Clients need no certificate.
+         *
+         * @param files the server's certificate and key, which are reloaded when they change
+         * @throws IllegalArgumentException if {@code files} has no certificate
+         */
+        public Builder tls(TlsConfig files) {
+            Check.argument(files.certificate() != null, "HTTPS on the admin port needs a certificate");
+            tls = files;
             return this;
         }
 
@@ -310,6 +340,7 @@ public final class AdminServer implements AutoCloseable {
          * Starts the server, and blocks until it listens.
          *
          * @throws TransportException if the address cannot be bound, for example because the port is in use
+         * @throws io.daybook.base.tls.TlsException if the certificate files cannot be used
          */
         public AdminServer open() {
             AdminServer server = new AdminServer(this);

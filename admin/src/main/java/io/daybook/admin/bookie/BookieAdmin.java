@@ -77,23 +77,30 @@ public final class BookieAdmin implements AutoCloseable {
                 .serviceUnder("/api/v2/", this::cluster)
                 .serviceUnder(STATUS_PATH, this::status);
         admin.names().forEach(builder::name);
+        if (admin.tls()) {
+            builder.tls(config.security().tls().files());
+        }
         this.server = builder.open();
     }
 
     /**
      * Starts the admin server at the configured address. The configuration must have the admin server enabled.
      *
-     * <p>The server has no TLS, so an address other than loopback requires {@code bookie.unsafe-plaintext}. If the
+     * <p>An address other than loopback requires {@code bookie.admin.tls} or {@code bookie.unsafe-plaintext}. If the
      * bookie's directories were formatted by a version without this check, a violation only logs a warning.
      *
      * @throws io.daybook.base.seam.TransportException if the port is in use
-     * @throws BookieException.Refused if the address requires {@code bookie.unsafe-plaintext}, and that is not set
+     * @throws BookieException.Refused if the address requires one of these settings, or HTTPS lacks a certificate
      */
     public static BookieAdmin listen(BookieConfig config) {
         HostPort bind = config.admin().bind();
-        if (!bind.isLoopback() && !config.security().unsafePlaintext()) {
+        if (config.admin().tls() && config.security().tls().files().certificate() == null) {
+            throw new BookieException.Refused(
+                    "bookie.admin.tls is true, but the bookie has no certificate; set bookie.tls.certificate");
+        }
+        if (!bind.isLoopback() && !config.admin().tls() && !config.security().unsafePlaintext()) {
             String problem =
-                    "bookie.admin.bind is %s, which other machines can reach without TLS; leave it at 127.0.0.1, or allow it with bookie.unsafe-plaintext=true"
+                    "bookie.admin.bind is %s, which other machines can reach without TLS; leave it at 127.0.0.1, set bookie.admin.tls=true, or allow it with bookie.unsafe-plaintext=true"
                             .formatted(bind.host());
             if (!predatesPlaintextCheck(config.layout().allJournals())) {
                 throw new BookieException.Refused(problem);
@@ -139,7 +146,7 @@ public final class BookieAdmin implements AutoCloseable {
                 new BookKeeperApi(bookie, config, metrics),
                 new BookKeeperMetrics(recent),
                 recent,
-                ClusterApi.open(bookie.metadata(), false));
+                ClusterApi.open(bookie.metadata(), false, config.security().tls()));
         close(previous);
     }
 

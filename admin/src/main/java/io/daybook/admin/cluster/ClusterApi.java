@@ -1,6 +1,5 @@
 package io.daybook.admin.cluster;
 
-import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
@@ -9,6 +8,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.daybook.admin.AdminClient;
 import io.daybook.admin.AdminJson;
 import io.daybook.admin.Problem;
 import io.daybook.base.exec.Async;
@@ -19,13 +19,12 @@ import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.base.time.SystemClock;
+import io.daybook.base.tls.TlsSettings;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.metadata.repair.LedgersByBookie;
-import java.io.IOException;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -43,8 +42,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: may be called from any thread. Its state is confined to its loop.
  */
 public final class ClusterApi implements HttpService, AutoCloseable {
-    private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
-    private static final int STATUS_BYTES_MAX = 1 << 20;
+
     private static final int PAGE_SIZE_MAX = 200;
     private static final int PAGE_SIZE_DEFAULT = 50;
     private static final String LEDGER_PREFIX = "ledgers/";
@@ -104,8 +102,24 @@ public final class ClusterApi implements HttpService, AutoCloseable {
      * @param servesStreams whether the same server has the stream API; the console then shows its stream pages
      */
     public static ClusterApi open(SameClusterStore store, boolean servesStreams) {
+        return open(store, servesStreams, TlsSettings.OFF);
+    }
+
+    /**
+     * Creates the API for a cluster whose admin ports may use HTTPS.
+     *
+     * @param store the cluster's metadata store, which the caller still has to close
+     * @param servesStreams whether the same server has the stream API; the console then shows its stream pages
+     * @param tls the settings for connections to bookies, whose authorities verify their admin ports
+     */
+    public static ClusterApi open(SameClusterStore store, boolean servesStreams, TlsSettings tls) {
+        AdminClient client = AdminClient.open(tls);
         ThreadLoop thread = ThreadLoop.start("db-console", SystemClock.INSTANCE);
-        return new ClusterApi(store, store.cluster(), servesStreams, ClusterApi::fetchStatus, thread, thread::close);
+        return new ClusterApi(
+                store, store.cluster(), servesStreams, port -> client.get(port, "/api/v2/bookie"), thread, () -> {
+                    thread.close();
+                    client.close();
+                });
     }
 
     @Override
@@ -216,19 +230,6 @@ public final class ClusterApi implements HttpService, AutoCloseable {
 
     private HttpResponse respondOnLoop(Supplier<Promise<HttpResponse>> handler) {
         return HttpResponse.of(Async.on(loop, handler).exceptionally(Problem::of));
-    }
-
-    private static CompletableFuture<byte[]> fetchStatus(HostPort adminPort) {
-        return WebClient.builder("http://" + adminPort)
-                .responseTimeout(STATUS_TIMEOUT)
-                .maxResponseLength(STATUS_BYTES_MAX)
-                .build()
-                .get("/api/v2/bookie")
-                .aggregate()
-                .thenCompose(response -> response.status().equals(HttpStatus.OK)
-                        ? CompletableFuture.completedFuture(response.content().array())
-                        : CompletableFuture.failedFuture(
-                                new IOException("the bookie responded with " + response.status())));
     }
 
     /** Ends all event streams and stops the loop. Later requests fail. */

@@ -1,5 +1,6 @@
 package io.daybook.bookie.server;
 
+import io.daybook.base.Internal;
 import io.daybook.base.config.ConfigSection;
 import io.daybook.base.error.Check;
 import io.daybook.base.seam.HostPort;
@@ -15,17 +16,34 @@ import java.util.Set;
  * @param bind the address to listen on; port 0 selects a free port, and is not published until {@link #listening} sets
  *     the actual port
  * @param names additional host names that the server accepts in the {@code Host} header
+ * @param tls whether the server uses HTTPS, with the certificate of {@code bookie.tls}
  */
-public record AdminConfig(boolean on, HostPort bind, List<String> names) {
+public record AdminConfig(boolean on, HostPort bind, List<String> names, boolean tls) {
     private static final Set<String> OFF = Set.of("off", "no", "none", "false");
     private static final String LOOPBACK = "127.0.0.1";
 
     /** Enables the admin server on a free loopback port. */
-    public static final AdminConfig DEFAULT = new AdminConfig(true, new HostPort(LOOPBACK, 0), List.of());
+    public static final AdminConfig DEFAULT = new AdminConfig(true, new HostPort(LOOPBACK, 0), List.of(), false);
 
+    /**
+     * Creates the settings with all components.
+     *
+     * @hidden
+     */
+    @Internal
     public AdminConfig {
         Check.argument(!names.contains(""), "a host name of the admin server is empty");
         names = List.copyOf(names);
+    }
+
+    /**
+     * Creates the settings of a server without HTTPS.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
+    public AdminConfig(boolean on, HostPort bind, List<String> names) {
+        this(on, bind, names, false);
     }
 
     static AdminConfig from(ConfigSection section) {
@@ -37,7 +55,10 @@ public record AdminConfig(boolean on, HostPort bind, List<String> names) {
                 .toList();
         boolean on = !OFF.contains(port);
         return new AdminConfig(
-                on, new HostPort(bind.isEmpty() ? LOOPBACK : bind, on ? parsePort(section, port) : 0), names);
+                on,
+                new HostPort(bind.isEmpty() ? LOOPBACK : bind, on ? parsePort(section, port) : 0),
+                names,
+                section.bool("tls", false));
     }
 
     private static int parsePort(ConfigSection section, String port) {
@@ -50,7 +71,7 @@ public record AdminConfig(boolean on, HostPort bind, List<String> names) {
 
     /** Returns a copy with the port that the server is actually bound to. */
     public AdminConfig listening(int port) {
-        return new AdminConfig(on, new HostPort(bind.host(), port), names);
+        return new AdminConfig(on, new HostPort(bind.host(), port), names, tls);
     }
 
     /** Returns a builder that starts from {@link #DEFAULT}. */
@@ -68,11 +89,13 @@ public record AdminConfig(boolean on, HostPort bind, List<String> names) {
         private boolean on;
         private HostPort bind;
         private List<String> names;
+        private boolean tls;
 
         private Builder(AdminConfig from) {
             on = from.on;
             bind = from.bind;
             names = from.names;
+            tls = from.tls;
         }
 
         /** Sets whether the admin server is started. */
@@ -93,13 +116,19 @@ public record AdminConfig(boolean on, HostPort bind, List<String> names) {
             return this;
         }
 
+        /** Sets whether the server uses HTTPS, with the bookie's certificate. */
+        public Builder tls(boolean tls) {
+            this.tls = tls;
+            return this;
+        }
+
         /**
          * Returns the configuration. The builder can be used again.
          *
          * @throws IllegalArgumentException if a host name is empty
          */
         public AdminConfig build() {
-            return new AdminConfig(on, bind, names);
+            return new AdminConfig(on, bind, names, tls);
         }
     }
 }

@@ -167,7 +167,8 @@ public final class DevCommand implements Callable<Integer> {
                     .notice("ZooKeeper", cluster.uri().servers().get(0).port())
                     .ifPresent(System.err::println);
             proxyChoice.notice("the proxy", proxy.address().port()).ifPresent(System.err::println);
-            System.err.println("the console is at http://%s/".formatted(proxyAdmin));
+            System.err.println(
+                    "the console is at %s://%s/".formatted(proxyConfig.admin().tls() ? "https" : "http", proxyAdmin));
             try {
                 shutdown.await(cluster.ended());
             } finally {

@@ -118,7 +118,8 @@ public final class ProxyCommand extends CommandGroup {
                             ProcessHandle.current().pid()));
                 } else {
                     System.out.println("ready http=" + proxy.address());
-                    System.err.println("the console is at http://%s/".formatted(proxy.adminAddress()));
+                    System.err.println("the console is at %s://%s/"
+                            .formatted(settings.admin().tls() ? "https" : "http", proxy.adminAddress()));
                 }
                 shutdown.await();
             }

@@ -65,7 +65,11 @@ class ProxyAdminTest {
     @Test
     void acceptsTheHostNamesOfItsMachine() throws Exception {
         AdminSettings everywhere = new AdminSettings(new HostPort("0.0.0.0", 0), null, List.of("proxy-1.monitoring"));
-        try (ProxyAdmin admin = ProxyAdmin.open(everywhere, "proxy-1.example", new Metrics(), null, false)) {
+        ProxyConfig config = ProxyConfig.builder()
+                .admin(everywhere)
+                .advertised("proxy-1.example")
+                .build();
+        try (ProxyAdmin admin = ProxyAdmin.open(config, new Metrics(), null, false)) {
             HostPort address = admin.address();
 
             assertThat(address.host()).isEqualTo("proxy-1.example");

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param bind the address to listen on; port 0 selects a free port
  * @param folder the directory of the file {@code admin-token}, which is created if needed; null for a read-only port
  * @param names additional host names that requests may use
+ * @param tls whether the port uses HTTPS, with the certificate of {@code proxy.tls}
  */
-public record AdminSettings(HostPort bind, @Nullable Path folder, List<String> names) {
+public record AdminSettings(HostPort bind, @Nullable Path folder, List<String> names, boolean tls) {
     private static final String LOOPBACK = "127.0.0.1";
 
     /** The default settings: a free loopback port, read-only. */
@@ -22,6 +23,11 @@ public record AdminSettings(HostPort bind, @Nullable Path folder, List<String> n
 
     public AdminSettings {
         names = List.copyOf(names);
+    }
+
+    /** Creates settings without HTTPS. */
+    public AdminSettings(HostPort bind, @Nullable Path folder, List<String> names) {
+        this(bind, folder, names, false);
     }
 
     /** Creates settings without additional host names. */
@@ -36,16 +42,17 @@ public record AdminSettings(HostPort bind, @Nullable Path folder, List<String> n
         HostPort bind = new HostPort(host.isEmpty() ? LOOPBACK : host, port);
         String folder = section.text("folder", "");
         List<String> names = section.texts("names");
+        boolean tls = section.bool("tls", false);
         try {
-            return new AdminSettings(bind, folder.isEmpty() ? null : Path.of(folder), names);
+            return new AdminSettings(bind, folder.isEmpty() ? null : Path.of(folder), names, tls);
         } catch (InvalidPathException invalid) {
             section.problem("folder", "'%s' is not a valid directory name".formatted(folder));
-            return new AdminSettings(bind, null, names);
+            return new AdminSettings(bind, null, names, tls);
         }
     }
 
     /** Returns these settings with the admin token in the directory {@code next}. */
     public AdminSettings in(Path next) {
-        return new AdminSettings(bind, next, names);
+        return new AdminSettings(bind, next, names, tls);
     }
 }

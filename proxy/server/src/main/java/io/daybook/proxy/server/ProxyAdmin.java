@@ -15,6 +15,7 @@ import io.daybook.proxy.http.HttpApi;
 import io.daybook.proxy.http.Problems;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,12 +35,9 @@ final class ProxyAdmin implements AutoCloseable {
     private volatile @Nullable HttpApi streams;
 
     private ProxyAdmin(
-            AdminSettings settings,
-            String host,
-            Metrics metrics,
-            @Nullable ClusterApi cluster,
-            boolean authenticationEnabled) {
-        this.host = host;
+            ProxyConfig config, Metrics metrics, @Nullable ClusterApi cluster, boolean authenticationEnabled) {
+        AdminSettings settings = config.admin();
+        this.host = config.advertised();
         this.cluster = cluster;
         this.authenticationEnabled = authenticationEnabled;
         this.token = token(settings.folder());
@@ -50,6 +48,9 @@ final class ProxyAdmin implements AutoCloseable {
                 .metrics(metrics)
                 .serviceUnder("/v1/", this::serveStreamApi);
         settings.names().forEach(builder::name);
+        if (settings.tls()) {
+            builder.tls(Objects.requireNonNull(config.tls().files(), "HTTPS on the admin port needs proxy.tls"));
+        }
         if (cluster != null) {
             builder.serviceUnder("/api/v2/", cluster);
         }
@@ -65,17 +66,12 @@ final class ProxyAdmin implements AutoCloseable {
     /**
      * Binds the port.
      *
-     * @param host the advertised host of the proxy
      * @param cluster serves the console's pages about bookies and ledgers, or null; closed with this server
      * @param authenticationEnabled whether the proxy authenticates its callers
      */
     static ProxyAdmin open(
-            AdminSettings settings,
-            String host,
-            Metrics metrics,
-            @Nullable ClusterApi cluster,
-            boolean authenticationEnabled) {
-        return new ProxyAdmin(settings, host, metrics, cluster, authenticationEnabled);
+            ProxyConfig config, Metrics metrics, @Nullable ClusterApi cluster, boolean authenticationEnabled) {
+        return new ProxyAdmin(config, metrics, cluster, authenticationEnabled);
     }
 
     private static @Nullable AdminToken token(@Nullable Path directory) {

@@ -98,10 +98,13 @@ public record ProxyConfig(
                             .formatted(bind));
         }
         AdminSettings admin = AdminSettings.from(section.section("admin"));
-        if (!plaintext && !admin.bind().isLoopback()) {
+        if (admin.tls() && !tls.on()) {
+            section.problem("admin.tls", "is true, but the proxy has no certificate; set proxy.tls.certificate");
+        }
+        if (!plaintext && !admin.tls() && !admin.bind().isLoopback()) {
             section.problem(
                     "admin.bind",
-                    "is %s, but the admin port is plaintext; leave it at 127.0.0.1, or allow it with unsafe-plaintext"
+                    "is %s, but the admin port is plaintext; leave it at 127.0.0.1, set proxy.admin.tls, or allow it with unsafe-plaintext"
                             .formatted(admin.bind().host()));
         }
         String advertised = section.text("advertised", bind.isEmpty() ? "127.0.0.1" : bind);

@@ -96,7 +96,10 @@ public final class ProxyProcess implements AutoCloseable {
         closers.push(server::close);
         HostPort admin = server.openAdmin(
                 ledgers.metrics(),
-                ClusterApi.open(new SameClusterStore(cluster.store(), cluster.uri(), layout, loop), true));
+                ClusterApi.open(
+                        new SameClusterStore(cluster.store(), cluster.uri(), layout, loop),
+                        true,
+                        config.client().tls()));
         NamespaceConfig published = namespaceConfig
                 .withAddress(server.url())
                 .withAdminAddress(admin.toString())

@@ -167,8 +167,7 @@ public final class ProxyServer implements AutoCloseable {
      */
     HostPort openAdmin(Metrics metrics, ClusterApi cluster) {
         try {
-            ProxyAdmin opened =
-                    ProxyAdmin.open(config.admin(), config.advertised(), metrics, cluster, authenticator.isEnabled());
+            ProxyAdmin opened = ProxyAdmin.open(config, metrics, cluster, authenticator.isEnabled());
             admin = opened;
             return opened.address();
         } catch (RuntimeException failure) {

@@ -1,0 +1,45 @@
+package io.daybook.admin;
+
+import com.linecorp.armeria.common.TlsKeyPair;
+import com.linecorp.armeria.common.TlsProvider;
+import com.linecorp.armeria.common.util.TlsEngineType;
+import com.linecorp.armeria.server.ServerBuilder;
+import com.linecorp.armeria.server.ServerTlsConfig;
+import io.daybook.base.tls.TlsConfig;
+import io.daybook.base.tls.TlsContexts;
+import io.daybook.base.tls.TlsCredentials;
+import java.util.List;
+import java.util.Objects;
+
+/**
+ * Provides HTTPS for an admin server. Clients need no certificate, because probes and browsers have none. New
+ * connections use renewed certificate files. Thread-safe.
+ */
+final class AdminTls implements AutoCloseable {
+    private final TlsContexts contexts;
+    private final List<String> versions;
+
+    /** @throws io.daybook.base.tls.TlsException if the files cannot be used */
+    AdminTls(TlsConfig files) {
+        this.contexts = TlsContexts.open(files, "admin");
+        this.versions = files.oldVersions() ? List.of("TLSv1.3", "TLSv1.2") : List.of("TLSv1.3");
+    }
+
+    void install(ServerBuilder server) {
+        TlsProvider keys = host -> {
+            TlsCredentials current = contexts.credentials();
+            return TlsKeyPair.of(Objects.requireNonNull(current.key()), current.chain());
+        };
+        server.tlsEngineType(TlsEngineType.JDK)
+                .tlsProvider(
+                        keys,
+                        ServerTlsConfig.builder()
+                                .tlsCustomizer(context -> context.protocols(versions))
+                                .build());
+    }
+
+    @Override
+    public void close() {
+        contexts.close();
+    }
+}
