@@ -253,7 +253,8 @@
             </executions>
           </plugin>
           <plugin>
-            <!-- Records the classes that commands load. The class archive itself fits only one JVM, so the launcher creates it. -->
+            <!-- Records the classes that commands load. The class archive itself fits only one JVM, so the launcher creates it.
+                 Also generates the completion scripts. -->
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>exec-maven-plugin</artifactId>
             <version>${exec.plugin.version}</version>
@@ -276,6 +277,45 @@
                     <argument>*</argument>
                     <argument>io.daybook.cli.ClassArchiveWarmup</argument>
                   </arguments>
+                </configuration>
+              </execution>
+              <execution>
+                <id>bash-completion</id>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <phase>package</phase>
+                <configuration>
+                  <executable>${java.home}/bin/java</executable>
+                  <workingDirectory>${project.build.directory}/stage/lib</workingDirectory>
+                  <commandlineArgs>-XX:TieredStopAtLevel=1 -cp * io.daybook.cli.Main completion bash</commandlineArgs>
+                  <outputFile>${project.build.directory}/completions/daybook.bash</outputFile>
+                </configuration>
+              </execution>
+              <execution>
+                <id>zsh-completion</id>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <phase>package</phase>
+                <configuration>
+                  <executable>${java.home}/bin/java</executable>
+                  <workingDirectory>${project.build.directory}/stage/lib</workingDirectory>
+                  <commandlineArgs>-XX:TieredStopAtLevel=1 -cp * io.daybook.cli.Main completion zsh</commandlineArgs>
+                  <outputFile>${project.build.directory}/completions/_daybook</outputFile>
+                </configuration>
+              </execution>
+              <execution>
+                <id>fish-completion</id>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <phase>package</phase>
+                <configuration>
+                  <executable>${java.home}/bin/java</executable>
+                  <workingDirectory>${project.build.directory}/stage/lib</workingDirectory>
+                  <commandlineArgs>-XX:TieredStopAtLevel=1 -cp * io.daybook.cli.Main completion fish</commandlineArgs>
+                  <outputFile>${project.build.directory}/completions/daybook.fish</outputFile>
                 </configuration>
               </execution>
             </executions>
@@ -388,6 +428,21 @@
                       <src>${project.basedir}/../LICENSE</src>
                       <type>file</type>
                       <dst>/usr/share/doc/daybook/copyright</dst>
+                    </data>
+                    <data>
+                      <src>${project.build.directory}/completions/daybook.bash</src>
+                      <type>file</type>
+                      <dst>/usr/share/bash-completion/completions/daybook</dst>
+                    </data>
+                    <data>
+                      <src>${project.build.directory}/completions/_daybook</src>
+                      <type>file</type>
+                      <dst>/usr/share/zsh/vendor-completions/_daybook</dst>
+                    </data>
+                    <data>
+                      <src>${project.build.directory}/completions/daybook.fish</src>
+                      <type>file</type>
+                      <dst>/usr/share/fish/vendor_completions.d/daybook.fish</dst>
                     </data>
                   </dataSet>
                 </configuration>

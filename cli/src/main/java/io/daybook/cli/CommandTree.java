@@ -2,7 +2,9 @@ package io.daybook.cli;
 
 import io.daybook.cli.support.CommandGroup;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -19,12 +21,32 @@ import picocli.CommandLine.Model.CommandSpec;
 final class CommandTree {
     private static final Set<String> HELP_OPTIONS = Set.of("-h", "--help", "-V", "--version");
 
+    /** The aliases that a command of this name has in every group. */
+    private static final Map<String, String> STANDARD_ALIASES = Map.of("list", "ls", "info", "describe");
+
+    /** The commands that work with the model of all other commands. */
+    private static final Set<Class<?>> NEED_WHOLE_MODEL = Set.of(HelpCommand.class, CompletionCommand.class);
+
     private CommandTree() {}
+
+    /** Adds {@code ls} and {@code describe} to the matching commands below {@code group}, at any depth. */
+    static void addStandardAliases(CommandLine group) {
+        for (CommandLine command : Set.copyOf(group.getSubcommands().values())) {
+            CommandSpec spec = command.getCommandSpec();
+            String alias = STANDARD_ALIASES.get(spec.name());
+            if (alias != null) {
+                spec.aliases(Stream.concat(Stream.of(spec.aliases()), Stream.of(alias))
+                        .distinct()
+                        .toArray(String[]::new));
+            }
+            addStandardAliases(command);
+        }
+    }
 
     /** Adds to {@code group} those of its {@code commands} that are needed for the arguments after its name. */
     static void addSubcommands(CommandLine group, List<Class<?>> commands, List<String> arguments) {
         Class<?> named = arguments.isEmpty() ? null : find(commands, arguments.get(0));
-        if (named != null && !named.equals(HelpCommand.class)) {
+        if (named != null && !NEED_WHOLE_MODEL.contains(named)) {
             add(group, named, arguments.subList(1, arguments.size()));
             return;
         }
@@ -54,7 +76,10 @@ final class CommandTree {
 
     private static @Nullable Class<?> find(List<Class<?>> commands, String name) {
         for (Class<?> command : commands) {
-            if (annotation(command).name().equals(name)) {
+            Command declared = annotation(command);
+            if (declared.name().equals(name)
+                    || name.equals(STANDARD_ALIASES.get(declared.name()))
+                    || List.of(declared.aliases()).contains(name)) {
                 return command;
             }
         }

@@ -1,6 +1,7 @@
 package io.daybook.cli;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.base.config.Durations;
 import io.daybook.cli.stream.Positions;
 import io.daybook.cli.stream.ReadPosition;
 import io.daybook.ledger.DigestType;
@@ -21,7 +22,7 @@ final class Converters {
     static void register(CommandLine program) {
         program.registerConverter(Replication.class, withUsageErrors(Replication::parse));
         program.registerConverter(DataSize.class, withUsageErrors(DataSize::parse));
-        program.registerConverter(Duration.class, withUsageErrors(Positions::parseDuration));
+        program.registerConverter(Duration.class, withUsageErrors(Durations::parse));
         program.registerConverter(Path.class, withUsageErrors(Converters::path));
         program.registerConverter(LedgerId.class, withUsageErrors(Converters::ledger));
         program.registerConverter(DigestType.class, withUsageErrors(Converters::digest));

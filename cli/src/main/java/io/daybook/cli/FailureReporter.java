@@ -10,11 +10,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.IParameterExceptionHandler;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.RunLast;
@@ -24,6 +26,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 final class FailureReporter implements IParameterExceptionHandler, IExecutionExceptionHandler {
     private static final Pattern CHOICE =
             Pattern.compile("expected one of \\[(.*)] \\(case-insensitive\\) but was '(.*)'");
+    private static final Set<String> BOOLEAN_WORDS = Set.of("true", "false", "yes", "no", "on", "off");
 
     @Override
     public int handleParseException(ParameterException problem, String[] arguments) {
@@ -35,7 +38,10 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
             message =
                     (argument.startsWith("-") ? "unknown option '" : "unknown command or argument '") + argument + "'";
             List<String> suggestions = unmatched.getSuggestions();
-            String hint = hint(command, argument);
+            String hint = flagHint(command, List.of(arguments));
+            if (hint.isEmpty()) {
+                hint = hint(command, argument);
+            }
             if (!hint.isEmpty()) {
                 message += "; " + hint;
             } else if (!suggestions.isEmpty()) {
@@ -47,6 +53,24 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
         return ExitCode.USAGE;
     }
 
+    /** Returns a hint if a boolean option is followed by a word that was meant as its value, or an empty string. */
+    private static String flagHint(CommandLine command, List<String> arguments) {
+        for (int i = 0; i + 1 < arguments.size(); i++) {
+            OptionSpec option = command.getCommandSpec().optionsMap().get(arguments.get(i));
+            String word = arguments.get(i + 1).toLowerCase(Locale.ROOT);
+            if (option == null || !option.typeInfo().isBoolean() || !BOOLEAN_WORDS.contains(word)) {
+                continue;
+            }
+            if (option.arity().max() == 0) {
+                return arguments.get(i) + " takes no value: give it alone, or omit it";
+            }
+            if (!word.equals("true") && !word.equals("false")) {
+                return arguments.get(i) + " takes true or false";
+            }
+        }
+        return "";
+    }
+
     /** Returns a hint for a common mistake that leads to the unexpected {@code argument}, or an empty string. */
     private static String hint(CommandLine command, String argument) {
         if (argument.equals("version")) {
@@ -54,6 +78,9 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
         }
         if (argument.equals("help")) {
             return "did you mean --help?";
+        }
+        if (!command.getSubcommands().isEmpty() && (argument.startsWith("-o") || argument.startsWith("--output"))) {
+            return "it needs a format and a command, as in 'daybook -o json stream list'";
         }
         if (argument.contains("://")) {
             return "select a cluster with --metadata " + argument;
@@ -75,6 +102,7 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
                 .replaceFirst("^Error: ", "")
                 .replaceFirst("option option", "option")
                 .replaceFirst("is not an? (int|long)$", "is not a whole number, or is out of range")
+                .replaceFirst("is not a boolean$", "is not true or false")
                 .replaceFirst("is not a double$", "is not a number");
     }
 

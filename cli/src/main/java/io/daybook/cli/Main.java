@@ -60,6 +60,7 @@ public final class Main extends CommandGroup {
             SimulateCommand.class,
             BenchCommand.class,
             TutorialCommand.class,
+            CompletionCommand.class,
             HelpCommand.class);
 
     private Main() {}
@@ -84,7 +85,8 @@ public final class Main extends CommandGroup {
                 return ExitCode.USAGE;
             }
         }
-        return commandLine(List.of(args)).execute(args);
+        List<String> arguments = ArgumentOrder.withOutputAfterCommand(List.of(args));
+        return commandLine(arguments).execute(arguments.toArray(String[]::new));
     }
 
     /** Returns the model of all commands, with their converters and exception handlers. */
@@ -97,6 +99,7 @@ public final class Main extends CommandGroup {
         FailureReporter reporter = new FailureReporter();
         CommandLine program = new CommandLine(new Main());
         CommandTree.addSubcommands(program, COMMANDS, arguments);
+        CommandTree.addStandardAliases(program);
         // Disable picocli's @file arguments: '@orders' is a name, even if a file called 'orders' exists.
         program.setExpandAtFiles(false)
                 .setCaseInsensitiveEnumValuesAllowed(true)

@@ -166,6 +166,26 @@ class LauncherTest {
     }
 
     @Test
+    void choosesTheSameJvmOptionsWhereverTheOutputOptionStands() throws Exception {
+        ScriptResult ran = run("""
+                mkdir -p jdk/bin && echo 'JAVA_VERSION="17.0.1"' >jdk/release
+                printf '#!/bin/sh\\necho "$@"\\n' >jdk/bin/java && chmod +x jdk/bin/java
+                export JAVA_HOME=$PWD/jdk DAYBOOK_JAVA_OPTS=
+                for command in '-o json stream list' 'stream --output=json ls' '-ojson stream append a' \\
+                        '--output json bookie start'; do
+                    checkout/daybook $command
+                done
+                """);
+
+        assertThat(ran.output().lines())
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("UseSerialGC").endsWith("Main -o json stream list"),
+                        line -> assertThat(line).contains("UseSerialGC"),
+                        line -> assertThat(line).doesNotContain("UseSerialGC"),
+                        line -> assertThat(line).contains("conf/bookie.options"));
+    }
+
+    @Test
     void namesAMissingOptionsFile() throws Exception {
         ScriptResult ran = run("rm checkout/deploy/conf/jvm.options && exec checkout/daybook --version");
 

@@ -2,6 +2,7 @@ package io.daybook.cli.connection;
 
 import io.daybook.cli.config.ClientOptions;
 import io.daybook.cli.output.OutputOptions;
+import io.daybook.cli.support.CommandFailure;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 
@@ -19,8 +20,15 @@ public abstract class ConnectedCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         check();
+        metadata.deferNotice();
         try (Connection connection = Connection.open(metadata, client)) {
             return run(connection);
+        } catch (Exception failure) {
+            // The cause may be that the command has addressed another cluster than the user meant.
+            if (!(failure instanceof CommandFailure known && known.quiet())) {
+                metadata.printDeferredNotice();
+            }
+            throw failure;
         }
     }
 

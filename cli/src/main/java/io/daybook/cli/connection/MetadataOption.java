@@ -22,9 +22,12 @@ public final class MetadataOption {
                     "metadata URI of the cluster, such as zk+hierarchical://127.0.0.1:2181/ledgers (default: $DAYBOOK_METADATA, the configuration file, or the running dev cluster)")
     private @Nullable String uri;
 
+    private boolean noticeDeferred;
+    private @Nullable String deferredNotice;
+
     /**
      * Returns the metadata URI. If it comes from the environment or the {@code dev} cluster, prints it on standard
-     * error.
+     * error, unless that notice is deferred.
      *
      * @param configured the URI in the configuration file, or null
      * @throws CommandFailure if no source has a URI
@@ -47,7 +50,9 @@ public final class MetadataOption {
         }
         String variable = variable();
         if (variable != null) {
-            System.err.println("using " + variable + " from " + VARIABLE);
+            // A variable that overrides the configuration file is easily overlooked, so always report that.
+            noticeDeferred &= configured == null || configured.equals(variable);
+            notice("using " + variable + " from " + VARIABLE);
             return variable;
         }
         if (configured != null) {
@@ -55,10 +60,29 @@ public final class MetadataOption {
         }
         Endpoints dev = DevDiscovery.running();
         if (dev != null) {
-            System.err.println("using the dev cluster at " + dev.metadata());
+            notice("using the dev cluster at " + dev.metadata());
             return dev.metadata();
         }
         return null;
+    }
+
+    /** Withholds the notice about the selected cluster until {@link #printDeferredNotice} is called. */
+    void deferNotice() {
+        noticeDeferred = true;
+    }
+
+    void printDeferredNotice() {
+        if (deferredNotice != null) {
+            System.err.println(deferredNotice);
+        }
+    }
+
+    private void notice(String text) {
+        if (noticeDeferred) {
+            deferredNotice = text;
+        } else {
+            System.err.println(text);
+        }
     }
 
     /** Returns whether {@code --metadata} was given. */

@@ -2,11 +2,15 @@ package io.daybook.cli.input;
 
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
+import java.io.FileDescriptor;
+import java.io.FileInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.util.Locale;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Wraps standard input so that a read error fails the command with a clear message.
@@ -15,6 +19,7 @@ import java.util.Locale;
  * bytes, because those also occur inside its characters.
  */
 public final class StandardInput extends FilterInputStream {
+    private final AtomicLong bytesRead = new AtomicLong();
     private boolean firstReadDone;
 
     StandardInput(InputStream from) {
@@ -23,7 +28,24 @@ public final class StandardInput extends FilterInputStream {
 
     /** Installs this wrapper as {@link System#in}. */
     public static void install() {
-        System.setIn(new StandardInput(System.in));
+        // Without the buffer of System.in, the position in a file corresponds to the bytes that were read.
+        System.setIn(new StandardInput(new FileInputStream(FileDescriptor.in)));
+    }
+
+    /** Returns the number of bytes that this process can read in all, if its input is a file, and otherwise 0. */
+    long fileBytes() {
+        // Not closed, because that would close standard input.
+        FileChannel channel = new FileInputStream(FileDescriptor.in).getChannel();
+        try {
+            long size = channel.size();
+            return size == 0 ? 0 : bytesRead() + Math.max(0, size - channel.position());
+        } catch (IOException notSeekable) {
+            return 0;
+        }
+    }
+
+    long bytesRead() {
+        return bytesRead.get();
     }
 
     @Override
@@ -43,6 +65,7 @@ public final class StandardInput extends FilterInputStream {
                                 + " iconv -f UTF-16 -t UTF-8");
             }
             firstReadDone = true;
+            bytesRead.addAndGet(Math.max(0, count));
             return count;
         } catch (IOException e) {
             String reason = String.valueOf(e.getMessage());

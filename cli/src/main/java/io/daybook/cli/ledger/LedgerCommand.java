@@ -1,14 +1,13 @@
 package io.daybook.cli.ledger;
 
-import io.daybook.base.time.SystemClock;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.input.ImportJob;
+import io.daybook.cli.input.ImportProgress;
 import io.daybook.cli.input.InFlightAppends;
 import io.daybook.cli.input.LineReader;
 import io.daybook.cli.output.BufferedOutput;
 import io.daybook.cli.output.JsonOutput;
-import io.daybook.cli.output.Progress;
 import io.daybook.cli.output.Table;
 import io.daybook.cli.output.TextOrBase64;
 import io.daybook.cli.support.CommandFailure;
@@ -177,11 +176,11 @@ public final class LedgerCommand extends CommandGroup {
 
         private static void append(ImportJob job, LedgerWriter writer, byte @Nullable [] first, LineReader lines)
                 throws IOException, InterruptedException {
-            try (Progress progress = new Progress("appending", "entries", -1, SystemClock.INSTANCE)) {
+            try (ImportProgress progress = new ImportProgress("entries")) {
                 for (byte[] next = first; next != null; next = lines.next()) {
                     byte[] line = next;
                     job.append(lines.lineNumber(), line.length, () -> writer.append(Unpooled.wrappedBuffer(line)));
-                    progress.step(1);
+                    progress.step();
                 }
                 job.finish();
             }

@@ -13,6 +13,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Progress implements AutoCloseable {
     private static final long LINE_INTERVAL_NANOS = Duration.ofSeconds(2).toNanos();
+    private static final int BAR_INTERVAL_MILLIS = 250;
+
+    /**
+     * The width of the terminal on standard error, which the launcher sets only if there is one. Java itself can detect
+     * a terminal only if standard input and output are both connected to it.
+     */
+    private static final String COLUMNS_PROPERTY = "daybook.terminal.columns";
 
     private final String task;
     private final long total;
@@ -36,13 +43,17 @@ public final class Progress implements AutoCloseable {
         this.clock = clock;
         this.startNanos = clock.nanos();
         this.lastLineNanos = startNanos;
-        this.bar = System.console() != null
+        int columns = Integer.getInteger(COLUMNS_PROPERTY, 0);
+        this.bar = columns > 0
                 ? new ProgressBarBuilder()
                         .setTaskName(task)
-                        .setInitialMax(total)
+                        .setInitialMax(total > 0 ? total : -1)
                         .setUnit(" " + unit, 1)
                         .setStyle(ProgressBarStyle.ASCII)
                         .showSpeed()
+                        .setUpdateIntervalMillis(BAR_INTERVAL_MILLIS)
+                        .continuousUpdate()
+                        .setConsumer(StatusLine.open(columns, total > 0))
                         .build()
                 : null;
     }

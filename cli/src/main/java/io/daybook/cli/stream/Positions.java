@@ -4,21 +4,15 @@ import io.daybook.base.config.Durations;
 import io.daybook.base.time.SystemClock;
 import io.daybook.stream.StartPosition;
 import java.time.DateTimeException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Locale;
 
-/** Parses and formats the stream positions and durations that options accept. */
+/** Parses and formats the stream positions that options accept. */
 public final class Positions {
     /** The accepted forms of a position, for help texts and error messages. */
     static final String SYNTAX = "head, tail, an offset, a time such as 2026-12-18T02:37:00Z or -10m, or cursor:NAME";
 
     private Positions() {}
-
-    /** Parses a duration. Unlike the configuration file, the command line also accepts {@code m} for minutes. */
-    public static Duration parseDuration(String argument) {
-        return Durations.parse(argument.replaceFirst("(?<=\\d)m$", "min"));
-    }
 
     public static StartPosition parse(String argument) {
         if (argument.equals("head")) {
@@ -37,7 +31,7 @@ public final class Positions {
             return StartPosition.time(
                     argument.startsWith("-")
                             ? Instant.ofEpochMilli(SystemClock.INSTANCE.millis())
-                                    .minus(parseDuration(argument.substring(1)))
+                                    .minus(Durations.parse(argument.substring(1)))
                             : Instant.parse(argument));
         } catch (IllegalArgumentException | DateTimeException | ArithmeticException e) {
             throw new IllegalArgumentException("'" + argument + "' is not a position; use " + SYNTAX, e);

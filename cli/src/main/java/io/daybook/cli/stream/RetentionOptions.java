@@ -27,9 +27,11 @@ final class RetentionOptions {
 
     @Option(
             names = "--retention-unread",
+            arity = "0..1",
+            fallbackValue = "true",
             paramLabel = "BOOL",
             description =
-                    "keep records that a cursor has not consumed yet, despite the limits; to turn this off, use --retention-unread=false")
+                    "keep records that a cursor has not consumed yet, despite the limits: true (also without a value) or false")
     private @Nullable Boolean unread;
 
     boolean isEmpty() {

@@ -1,11 +1,10 @@
 package io.daybook.cli.stream;
 
-import io.daybook.base.time.SystemClock;
 import io.daybook.cli.input.ImportJob;
+import io.daybook.cli.input.ImportProgress;
 import io.daybook.cli.input.InFlightAppends;
 import io.daybook.cli.input.LineReader;
 import io.daybook.cli.output.JsonOutput;
-import io.daybook.cli.output.Progress;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.namespace.Namespace;
@@ -167,7 +166,7 @@ final class StreamAppend extends StreamCommand.SingleStreamCommand {
             throws IOException, InterruptedException {
         long id = producer == null ? 0 : ProducerSequence.idOf(producer);
         long sequence = firstSequence;
-        try (Progress progress = new Progress("appending", "records", -1, SystemClock.INSTANCE)) {
+        try (ImportProgress progress = new ImportProgress("records")) {
             for (LogRecord next = source.next(); next != null; next = source.next()) {
                 LogRecord record = next;
                 ProducerSequence number = producer == null ? null : new ProducerSequence(id, 0, sequence++);
@@ -177,7 +176,7 @@ final class StreamAppend extends StreamCommand.SingleStreamCommand {
                         () -> number == null
                                 ? writer.append(record)
                                 : writer.append(List.of(record), AppendOptions.DEFAULT.withProducer(number)));
-                progress.step(1);
+                progress.step();
             }
             job.finish();
         }

@@ -13,17 +13,25 @@ import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Base class of the commands that print the records of a stream, and optionally commit their offsets to a cursor. */
 abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
     private static final long RETRY_BACKOFF_MILLIS = 500;
+    private static final int BATCH_RECORDS_MAX = 10_000;
+    private static final int BATCH_BYTES_MAX = 4 << 20;
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
+
+    @Mixin
+    private final EndOption to = new EndOption();
 
     @Option(
             names = "--format",
@@ -58,8 +66,11 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
 
     abstract StartPosition defaultStart();
 
-    /** Prints records from {@code start} on. */
-    abstract void print(Namespace namespace, StartPosition start);
+    /** Returns whether the command waits for new records at the tail. */
+    abstract boolean follows();
+
+    /** Prints records from {@code start} on, but none at or after the offset {@code end}. */
+    abstract void print(Namespace namespace, StartPosition start, long end);
 
     @Override
     protected void check() {
@@ -80,6 +91,12 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
                     "--format %s and --output json contradict each other; keep one"
                             .formatted(format.name().toLowerCase(Locale.ROOT)));
         }
+        if (from != null) {
+            to.checkNotBefore(from.start());
+        }
+        if (follows()) {
+            to.checkNotInFuture();
+        }
         start = from != null ? from.start() : last != null ? StartPosition.last(last) : null;
     }
 
@@ -87,16 +104,18 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
     final void prepare(Connection connection) {
         ReadPosition from = from();
         if (from != null) {
-            start = from.corrected(connection).start();
+            start = from.corrected(connection, "from").start();
         }
+        to.correct(connection);
     }
 
     @Override
     final int run(Namespace namespace) throws InterruptedException {
         StartPosition position = Objects.requireNonNullElse(start, defaultStart());
+        long end = to.isGiven() ? to.endOffset(stream(namespace)) : EndOption.UNBOUNDED;
         String name = cursorName;
         if (name == null) {
-            print(namespace, position);
+            print(namespace, position, end);
             return ExitCode.OK;
         }
         LogStream found = stream(namespace);
@@ -111,7 +130,7 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
                         "resuming cursor %s at offset %d; the start position applies only to a new cursor%n",
                         name, consumed.offset());
             }
-            print(namespace, StartPosition.offset(consumed.offset()));
+            print(namespace, StartPosition.offset(consumed.offset()), end);
         }
         return ExitCode.OK;
     }
@@ -125,6 +144,11 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
             stream = open(namespace);
         }
         return stream;
+    }
+
+    /** Starts to read a batch of records before the offset {@code end}. The batch is empty if the read times out. */
+    static CompletableFuture<Records> readBefore(StreamReader reader, long end) {
+        return reader.next((int) Math.min(BATCH_RECORDS_MAX, end - reader.offset()), BATCH_BYTES_MAX, READ_TIMEOUT);
     }
 
     /** Waits for a read of {@code reader}, prints and flushes its records, and commits them if there is a cursor. */
@@ -146,8 +170,8 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
         out.flush();
     }
 
-    /** Prints records until the stream is sealed, and waits while the cluster is unavailable. */
-    final void follow(Namespace namespace, StartPosition from) {
+    /** Prints records until {@code end} or the end of a sealed stream, and waits while the cluster is unavailable. */
+    final void follow(Namespace namespace, StartPosition from, long end) {
         StartPosition position = from;
         boolean disconnected = false;
         StreamReader reader = null;
@@ -164,7 +188,11 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
                         System.err.println("the cluster is available again; resuming at offset " + reader.offset());
                     }
                     position = StartPosition.offset(reader.offset());
-                    if (printNext(reader, reader.next()).endOfStream()) {
+                    if (reader.offset() >= end) {
+                        return;
+                    }
+                    CompletableFuture<Records> read = to.isGiven() ? readBefore(reader, end) : reader.next();
+                    if (printNext(reader, read).endOfStream()) {
                         return;
                     }
                 } catch (CompletionException e) {

@@ -5,11 +5,9 @@ import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.namespace.Namespace;
 import io.daybook.stream.LogStream;
-import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamReader;
-import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -22,12 +20,10 @@ import picocli.CommandLine.Option;
         footer = {
             "",
             "Example: daybook stream read numbers --from 1000 --count 10",
-            "         daybook stream read numbers --from -10m --format json",
+            "         daybook stream read numbers --from -1h30m --to -10m --format json",
             "         daybook stream read orders --cursor billing --count 100 --format ndjson"
         })
 final class StreamRead extends StreamPrinter {
-    private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
-
     @Option(
             names = {"--from", "--at"},
             paramLabel = "POSITION",
@@ -66,9 +62,14 @@ final class StreamRead extends StreamPrinter {
     }
 
     @Override
-    void print(Namespace namespace, StartPosition start) {
+    boolean follows() {
+        return follow;
+    }
+
+    @Override
+    void print(Namespace namespace, StartPosition start, long end) {
         if (follow) {
-            follow(namespace, start);
+            follow(namespace, start, end);
             return;
         }
         LogStream stream = stream(namespace);
@@ -78,34 +79,32 @@ final class StreamRead extends StreamPrinter {
         } catch (CompletionException unknownTail) {
             // The last segment is unreadable, but those before it may be intact.
             if (Futures.cause(unknownTail) instanceof StreamException.Unavailable
-                    && printBeforeFailure(stream, start, unknownTail)) {
+                    && printBeforeFailure(stream, start, end, unknownTail)) {
                 return;
             }
             throw unknownTail;
         }
-        printUpTo(stream, start, tail, true);
+        printUpTo(stream, start, Math.min(tail, end), true);
     }
 
     /**
-     * Prints the records that are readable without knowing the tail. Returns whether that satisfied {@code --count}.
+     * Prints the records that are readable without knowing the tail. Returns whether that satisfied {@code --count} or {@code --to}.
      */
-    private boolean printBeforeFailure(LogStream stream, StartPosition start, CompletionException unknownTail) {
+    private boolean printBeforeFailure(LogStream stream, StartPosition start, long end, CompletionException unknownTail) {
         try {
-            return printUpTo(stream, start, Long.MAX_VALUE, false);
+            return printUpTo(stream, start, end, false);
         } catch (CompletionException unreadable) {
             unknownTail.addSuppressed(unreadable);
             return false;
         }
     }
 
-    /** Prints the records before {@code tail}. Returns false if a read timed out and {@code keepWaiting} is false. */
-    private boolean printUpTo(LogStream stream, StartPosition start, long tail, boolean keepWaiting) {
+    /** Prints the records before {@code limit}. Returns false if a read timed out and {@code keepWaiting} is false. */
+    private boolean printUpTo(LogStream stream, StartPosition start, long limit, boolean keepWaiting) {
         try (StreamReader reader = stream.openReader(start).join()) {
-            long end = count == null || count > tail - reader.offset() ? tail : reader.offset() + count;
+            long end = count == null || count > limit - reader.offset() ? limit : reader.offset() + count;
             while (reader.offset() < end) {
-                int batchSize = (int) Math.min(10_000, end - reader.offset());
-                Records records = printNext(reader, reader.next(batchSize, 4 << 20, READ_TIMEOUT));
-                if (records.isEmpty() && !keepWaiting) {
+                if (printNext(reader, readBefore(reader, end)).isEmpty() && !keepWaiting) {
                     return false;
                 }
             }

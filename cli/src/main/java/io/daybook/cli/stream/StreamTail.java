@@ -9,7 +9,7 @@ import picocli.CommandLine.Option;
 /** {@code daybook stream tail}: follows a stream. */
 @Command(
         name = "tail",
-        description = "Prints records as they are appended, until it is interrupted or the stream is sealed.",
+        description = "Prints records as they are appended, until it is interrupted, reaches --to, or the stream is sealed.",
         footer = {
             "",
             "Example: daybook stream tail numbers -n 10",
@@ -31,7 +31,12 @@ final class StreamTail extends StreamPrinter {
     }
 
     @Override
-    void print(Namespace namespace, StartPosition start) {
-        follow(namespace, start);
+    boolean follows() {
+        return true;
+    }
+
+    @Override
+    void print(Namespace namespace, StartPosition start, long end) {
+        follow(namespace, start, end);
     }
 }

@@ -1,5 +1,7 @@
 package io.daybook.cli.support;
 
+import java.util.stream.Collectors;
+import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
@@ -16,6 +18,9 @@ public abstract class CommandGroup implements Runnable {
         throw new ParameterException(
                 spec.commandLine(),
                 "'" + spec.qualifiedName() + "' needs a command: "
-                        + String.join(", ", spec.subcommands().keySet()));
+                        + spec.subcommands().values().stream()
+                                .map(CommandLine::getCommandName)
+                                .distinct()
+                                .collect(Collectors.joining(", ")));
     }
 }

@@ -23,6 +23,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -88,6 +89,71 @@ class ConsumeCommandsTest {
     @Test
     void tailPrintsTheLastRecords() {
         assertThat(run("tail s -n 2").assertSucceeded(0).lines()).containsExactly("3", "4");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void stopsAfterTheInclusiveEnd(boolean proxied) {
+        String s = " s" + (proxied ? " --proxy " + proxy.address() : "");
+        String name = "to-" + proxied;
+
+        assertThat(printed("read" + s + " --from 1 --to 3")).containsExactly("1", "2", "3");
+        assertThat(printed("read" + s + " --to 3 --count 2")).containsExactly("0", "1");
+        assertThat(printed("read" + s + " --to head")).containsExactly("0");
+        assertThat(printed("read" + s + " -n 1 --to tail")).containsExactly("4");
+        assertThat(printed("read" + s + " --from 4 --to " + Long.MAX_VALUE)).containsExactly("4");
+        assertThat(printed("read" + s + " --to -1d12h")).isEmpty();
+        assertThat(printed("read" + s + " --to 2999-01-01T00:00:00Z")).hasSize(5);
+        assertThat(printed("tail" + s + " --from head --to 1 --cursor " + name)).containsExactly("0", "1");
+        assertThat(cursor("s", name).offset()).isEqualTo(2);
+        assertThat(printed("read" + s + " --to cursor:" + name)).containsExactly("0", "1");
+        assertThat(printed("read" + s + " --to 0 --cursor " + name)).isEmpty();
+    }
+
+    @Test
+    void includesTheRecordsWithTheTimestampOfTheEnd() {
+        feed("a\n", "append timed --create").assertSucceeded(1);
+        Instant time = Instant.ofEpochMilli(Long.parseLong(printed("read timed --format ndjson")
+                .get(0)
+                .replaceFirst(".*\"timestamp\":\"?(\\d+).*", "$1")));
+
+        assertThat(printed("tail timed --from head --to " + time)).containsExactly("a");
+        assertThat(printed("read timed --to " + time.minusMillis(1))).isEmpty();
+    }
+
+    @Test
+    void rejectsAnEndThatCannotBeReached() {
+        run("read s --from 3 --to 2").assertFailed(ExitCode.USAGE, "--to (offset 2) is before --from (offset 3)");
+        run("read s --from -10m --to -1h").assertFailed(ExitCode.USAGE, "is before --from");
+        run("tail s --to 2999-01-01T00:00:00Z").assertFailed(ExitCode.USAGE, "in the future");
+        run("read s --to cursor:nosuch").assertFailed(ExitCode.NOT_FOUND, "nosuch");
+    }
+
+    @Test
+    void acceptsRetentionOptionsAsTheirHelpDescribesThem() {
+        assertThat(printed("create --retention-unread kept --retention-age 1h30m"))
+                .anyMatch(line -> line.endsWith("90min, except unread records"));
+        assertThat(printed("config kept --retention-unread false")).anyMatch(line -> line.endsWith("90min"));
+        assertThat(printed("config --retention-unread true kept")).anyMatch(line -> line.endsWith("unread records"));
+        assertThat(printed("config kept --retention-age 0 --retention-size 0"))
+                .anyMatch(line -> line.endsWith("until truncated"));
+    }
+
+    @Test
+    void acceptsAliasesAndTheOutputOptionInAnyPosition() {
+        List<String> expected = printed("info s -o json");
+
+        for (String words : List.of("-o json stream describe s", "stream --output=json info s", "stream info -ojson s")) {
+            assertThat(CommandOutcome.daybook((words + " --metadata " + uri).split(" "))
+                            .lines())
+                    .isEqualTo(expected);
+        }
+        assertThat(printed("ls")).contains("s");
+        assertThat(printed("cursor -o json ls s")).isEqualTo(printed("cursor list s -o json"));
+    }
+
+    private static List<String> printed(String command) {
+        return run(command).assertSucceeded(0).lines();
     }
 
     @Test

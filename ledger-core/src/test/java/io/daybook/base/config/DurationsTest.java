@@ -23,9 +23,29 @@ final class DurationsTest {
     }
 
     @Test
+    void readsBothSpellingsOfMinutesAndSeveralUnits() {
+        assertThat(Durations.parse("10m")).isEqualTo(Durations.parse("10min"));
+        assertThat(Durations.parse("1h30m")).isEqualTo(Duration.ofMinutes(90));
+        assertThat(Durations.parse("1 h 30 min")).isEqualTo(Duration.ofMinutes(90));
+        assertThat(Durations.parse("1d2h3m4s5ms")).isEqualTo(Duration.parse("P1DT2H3M4.005S"));
+    }
+
+    @Test
+    void readsZeroWithoutAUnit() {
+        assertThat(Durations.parse("0")).isZero();
+    }
+
+    @Test
     void errorsDescribeTheExpectedForm() {
         assertRejected("10", "the unit is missing");
-        assertRejected("10m", "did you mean min?");
+        assertRejected("10M", "did you mean min?");
+        assertRejected("1h30", "the unit is missing");
+        assertRejected("30m1h", "from the largest to the smallest");
+        assertRejected("1m1min", "write each unit once");
+        assertRejected("1h-30m", "the unit is one of");
+        assertRejected("1h1.5m", "there is a '.' in its number");
+        assertRejected("106751d24h", "too large");
+        assertRejected("", "write a whole number with its unit");
         assertRejected("10sec", "did you mean s?");
         assertRejected("5 minutes", "did you mean min?");
         assertRejected("5msec", "did you mean ms?");

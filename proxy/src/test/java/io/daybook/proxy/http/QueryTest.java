@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
+import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -13,6 +14,24 @@ import org.junit.jupiter.params.provider.ValueSource;
 class QueryTest {
     private static StartPosition start(String query) {
         return StartPositions.parse(Query.parse("/?" + query, Route.READ_RECORDS));
+    }
+
+    private static Duration waitOf(String value) {
+        return Query.parse("/?wait=" + value, Route.READ_RECORDS).duration(Parameter.WAIT, Duration.ofMinutes(5));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"90000", "90s", "1m30s", "1min30s"})
+    void readsWaitAsMillisecondsOrAsADuration(String value) {
+        assertThat(waitOf(value)).hasSeconds(90);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "-1", "300001", "5m1s", "-5s", "1.5s", "soon"})
+    void rejectsAnInvalidWait(String value) {
+        assertThatThrownBy(() -> waitOf(value))
+                .isInstanceOf(StreamException.Invalid.class)
+                .hasMessageStartingWith("wait");
     }
 
     @ParameterizedTest

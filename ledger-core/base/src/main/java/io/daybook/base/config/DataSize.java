@@ -44,6 +44,9 @@ public record DataSize(long bytes) implements Comparable<DataSize> {
      * @throws IllegalArgumentException if the text is not a valid size; the message describes the expected form
      */
     public static DataSize parse(String text) {
+        if (text.strip().equals("0")) {
+            return new DataSize(0);
+        }
         Quantity quantity = Quantity.parse(text, "a size", "512KiB, 5MiB or 1GiB");
         long factor = Quantity.factor(quantity.unit(), UNITS, FACTORS);
         if (factor == 0) {

@@ -10,7 +10,12 @@ record Quantity(long number, String unit) {
      * {@code examples} are used in error messages.
      */
     static Quantity parse(String text, String what, String examples) {
-        String trimmed = WrittenValue.normalizeSpaces(text).strip();
+        return parse(text, text, what, examples);
+    }
+
+    /** Splits {@code term}, which is a part of {@code text}. Error messages quote the whole text. */
+    static Quantity parse(String term, String text, String what, String examples) {
+        String trimmed = WrittenValue.normalizeSpaces(term).strip();
         int digits = 0;
         while (digits < trimmed.length() && Character.isDigit(trimmed.charAt(digits))) {
             digits++;

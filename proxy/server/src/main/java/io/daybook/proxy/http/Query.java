@@ -1,6 +1,8 @@
 package io.daybook.proxy.http;
 
+import io.daybook.base.config.Durations;
 import io.daybook.stream.StreamException;
+import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -86,6 +88,25 @@ final class Query {
     /** Returns a non-negative integer, or {@code defaultValue} if the parameter is absent. */
     long integer(Parameter parameter, long defaultValue) {
         return integer(parameter, defaultValue, 0, Long.MAX_VALUE);
+    }
+
+    /** Returns a duration of at most {@code max}, or zero if it is absent. A number without a unit is milliseconds. */
+    Duration duration(Parameter parameter, Duration max) {
+        String text = get(parameter, "0");
+        if (text.chars().noneMatch(Character::isLetter)) {
+            return Duration.ofMillis(integer(parameter, 0, 0, max.toMillis()));
+        }
+        Duration duration;
+        try {
+            duration = Durations.parse(text);
+        } catch (IllegalArgumentException malformed) {
+            throw new StreamException.Invalid(parameter.queryName() + ": " + malformed.getMessage());
+        }
+        JsonInput.require(
+                duration.compareTo(max) <= 0,
+                "%s is at most %s, not %s"
+                        .formatted(parameter.queryName(), Durations.format(max), Durations.format(duration)));
+        return duration;
     }
 
     /** Fails if any of {@code parameters} is present; {@code reason} completes "query parameter 'NAME' ...". */

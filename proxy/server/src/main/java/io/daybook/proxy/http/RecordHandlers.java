@@ -126,7 +126,7 @@ final class RecordHandlers {
             throw new StreamException.Invalid("Last-Event-ID " + onlyEvents);
         }
         long limit = query.integer(Parameter.LIMIT, RECORDS_DEFAULT, 1, ServiceLimits.RECORDS_MAX);
-        Duration wait = Duration.ofMillis(query.integer(Parameter.WAIT, 0, 0, ServiceLimits.WAIT_MAX.toMillis()));
+        Duration wait = query.duration(Parameter.WAIT, ServiceLimits.WAIT_MAX);
         PageQuery page =
                 new PageQuery(from, ReaderOptions.DEFAULT, limit, wait, query.integer(Parameter.MIN_OFFSET, 0));
         exchange.context().setRequestTimeout(TimeoutMode.SET_FROM_NOW, ServiceLimits.readTimeout(wait));

@@ -121,7 +121,7 @@ final class SettingsJson {
      */
     private static Duration duration(JsonInput in, String field) throws IOException {
         String text = in.stringOrNumber(field);
-        Duration duration = text.equals("0") ? Duration.ZERO : Durations.parse(text);
+        Duration duration = Durations.parse(text);
         if (duration.toNanosPart() % 1_000_000 != 0) {
             throw new IllegalArgumentException("'%s' is not a whole number of milliseconds".formatted(text));
         }
