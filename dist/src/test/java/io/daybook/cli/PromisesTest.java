@@ -240,6 +240,7 @@ final class PromisesTest {
                 if (option.type().isEnum()) {
                     Stream.of(option.type().getEnumConstants()).forEach(value -> lines.add(word + " " + value));
                 } else {
+                    lines.add(option.arity().min() == 0 ? word : word + " VALUE");
                     lines.add(option.arity().max() == 0 ? word : word + " VALUE");
                 }
             }

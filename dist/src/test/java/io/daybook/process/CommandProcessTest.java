@@ -117,7 +117,14 @@ class CommandProcessTest {
             try (DaybookProcess list =
                     DaybookProcess.start(directory.resolve("list.log"), runtime, List.of("bookie", "list"))) {
                 assertThat(list.exitCode()).as(list.errors()).isZero();
-                assertThat(list.errors()).contains("using the dev cluster at ").hasLineCount(1);
+                assertThat(list.errors()).isEmpty();
+            }
+            try (DaybookProcess missing =
+                    DaybookProcess.start(directory.resolve("missing.log"), runtime, List.of("ledger", "info", "999"))) {
+                assertThat(missing.exitCode()).as(missing.errors()).isEqualTo(3);
+                assertThat(missing.errors())
+                        .contains("using the dev cluster at ")
+                        .hasLineCount(2);
             }
 
             running.interrupt();

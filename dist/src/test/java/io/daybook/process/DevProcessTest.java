@@ -61,7 +61,7 @@ class DevProcessTest {
                     .contains("\"streams\":true");
             try (DaybookProcess read = start(directory, "stream", "read", "orders")) {
                 assertThat(read.output()).as(read.errors()).isEqualTo("one\ntwo\n");
-                assertThat(read.errors()).contains("using the dev cluster at ");
+                assertThat(read.errors()).doesNotContain("using the dev cluster at ");
             }
             dev.kill();
         }

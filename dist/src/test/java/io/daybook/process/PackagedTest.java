@@ -91,7 +91,9 @@ class PackagedTest {
                 LauncherTest.run(directory, """
                 dpkg-deb -x '%s'/daybook_*.deb installed &&
                 cmp tree/proxy/protocol/src/main/protobuf/daybook.proto empty/daybook-*/proto/daybook.proto &&
-                cmp tree/proxy/protocol/src/main/protobuf/daybook.proto installed/usr/share/daybook/proto/daybook.proto
+                cmp tree/proxy/protocol/src/main/protobuf/daybook.proto installed/usr/share/daybook/proto/daybook.proto &&
+                empty/daybook-*/bin/daybook completion bash | cmp - empty/daybook-*/completions/daybook.bash &&
+                cmp empty/daybook-*/completions/daybook.bash installed/usr/share/bash-completion/completions/daybook
                 """.formatted(built.output().strip()));
         assertThat(protos.code()).as(protos.errors()).isZero();
     }

@@ -46,6 +46,9 @@ class TerminalTest {
                                 .hasSizeLessThan(70),
                         line -> assertThat(line).isEqualTo("appended 300 records to s; its tail is 300"),
                         line -> assertThat(line).isEqualTo("appended 300 records to s; its tail is 600"));
-        assertThat(directory.resolve("log")).content().contains("its tail is 900").doesNotContain("\r");
+        assertThat(directory.resolve("log"))
+                .content()
+                .contains("its tail is 900")
+                .doesNotContain("\r");
     }
 }

@@ -19,8 +19,8 @@ final class FishTable {
                         .map(name -> quote(command.path() + " " + name))
                         .collect(joining(" "));
                 steps.append("        case %s\n            echo %s\n".formatted(patterns, quote(below.path())));
-                rules.append(
-                        "%s -a %s -d %s\n".formatted(rule, quote(String.join(" ", below.names())), quote(below.summary())));
+                rules.append("%s -a %s -d %s\n"
+                        .formatted(rule, quote(String.join(" ", below.names())), quote(below.summary())));
             }
             for (Flag option : command.options()) {
                 String names = option.names().stream()

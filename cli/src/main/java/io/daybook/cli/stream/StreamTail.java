@@ -9,7 +9,8 @@ import picocli.CommandLine.Option;
 /** {@code daybook stream tail}: follows a stream. */
 @Command(
         name = "tail",
-        description = "Prints records as they are appended, until it is interrupted, reaches --to, or the stream is sealed.",
+        description =
+                "Prints records as they are appended, until it is interrupted, reaches --to, or the stream is sealed.",
         footer = {
             "",
             "Example: daybook stream tail numbers -n 10",

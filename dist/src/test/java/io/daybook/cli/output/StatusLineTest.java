@@ -54,6 +54,7 @@ class StatusLineTest {
     }
 
     private List<String> screen() {
-        return List.of(written.toString(UTF_8).replaceAll("[^\n]*\r\033\\[K", "").split("\n", -1));
+        return List.of(
+                written.toString(UTF_8).replaceAll("[^\n]*\r\033\\[K", "").split("\n", -1));
     }
 }

@@ -113,9 +113,8 @@ class ConsumeCommandsTest {
     @Test
     void includesTheRecordsWithTheTimestampOfTheEnd() {
         feed("a\n", "append timed --create").assertSucceeded(1);
-        Instant time = Instant.ofEpochMilli(Long.parseLong(printed("read timed --format ndjson")
-                .get(0)
-                .replaceFirst(".*\"timestamp\":\"?(\\d+).*", "$1")));
+        Instant time = Instant.ofEpochMilli(Long.parseLong(
+                printed("read timed --format ndjson").get(0).replaceFirst(".*\"timestamp\":\"?(\\d+).*", "$1")));
 
         assertThat(printed("tail timed --from head --to " + time)).containsExactly("a");
         assertThat(printed("read timed --to " + time.minusMillis(1))).isEmpty();
@@ -143,7 +142,8 @@ class ConsumeCommandsTest {
     void acceptsAliasesAndTheOutputOptionInAnyPosition() {
         List<String> expected = printed("info s -o json");
 
-        for (String words : List.of("-o json stream describe s", "stream --output=json info s", "stream info -ojson s")) {
+        for (String words :
+                List.of("-o json stream describe s", "stream --output=json info s", "stream info -ojson s")) {
             assertThat(CommandOutcome.daybook((words + " --metadata " + uri).split(" "))
                             .lines())
                     .isEqualTo(expected);
