@@ -1,5 +1,7 @@
 package io.daybook.benchmarks.commit;
 
+import io.daybook.ledger.metadata.zookeeper.ZooKeeperConnector;
+import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.base.time.SystemClock;
 import java.io.IOException;
 import org.apache.zookeeper.CreateMode;
@@ -17,13 +19,15 @@ public final class BareZooKeeper implements AutoCloseable {
     /** About the size of a cursor's node. */
     private static final int DATA_BYTES = 80;
 
+    private final ZooKeeperConnector connector;
     private final ZooKeeper client;
     private final String servers;
 
-    /** @param servers a ZooKeeper connect string */
-    public BareZooKeeper(String servers) throws IOException {
-        this.servers = servers;
-        this.client = new ZooKeeper(servers, SESSION_TIMEOUT_MILLIS, event -> {});
+    /** @param uri the servers, with their TLS and SASL settings */
+    public BareZooKeeper(MetadataUri uri) throws IOException {
+        this.servers = uri.connectString();
+        this.connector = ZooKeeperConnector.open(uri.security());
+        this.client = new ZooKeeper(servers, SESSION_TIMEOUT_MILLIS, event -> {}, connector.clientConfig());
     }
 
     /** Writes {@code count} times, waiting for each response, and returns the writes per second. */
@@ -50,6 +54,8 @@ public final class BareZooKeeper implements AutoCloseable {
             client.close();
         } catch (InterruptedException interrupted) {
             throw new IOException("interrupted while closing the connection to ZooKeeper", interrupted);
+        } finally {
+            connector.close();
         }
     }
 }

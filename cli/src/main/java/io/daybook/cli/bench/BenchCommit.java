@@ -12,7 +12,6 @@ import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
-import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.namespace.Daybook;
 import io.daybook.proxy.ProxyClient;
 import java.io.IOException;
@@ -82,7 +81,7 @@ final class BenchCommit implements Callable<Integer> {
         String stream = "bench-commit-%s-%s".formatted(ProcessHandle.current().pid(), SystemClock.INSTANCE.millis());
         try (Connection connection = Connection.open(uri, settings.client(), settings.streams());
                 BareZooKeeper zooKeeper =
-                        new BareZooKeeper(MetadataUri.parse(uri).connectString());
+                        new BareZooKeeper(connection.uri());
                 Daybook direct = Daybook.of(connection.namespace(NamespaceOptions.DEFAULT_ROOT, "bench"));
                 CommitLoop directLoop = CommitLoop.create(direct, stream, commits)) {
             Map<String, Measurement> measurements = new LinkedHashMap<>();

@@ -7,7 +7,6 @@ import io.daybook.bookie.server.BookieConfig;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.ledger.LedgerId;
-import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.MalformedMetadataException;
 import io.daybook.ledger.metadata.identity.BookieIdentity;
@@ -34,9 +33,7 @@ final class DamageReport {
         try {
             BookieIdentity identity = BookieIdentity.decode(
                     Files.readAllBytes(Layout.identity(config.layout().allData().get(0))));
-            try (Connection connection = Connection.open(
-                    config.metadata().toString(),
-                    ClientConfig.DEFAULT.withTls(config.security().tls()))) {
+            try (Connection connection = Connection.open(config)) {
                 ClusterLayout cluster = connection.layout();
                 if (!Objects.equals(cluster.instanceId(), identity.instanceId())) {
                     warn("the files do not belong to the cluster at " + config.metadata());

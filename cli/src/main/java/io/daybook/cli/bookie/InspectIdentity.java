@@ -19,7 +19,6 @@ import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.metadata.identity.BookieIdentity;
@@ -76,9 +75,7 @@ final class InspectIdentity implements Callable<Integer> {
         claims.add(IdentityClaim.ofConfiguration(config.id()));
         Verdict verdict;
         try (StoppedBookie bookie = StoppedBookie.openUnlocked(config);
-                Connection connection = Connection.open(
-                        config.metadata().toString(),
-                        ClientConfig.DEFAULT.withTls(config.security().tls()))) {
+                Connection connection = Connection.open(config)) {
             verdict = compare(bookie, connection);
         } catch (CommandFailure unreachable) {
             if (unreachable.exitCode() != ExitCode.UNAVAILABLE) {

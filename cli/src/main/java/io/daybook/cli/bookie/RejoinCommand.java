@@ -13,7 +13,6 @@ import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.DryRunOptions;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.BookieId;
-import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.identity.BookieIdentity;
 import io.daybook.ledger.metadata.identity.OperatorCommandStore;
@@ -61,9 +60,7 @@ final class RejoinCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         SingleBookieCommand.check(name);
         BookieConfig config = options.read(Map.of());
-        try (Connection connection = Connection.open(
-                config.metadata().toString(),
-                ClientConfig.DEFAULT.withTls(config.security().tls()))) {
+        try (Connection connection = Connection.open(config)) {
             BookieId bookie = SingleBookieCommand.find(name, connection);
             if (off) {
                 storePermission(bookie, "", connection);

@@ -26,7 +26,7 @@ public final class ClientOptions {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "configuration file; this command uses its 'client' section and metadata.uri")
+            description = "configuration file; this command uses its 'client' and 'metadata' sections")
     private @Nullable Path file;
 
     @Option(
@@ -57,15 +57,17 @@ public final class ClientOptions {
     /** Reads the settings. If some are invalid, the exception lists all problems. */
     public Settings read() {
         for (String key : settings.keySet()) {
-            if (!ConfigOptions.isClientSetting(key)) {
+            if (!ConfigOptions.isClientSetting(key) && !key.startsWith("metadata.")) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "--set %s: this command accepts only client settings, such as client.placement.policy=rack-aware"
+                        "--set %s: this command accepts only client settings and metadata settings, such as client.placement.policy=rack-aware"
                                 .formatted(key));
             }
         }
         ConfigTree tree = ConfigFile.open(file, settings).tree();
-        ClientConfig client = ClientConfig.from(tree.section("client"));
+        ClientConfig client = ClientConfig.fromRoot(tree);
+        // The value is taken from the tree below, which also knows whether it is the default.
+        tree.section("metadata").text("uri", "");
         WriterConfig streams = WriterConfig.from(tree.section("client").section("stream"));
         ProxyClientConfig proxies = ProxyClientConfig.from(tree.section("client"));
         if (file != null) {

@@ -1,5 +1,7 @@
 package io.daybook.cli.connection;
 
+import java.net.ConnectException;
+import io.daybook.bookie.server.BookieConfig;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.metrics.Metrics;
@@ -64,7 +66,15 @@ public final class Connection implements AutoCloseable {
     }
 
     public static Connection open(String uri, ClientConfig config, WriterConfig streams) {
-        MetadataUri parsed = parse(uri);
+        return open(parse(uri), config, streams);
+    }
+
+    /** Connects to the cluster of a bookie, with the bookie's own certificates and logins. */
+    public static Connection open(BookieConfig bookie) {
+        return open(bookie.metadata(), ClientConfig.DEFAULT.withTls(bookie.security().tls()), WriterConfig.DEFAULT);
+    }
+
+    private static Connection open(MetadataUri parsed, ClientConfig config, WriterConfig streams) {
         ClientConfig effectiveConfig = withDevTls(parsed, config);
         try {
             return new Connection(Cluster.open(parsed, effectiveConfig).join(), effectiveConfig, streams);
@@ -102,6 +112,9 @@ public final class Connection implements AutoCloseable {
     }
 
     private static CommandFailure unreachable(MetadataUri uri, Throwable cause) {
+        if (Futures.cause(cause).getCause() instanceof ConnectException) {
+            return new CommandFailure(ExitCode.UNAVAILABLE, String.valueOf(Futures.cause(cause).getMessage()), cause);
+        }
         return new CommandFailure(
                 ExitCode.UNAVAILABLE,
                 "cannot reach a cluster at %s; start one with 'daybook dev', or select another with --metadata"
@@ -114,6 +127,11 @@ public final class Connection implements AutoCloseable {
         try (Connection connection = open(uri, ClientConfig.DEFAULT)) {
             connection.init();
         }
+    }
+
+    /** Returns the metadata URI, with the TLS and SASL settings of this connection. */
+    public MetadataUri uri() {
+        return cluster.uri();
     }
 
     public MetaStore store() {

@@ -1,5 +1,6 @@
 package io.daybook.ledger.client;
 
+import io.daybook.ledger.metadata.MetadataSecurity;
 import io.daybook.base.Internal;
 import io.daybook.base.config.ConfigProblems;
 import io.daybook.base.config.ConfigSection;
@@ -36,6 +37,8 @@ import java.util.Objects;
  * @param placement how bookies are chosen for a ledger
  * @param tls the encryption of connections to bookies
  * @param loops the number of event loop threads over which ledgers and streams are spread
+ * @param metadataSecurity the encryption and authentication of the connection to ZooKeeper
+ * @param sessionTimeout how long ZooKeeper keeps the session of this client while it is out of contact
  */
 public record ClientConfig(
         Duration addTimeout,
@@ -51,8 +54,12 @@ public record ClientConfig(
         Wire wire,
         PlacementConfig placement,
         TlsSettings tls,
-        int loops)
+        int loops,
+        MetadataSecurity metadataSecurity,
+        Duration sessionTimeout)
         implements ClientSettings {
+
+    private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
 
     /** The default settings, which are listed in docs/configuration.md. */
     public static final ClientConfig DEFAULT = new ClientConfig(
@@ -88,6 +95,8 @@ public record ClientConfig(
         Objects.requireNonNull(wire, "wire is null");
         Objects.requireNonNull(placement, "placement is null");
         Objects.requireNonNull(tls, "tls is null");
+        Objects.requireNonNull(metadataSecurity, "metadataSecurity is null");
+        Check.argument(sessionTimeout.toMillis() > 0 && sessionTimeout.toDays() == 0, "session-timeout is %s but must be positive and less than a day", sessionTimeout);
         Loops.checkClientCount(loops);
         Check.argument(windowEntries >= 1, "window-entries is %s but must be at least 1", windowEntries);
         Check.argument(ensembleChangesMax >= 0, "ensemble-changes-max is %s but must be 0 or more", ensembleChangesMax);
@@ -103,6 +112,11 @@ public record ClientConfig(
                 "%s is %s but must be between 0 and 365 days",
                 name,
                 wait);
+    }
+
+    /** Creates a configuration with the default settings for ZooKeeper. New code should use {@link #builder}. */
+    public ClientConfig(Duration addTimeout, Duration readTimeout, int windowEntries, DataSize windowSize, DataSize bookieBudget, DataSize readAhead, Duration hedgeDelay, Duration quarantine, int ensembleChangesMax, DataSize frameSizeMax, Wire wire, PlacementConfig placement, TlsSettings tls, int loops) {
+        this(addTimeout, readTimeout, windowEntries, windowSize, bookieBudget, readAhead, hedgeDelay, quarantine, ensembleChangesMax, frameSizeMax, wire, placement, tls, loops, MetadataSecurity.NONE, SESSION_TIMEOUT);
     }
 
     /** Creates a configuration with the default number of loops. New code should use {@link #builder}. */
@@ -213,9 +227,23 @@ public record ClientConfig(
      */
     public static ClientConfig of(Map<?, ?> settings) {
         ConfigTree tree = ConfigTree.of("client settings", settings);
-        ClientConfig config = from(tree.section("client"));
+        ClientConfig config = fromRoot(tree);
         tree.check();
         return config;
+    }
+
+    /**
+     * Reads the {@code client} section of a configuration, and the settings of the {@code metadata} section except the
+     * URI.
+     *
+     * @param root the top-level section, to which invalid values are reported
+     */
+    public static ClientConfig fromRoot(ConfigSection root) {
+        ConfigSection metadata = root.section("metadata");
+        return from(root.section("client")).toBuilder()
+                .sessionTimeout(metadata.duration("session-timeout", SESSION_TIMEOUT, Duration.ofSeconds(1), Duration.ofMinutes(5)))
+                .metadataSecurity(MetadataSecurity.from(metadata))
+                .build();
     }
 
     /**
@@ -303,6 +331,8 @@ public record ClientConfig(
         private PlacementConfig placement;
         private TlsSettings tls;
         private int loops;
+        private MetadataSecurity metadataSecurity;
+        private Duration sessionTimeout;
 
         private Builder(ClientConfig from) {
             addTimeout = from.addTimeout;
@@ -319,6 +349,8 @@ public record ClientConfig(
             placement = from.placement;
             tls = from.tls;
             loops = from.loops;
+            metadataSecurity = from.metadataSecurity;
+            sessionTimeout = from.sessionTimeout;
         }
 
         /** Sets how long a bookie may take to acknowledge an entry. */
@@ -405,6 +437,18 @@ public record ClientConfig(
             return this;
         }
 
+        /** Sets the encryption and authentication of the connection to ZooKeeper. */
+        public Builder metadataSecurity(MetadataSecurity metadataSecurity) {
+            this.metadataSecurity = Objects.requireNonNull(metadataSecurity, "metadataSecurity must not be null");
+            return this;
+        }
+
+        /** Sets how long ZooKeeper keeps the session of this client while it is out of contact. */
+        public Builder sessionTimeout(Duration sessionTimeout) {
+            this.sessionTimeout = Check.positive("sessionTimeout", sessionTimeout);
+            return this;
+        }
+
         /**
          * Returns the configuration. The builder can be used again.
          *
@@ -425,7 +469,7 @@ public record ClientConfig(
                     wire,
                     placement,
                     tls,
-                    loops);
+                    loops, metadataSecurity, sessionTimeout);
         }
     }
 }

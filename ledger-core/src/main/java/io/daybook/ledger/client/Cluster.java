@@ -1,5 +1,6 @@
 package io.daybook.ledger.client;
 
+import io.daybook.ledger.metadata.MetadataSecurity;
 import io.daybook.base.Internal;
 import io.daybook.base.exec.Closing;
 import io.daybook.base.exec.Futures;
@@ -17,7 +18,6 @@ import io.daybook.ledger.metadata.zookeeper.ZooKeeperMetaStore;
 import io.daybook.ledger.session.RecoveryLimits;
 import io.daybook.ledger.transport.NettyLoops;
 import io.daybook.ledger.transport.NettyTransport;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 
@@ -31,8 +31,6 @@ import java.util.Objects;
  */
 @Internal
 public final class Cluster implements AutoCloseable {
-    private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
-
     private final MetadataUri uri;
     private final ClientConfig config;
     private final NettyLoops threads;
@@ -56,7 +54,8 @@ public final class Cluster implements AutoCloseable {
     }
 
     /**
-     * Connects to the metadata store at {@code uri}. Does not check that a cluster has been initialized there.
+     * Connects to the metadata store at {@code uri}. Does not check that a cluster has been initialized there. The
+     * TLS and SASL settings are those of {@code config}, or those of {@code uri} if {@code config} has none.
      *
      * @return a promise that completes on the first event loop; if the store does not respond, it fails with
      *     {@code MetaException} and all resources are released
@@ -66,6 +65,7 @@ public final class Cluster implements AutoCloseable {
         NettyVersion.check();
         Objects.requireNonNull(uri, "the metadata URI must not be null");
         Objects.requireNonNull(config, "config must not be null; use ClientConfig.DEFAULT");
+        MetadataUri secured = config.metadataSecurity().equals(MetadataSecurity.NONE) ? uri : uri.withSecurity(config.metadataSecurity());
         NettyLoops threads = NettyLoops.start("db-client", config.loops(), SystemClock.INSTANCE);
         NettyTransport transport;
         try {
@@ -76,14 +76,14 @@ public final class Cluster implements AutoCloseable {
         }
         Loop loop = threads.loops().all().get(0);
         Promise<Cluster> opened = loop.promise();
-        Futures.whenDone(ZooKeeperMetaStore.open(uri, SESSION_TIMEOUT, loop), loop, (store, unreachable) -> {
+        Futures.whenDone(ZooKeeperMetaStore.open(secured, config.sessionTimeout(), loop), loop, (store, unreachable) -> {
             if (store == null) {
                 opened.completeExceptionally(unreachable);
                 new Closing("an unreachable cluster", List.of(transport::close, threads::close)).close();
                 return;
             }
             Closing closing = new Closing("a cluster", List.of(transport::close, store::close, threads::close));
-            if (!opened.complete(new Cluster(uri, config, threads, transport, store, closing))) {
+            if (!opened.complete(new Cluster(secured, config, threads, transport, store, closing))) {
                 // The caller cancelled the promise.
                 closing.close();
             }

@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata;
 
+import java.util.Objects;
 import io.daybook.base.seam.HostPort;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -17,12 +18,15 @@ import org.jspecify.annotations.Nullable;
  * @param tree the expected ledger layout, or null to accept the layout that the cluster has
  * @param root the absolute path of the ledgers root, without a trailing slash
  * @param credentials the file that contains {@code user:password} for ZooKeeper, or null to connect anonymously
+ * @param security the TLS and SASL settings for the servers; they come from the configuration, so {@link #parse} and
+ *     {@link #toString} do not cover them
  */
 public record MetadataUri(
         List<HostPort> servers,
         @Nullable LedgerTree tree,
         String root,
-        @Nullable Path credentials) {
+        @Nullable Path credentials,
+        MetadataSecurity security) {
 
     /** The port that is used for a server that is given without one. */
     public static final int DEFAULT_PORT = 2181;
@@ -36,6 +40,20 @@ public record MetadataUri(
             throw new IllegalArgumentException("a metadata URI must name at least one server");
         }
         checkRoot(root, root);
+        Objects.requireNonNull(security, "security must not be null; use MetadataSecurity.NONE");
+    }
+
+    /**
+     * Creates a URI without TLS and SASL settings.
+     *
+     * @param servers the ZooKeeper servers, at least one
+     * @param tree the expected ledger layout, or null to accept the layout that the cluster has
+     * @param root the absolute path of the ledgers root, without a trailing slash
+     * @param credentials the file that contains {@code user:password} for ZooKeeper, or null to connect anonymously
+     * @throws IllegalArgumentException if there is no server, or the root is not a valid path
+     */
+    public MetadataUri(List<HostPort> servers, @Nullable LedgerTree tree, String root, @Nullable Path credentials) {
+        this(servers, tree, root, credentials, MetadataSecurity.NONE);
     }
 
     /**
@@ -75,6 +93,15 @@ public record MetadataUri(
                 tree,
                 root,
                 credentialsAt < 0 ? null : file(text, text.substring(credentialsAt + CREDENTIALS.length())));
+    }
+
+    /**
+     * Returns a copy with different TLS and SASL settings.
+     *
+     * @param next the settings of the copy
+     */
+    public MetadataUri withSecurity(MetadataSecurity next) {
+        return new MetadataUri(servers, tree, root, credentials, next);
     }
 
     /** Returns the servers as a ZooKeeper connect string, {@code host:port,host:port}. */

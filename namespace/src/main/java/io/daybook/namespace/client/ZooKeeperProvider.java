@@ -23,7 +23,7 @@ public final class ZooKeeperProvider implements NamespaceProvider {
     public CompletableFuture<Namespace> connect(String uri, Map<?, ?> settings) {
         ConfigTree tree = ConfigTree.of("client settings", settings);
         ConfigSection client = tree.section("client");
-        ClientConfig ledgers = ClientConfig.from(client);
+        ClientConfig ledgers = ClientConfig.fromRoot(tree);
         NamespaceConfig.Builder config = NamespaceConfig.builder()
                 .address("process " + ProcessHandle.current().pid())
                 .writer(WriterConfig.from(client.section("stream")));

@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata.zookeeper;
 
+import java.net.InetAddress;
 import io.daybook.base.exec.Loop;
 import io.daybook.ledger.metadata.MetadataUri;
 import java.io.IOException;
@@ -45,6 +46,8 @@ final class HandleFactory implements ZookeeperFactory {
     private final MetadataUri uri;
     private final int timeoutMillis;
     private final byte @Nullable [] login;
+    private final ZooKeeperConnector connector;
+    private final ServerResolver resolver;
     private final ZooKeeperSession session;
     private final Loop loop;
     private final List<Handle> spares = new ArrayList<>();
@@ -56,7 +59,9 @@ final class HandleFactory implements ZookeeperFactory {
 
     private Loop.Timer nextSpare = () -> {};
 
-    HandleFactory(MetadataUri uri, int timeoutMillis, byte @Nullable [] login, ZooKeeperSession session, Loop loop) {
+    HandleFactory(MetadataUri uri, int timeoutMillis, byte @Nullable [] login, ZooKeeperConnector connector, ZooKeeperSession session, Loop loop) {
+        this.connector = connector;
+        this.resolver = new ServerResolver(uri.servers(), InetAddress::getAllByName);
         this.uri = uri;
         this.timeoutMillis = timeoutMillis;
         this.login = login;
@@ -72,7 +77,7 @@ final class HandleFactory implements ZookeeperFactory {
         Handle next = winner;
         winner = null;
         if (next == null) {
-            List<InetSocketAddress> addresses = ServerAddresses.resolve(uri.servers());
+            List<InetSocketAddress> addresses = resolver.resolve();
             nextSpare = loop.schedule(SPARE_DELAY_NANOS, () -> tryServer(addresses, 1));
             next = new Handle(addresses);
         }
@@ -86,6 +91,10 @@ final class HandleFactory implements ZookeeperFactory {
     ZxidClient client() {
         Handle handle = current;
         return handle == null ? null : handle.client;
+    }
+
+    ServerResolver resolver() {
+        return resolver;
     }
 
     /** Starts probing the servers for a restore. */
@@ -115,7 +124,7 @@ final class HandleFactory implements ZookeeperFactory {
     private void probe() {
         spares.removeIf(spare -> !spare.client.getState().isAlive());
         if (spares.isEmpty()) {
-            openSpare(ServerAddresses.resolve(uri.servers()));
+            openSpare(resolver.resolve());
         }
         nextSpare = loop.schedule(PROBE_INTERVAL_NANOS, this::probe);
     }
@@ -164,13 +173,14 @@ final class HandleFactory implements ZookeeperFactory {
         /** Curator's watcher, or null while this is a spare. */
         private @Nullable Watcher curator;
 
-        /** Fails if the process has no file descriptor left. */
+        /** Fails if the process has no file descriptor left, or the SASL password cannot be read. */
         Handle(List<InetSocketAddress> addresses) throws IOException {
             client = new ZxidClient(
                     uri.connectString(),
                     timeoutMillis,
                     event -> ZooKeeperSession.post(loop, () -> onEvent(event)),
-                    new ServerAddresses(uri.servers(), addresses));
+                    new ServerAddresses(resolver, addresses),
+ connector.clientConfig());
         }
 
         void onEvent(WatchedEvent event) {
@@ -185,9 +195,9 @@ final class HandleFactory implements ZookeeperFactory {
                         null);
             } else if (curator != null && this == current && event.getState() != KeeperState.AuthFailed) {
                 curator.process(event);
-            } else if (this == current && !client.getState().isAlive()) {
-                // A failed login has killed the handle, and Curator does not replace a handle in that state. (A handle
-                // that survives a failed login does not reach this branch, and continues without a login.)
+            } else if (this == current && (connector.requiresSasl() || !client.getState().isAlive())) {
+                // Curator does not replace a handle that a failed login has killed. A handle that survives a failed
+                // login continues without one, which is acceptable only if the settings do not ask for SASL.
                 session.onRefused(Code.AUTHFAILED);
                 session.suspend();
                 closeSpares();

@@ -44,10 +44,11 @@ final class ResultCodes {
             case NOTEMPTY -> "the node has children";
             case NOAUTH ->
                 "the node's access list (ACL) excludes this client; add the file with the cluster's credentials to the"
-                        + " metadata URI, as in zk://HOST/ledgers?credentials=FILE";
+                        + " metadata URI, as in zk://HOST/ledgers?credentials=FILE, or set metadata.sasl.* if the"
+ + " cluster uses SASL";
             case AUTHFAILED, SESSIONCLOSEDREQUIRESASLAUTH ->
-                "ZooKeeper requires clients to log in; pass a JAAS configuration with"
-                        + " -Djava.security.auth.login.config, or configure the servers to accept anonymous clients";
+                "ZooKeeper requires clients to log in, or the login has failed; check metadata.sasl.user and"
+                        + " metadata.sasl.password-file, or metadata.sasl.jaas-section for Kerberos";
             case QUOTAEXCEEDED -> "ZooKeeper's quota for this path is exceeded; raise the quota";
             case EPHEMERALONLOCALSESSION ->
                 "ZooKeeper uses local sessions, which cannot create ephemeral nodes; set"

@@ -1,79 +1,80 @@
 package io.daybook.ledger.metadata.zookeeper;
 
 import io.daybook.base.seam.HostPort;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.zookeeper.client.HostProvider;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Supplies a ZooKeeper client with the addresses to connect to. It cycles through all addresses of all servers, and
  * resolves the host names again for each round, so that servers can move.
  *
- * <p>Thread safety: {@link #next} runs on the client's send thread, which it may block.
+ * <p>The client notices a silent server after two thirds of the session timeout, which leaves time for one more
+ * attempt. After a lost connection, a new round therefore starts without a backoff, and tries the lost server last.
+ *
+ * <p>Thread safety: {@link #next} runs on the client's send thread, which it may block. The other methods may be called
+ * from any thread.
  */
 final class ServerAddresses implements HostProvider {
-    private final List<HostPort> servers;
+    private final ServerResolver resolver;
     // The addresses that remain in this round.
     private final Deque<InetSocketAddress> remaining;
-    // ZooKeeper divides the session timeout by this number to get the connect timeout for one address.
-    private final int size;
+    private @Nullable InetSocketAddress last;
+    // Whether the last address has accepted the session.
+    private volatile boolean connected;
 
     /**
      * Creates a provider for one client.
      *
      * @param first the addresses of the first round, in order
      */
-    ServerAddresses(List<HostPort> servers, List<InetSocketAddress> first) {
-        this.servers = servers;
+    ServerAddresses(ServerResolver resolver, List<InetSocketAddress> first) {
+        this.resolver = resolver;
         this.remaining = new ArrayDeque<>(first);
-        this.size = first.size();
-    }
-
-    /**
-     * Resolves all addresses of {@code servers}, and shuffles them to spread the clients over the servers. An unknown
-     * host name yields an unresolved address.
-     */
-    static List<InetSocketAddress> resolve(List<HostPort> servers) {
-        List<InetSocketAddress> found = new ArrayList<>();
-        for (HostPort server : servers) {
-            try {
-                for (InetAddress address : InetAddress.getAllByName(server.host())) {
-                    found.add(new InetSocketAddress(address, server.port()));
-                }
-            } catch (UnknownHostException unknown) {
-                found.add(InetSocketAddress.createUnresolved(server.host(), server.port()));
-            }
-        }
-        Collections.shuffle(found);
-        return found;
     }
 
     @Override
     public InetSocketAddress next(long backoffMillis) {
-        if (remaining.isEmpty()) {
+        if (connected) {
+            connected = false;
+            startRound();
+        } else if (remaining.isEmpty()) {
             LockSupport.parkNanos(this, TimeUnit.MILLISECONDS.toNanos(backoffMillis));
-            remaining.addAll(resolve(servers));
+            startRound();
         }
-        return remaining.remove();
+        last = remaining.remove();
+        return last;
     }
 
+    private void startRound() {
+        remaining.clear();
+        remaining.addAll(resolver.resolve());
+        if (last != null && remaining.remove(last)) {
+            remaining.add(last);
+        }
+        if (remaining.isEmpty()) {
+            // The client needs an address. Its attempt fails at once, and it then checks whether it has been closed.
+            List<HostPort> unresolved = resolver.unresolved();
+            remaining.addAll(resolver.known());
+            unresolved.forEach(server -> remaining.add(InetSocketAddress.createUnresolved(server.host(), server.port())));
+        }
+    }
+
+    /** ZooKeeper divides the session timeout by this number to get the connect timeout for one address. */
     @Override
     public int size() {
-        return size;
+        return resolver.size();
     }
 
     @Override
     public void onConnected() {
-        // Nothing to do: when this connection is lost, the round continues with the next address.
+        connected = true;
     }
 
     @Override

@@ -2,6 +2,9 @@ package io.daybook.ledger.metadata.zookeeper;
 
 import static io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.ANY_SESSION;
 
+import java.util.stream.Collectors;
+import java.net.InetSocketAddress;
+import java.net.ConnectException;
 import io.daybook.base.Internal;
 import io.daybook.base.config.Secret;
 import io.daybook.base.error.FileReason;
@@ -63,6 +66,7 @@ import org.slf4j.LoggerFactory;
 public final class ZooKeeperMetaStore implements MetaStore {
     private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperMetaStore.class);
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
     private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(50));
     private static final Duration ACL_REFRESH_INTERVAL = Duration.ofSeconds(2);
     private static final Pattern LOGIN = Pattern.compile("[^:\\s]+:\\S+");
@@ -87,10 +91,10 @@ public final class ZooKeeperMetaStore implements MetaStore {
     /** The session that all requests must reach, or {@link ZooKeeperSession#ANY_SESSION}. */
     private final long requiredSession;
 
-    private ZooKeeperMetaStore(MetadataUri uri, Duration sessionTimeout, byte @Nullable [] login) {
+    private ZooKeeperMetaStore(MetadataUri uri, Duration sessionTimeout, byte @Nullable [] login, ZooKeeperConnector connector) {
         this.uri = uri;
         this.access = new NodeAccess();
-        this.session = new ZooKeeperSession(uri, sessionTimeout, login, access);
+        this.session = new ZooKeeperSession(uri, sessionTimeout, login, connector, access);
         this.watches = new ZooKeeperWatches(session);
         this.barrier = new QuorumBarrier(session);
         this.requiredSession = ANY_SESSION;
@@ -116,28 +120,40 @@ public final class ZooKeeperMetaStore implements MetaStore {
      * @param sessionTimeout how long the servers keep the session of a silent client, and how long an operation waits
      *     for a connection
      * @return a promise that completes on {@code loop}. It fails with UNAVAILABLE if no server has responded within
-     *     {@code connectTimeout}, and with REFUSED if a server has rejected this client or the credentials are
-     *     unreadable. A failure releases all resources.
+     *     {@code connectTimeout}, and with REFUSED if a server has rejected this client or the credentials or TLS
+     *     files are unusable. A failure releases all resources.
      */
     public static Promise<ZooKeeperMetaStore> open(
             MetadataUri uri, Duration sessionTimeout, Duration connectTimeout, Loop loop) {
-        ZooKeeperMetaStore store;
+        byte[] login;
+        ZooKeeperConnector connector;
         try {
-            store = new ZooKeeperMetaStore(uri, sessionTimeout, readLogin(uri.credentials()));
+            login = readLogin(uri.credentials());
+            connector = ZooKeeperConnector.open(uri.security());
         } catch (IOException unreadable) {
             return loop.failed(new MetaException(
                     Kind.REFUSED, "cannot log in to ZooKeeper with " + FileReason.of(unreadable), unreadable));
+        } catch (MetaException unusable) {
+            return loop.failed(unusable);
         }
-        Promise<Void> ready = store.whenReady();
-        // Loading the client classes and resolving host names gets a separate timeout. Otherwise, on a busy machine,
-        // these steps would use up the time that the servers have to respond.
-        return Async.withTimeout(loop, connectTimeout, "starting", store.session.start())
+        ZooKeeperMetaStore store = new ZooKeeperMetaStore(uri, sessionTimeout, login, connector);
+        CompletableFuture<Void> ready = new CompletableFuture<>();
+        store.whenReady().onComplete(ready::complete, ready::completeExceptionally);
+        connector.failures().onRejection(() -> {
+            if (connector.failures().rejectedByAll(uri.servers())) {
+                ready.completeExceptionally(store.cannotConnect(Kind.REFUSED));
+            }
+        });
+        // Loading the client classes, which look up the name of this machine, gets a separate timeout. Otherwise, on a
+        // busy machine, this step would use up the time that the servers have to respond.
+        return Async.withTimeout(loop, START_TIMEOUT, "starting", store.session.start())
                 .thenCompose(started -> Async.withTimeout(loop, connectTimeout, "connecting", ready))
                 .thenApply(connected -> store)
                 .recoverWith(Exception.class, failure -> {
                     store.close();
-                    return loop.failed(
-                            failure instanceof TimeoutException ? store.connectFailure(connectTimeout) : failure);
+                    return failure instanceof TimeoutException
+                            ? store.connectFailure(connectTimeout, loop).thenCompose(loop::failed)
+                            : loop.failed(failure);
                 });
     }
 
@@ -193,15 +209,34 @@ public final class ZooKeeperMetaStore implements MetaStore {
                 });
     }
 
-    private MetaException connectFailure(Duration connectTimeout) {
+    /** Finds the most specific reason why no session was opened within {@code connectTimeout}. */
+    private Promise<MetaException> connectFailure(Duration connectTimeout, Loop loop) {
         Code refusal = session.refusal();
-        return refusal != null
-                ? ResultCodes.failure(refusal, "connecting to ZooKeeper at " + uri.connectString())
-                : new MetaException(
-                        Kind.UNAVAILABLE,
-                        ("no ZooKeeper server responded at %s within %s s; check that one is running there, or start a"
-                                        + " whole cluster with './daybook dev' or only ZooKeeper with './daybook zookeeper'")
-                                .formatted(uri.connectString(), seconds(connectTimeout)));
+        if (refusal != null) {
+            return loop.completed(ResultCodes.failure(refusal, "connecting to ZooKeeper at " + uri.connectString()));
+        }
+        List<InetSocketAddress> plaintext = uri.security().tls().on() ? List.of() : session.addresses();
+        return loop.adopt(TlsPortProbe.anyUsesTls(plaintext)).thenApply(usesTls -> {
+            if (usesTls) {
+                return new MetaException(
+                        Kind.REFUSED,
+                        "ZooKeeper at %s requires TLS; set metadata.tls.mode to required, with metadata.tls.certificate and metadata.tls.authorities"
+                                .formatted(uri.connectString()));
+            }
+            return session.connectionProblems().isEmpty()
+                    ? new MetaException(
+                            Kind.UNAVAILABLE,
+                            ("no ZooKeeper server responded at %s within %s s; check that one is running there, or start a"
+                                            + " whole cluster with './daybook dev' or only ZooKeeper with './daybook zookeeper'")
+                                    .formatted(uri.connectString(), seconds(connectTimeout)))
+                    : cannotConnect(Kind.UNAVAILABLE);
+        });
+    }
+
+    /** The exception has a cause, which tells callers that more is known than that no server has responded. */
+    private MetaException cannotConnect(Kind kind) {
+        String problems = String.join("; ", session.connectionProblems());
+        return new MetaException(kind, "cannot connect to ZooKeeper at " + problems, new ConnectException(problems));
     }
 
     @Override
@@ -427,8 +462,8 @@ public final class ZooKeeperMetaStore implements MetaStore {
                     ? new MetaException(Kind.REFUSED, operation + ": the metadata client is closed")
                     : new MetaException(
                             Kind.UNAVAILABLE,
-                            "%s: no ZooKeeper server responded at %s for %s s"
-                                    .formatted(operation, uri.connectString(), seconds(session.timeout())));
+                            "%s: no ZooKeeper server responded at %s for %s s%s"
+                                    .formatted(operation, uri.connectString(), seconds(session.timeout()), session.connectionProblems().stream().map(problem -> "; " + problem).collect(Collectors.joining())));
         }
         if (failure instanceof NotSentException) {
             return new MetaException(Kind.UNAVAILABLE, operation + ": the ZooKeeper session has ended");

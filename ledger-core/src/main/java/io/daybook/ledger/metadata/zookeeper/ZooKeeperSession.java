@@ -1,5 +1,7 @@
 package io.daybook.ledger.metadata.zookeeper;
 
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import io.daybook.base.config.Durations;
 import io.daybook.base.exec.FailureHandler;
 import io.daybook.base.exec.Loop;
@@ -57,6 +59,7 @@ final class ZooKeeperSession {
 
     private final Duration requestedTimeout;
     private final ThreadLoop loop = ThreadLoop.start("db-zookeeper", SystemClock.INSTANCE, this::onLoopFailed);
+    private final ZooKeeperConnector connector;
     private final HandleFactory handles;
     private final CuratorFramework curator;
     private final List<SessionListener> listeners = new CopyOnWriteArrayList<>();
@@ -105,11 +108,12 @@ final class ZooKeeperSession {
     }
 
     /** @param login the user and password for digest authentication, or null to connect anonymously */
-    ZooKeeperSession(MetadataUri uri, Duration requestedTimeout, byte @Nullable [] login, ACLProvider acls) {
+    ZooKeeperSession(MetadataUri uri, Duration requestedTimeout, byte @Nullable [] login, ZooKeeperConnector connector, ACLProvider acls) {
+        this.connector = connector;
         int timeoutMillis = Math.toIntExact(requestedTimeout.toMillis());
         this.requestedTimeout = requestedTimeout;
         this.timeout = requestedTimeout;
-        this.handles = new HandleFactory(uri, timeoutMillis, login, this, loop);
+        this.handles = new HandleFactory(uri, timeoutMillis, login, connector, this, loop);
         CuratorFrameworkFactory.Builder builder = CuratorFrameworkFactory.builder()
                 .connectString(uri.connectString())
                 // Do not track the ensemble: the addresses that the servers use among themselves may be unreachable
@@ -199,6 +203,18 @@ final class ZooKeeperSession {
         return refusal;
     }
 
+    /** Returns what is known about the servers that this client cannot connect to, one description for each. */
+    List<String> connectionProblems() {
+        List<String> problems = new ArrayList<>(connector.failures().descriptions());
+        handles.resolver().unresolved().forEach(server -> problems.add(server + ": the host name does not resolve"));
+        return problems;
+    }
+
+    /** Returns the last known addresses of the servers. */
+    List<InetSocketAddress> addresses() {
+        return handles.resolver().known();
+    }
+
     boolean closed() {
         return closed;
     }
@@ -239,6 +255,7 @@ final class ZooKeeperSession {
         connected = false;
         handles.closeSpares();
         curator.close();
+        connector.close();
         ZxidClient client = handles.client();
         return client == null || client.getSessionId() == 0 ? CompletableFuture.completedFuture(null) : client.closed();
     }

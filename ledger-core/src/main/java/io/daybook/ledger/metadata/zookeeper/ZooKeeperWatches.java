@@ -98,11 +98,12 @@ final class ZooKeeperWatches implements Watcher {
         List<Registration> all = byPath.get(path);
         if (all != null && all.remove(registration) && all.isEmpty()) {
             byPath.remove(path);
+            // Removing a single watcher would leave the watch on the server, so all watchers of the path are removed.
             // A failure can be ignored: a lost connection removes the watches too.
             Request unwatch = Request.of(
                     path,
                     curator -> curator.watchers()
-                            .remove(this)
+                            .removeAll()
                             .ofType(WatcherType.Any)
                             .locally());
             session.send(ANY_SESSION, Code.NOWATCHER, unwatch);

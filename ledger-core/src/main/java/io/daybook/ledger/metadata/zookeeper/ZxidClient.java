@@ -10,31 +10,20 @@ import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.HostProvider;
 import org.apache.zookeeper.client.ZKClientConfig;
-import org.apache.zookeeper.common.ZKConfig;
 
 /**
  * A ZooKeeper client that exposes the last transaction id (zxid) it has seen, and closes without blocking. It never
  * uses a read-only server.
  */
 final class ZxidClient extends ZooKeeper {
-    /** Limits the response that lists the children of one node. */
-    private static final int RESPONSE_BYTES_MAX = 64 << 20;
-
     private static final Executor NEXT_POLL =
             CompletableFuture.delayedExecutor(2, TimeUnit.MILLISECONDS, Runnable::run);
 
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
-    ZxidClient(String servers, int sessionTimeoutMillis, Watcher watcher, HostProvider hosts) throws IOException {
-        super(servers, sessionTimeoutMillis, watcher, false, hosts, config());
-    }
-
-    private static ZKClientConfig config() {
-        ZKClientConfig config = new Config();
-        config.setProperty(ZKConfig.JUTE_MAXBUFFER, Integer.toString(RESPONSE_BYTES_MAX));
-        // ZooKeeperWatches registers all watches again after a reconnection.
-        config.setProperty(ZKClientConfig.DISABLE_AUTO_WATCH_RESET, "true");
-        return config;
+    ZxidClient(String servers, int sessionTimeoutMillis, Watcher watcher, HostProvider hosts, ZKClientConfig config)
+            throws IOException {
+        super(servers, sessionTimeoutMillis, watcher, false, hosts, config);
     }
 
     long lastZxid() {
@@ -76,19 +65,5 @@ final class ZxidClient extends ZooKeeper {
             }
             thread.close();
         });
-    }
-
-    /**
-     * ZooKeeper's client configuration. Copying the system properties into it initializes TLS and reads the JDK's trust
-     * store, which is slow, so that step is skipped if none of ZooKeeper's properties is set.
-     */
-    private static final class Config extends ZKClientConfig {
-        @Override
-        protected void handleBackwardCompatibility() {
-            if (System.getProperties().stringPropertyNames().stream()
-                    .anyMatch(name -> name.startsWith("zookeeper.") || name.equals(JGSS_NATIVE))) {
-                super.handleBackwardCompatibility();
-            }
-        }
     }
 }
