@@ -1,5 +1,6 @@
 package io.daybook.bookie.server;
 
+import io.daybook.ledger.metadata.MetadataSecurity;
 import io.daybook.base.config.ConfigSection;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
@@ -33,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *     restored from an older copy
  * @param loops the number of event loop threads that serve connections and ledgers
  * @param memory the off-heap memory for all caches and queues
- * @param metadata the location of the cluster's metadata
+ * @param metadata the location of the cluster's metadata, with the TLS and SASL settings for ZooKeeper
  * @param sessionTimeout how long the bookie may be out of contact with the metadata store before it counts as down
  * @param journal the settings of the journals
  * @param storage the settings of entry logs, index and caches
@@ -310,7 +311,7 @@ public record BookieConfig(
                 bookie.bool("accept-data-loss", false),
                 loops(bookie, journal.directories().size()),
                 memory,
-                uri(metadata),
+                uri(metadata).withSecurity(MetadataSecurity.from(metadata)),
                 metadata.duration("session-timeout", SESSION_TIMEOUT, Duration.ofSeconds(1), Duration.ofMinutes(5)),
                 journal,
                 storage,

@@ -88,7 +88,7 @@ public final class ProxyCommand extends CommandGroup {
             }
             ConfigTree tree = config.tree(flags);
             ProxyConfig settings = ProxyConfig.from(tree.section("proxy"));
-            ClientConfig client = ClientConfig.from(tree.section("client"));
+            ClientConfig client = ClientConfig.fromRoot(tree);
             WriterConfig streams = WriterConfig.from(tree.section("client").section("stream"));
             // The file may also hold a bookie's settings. The proxy uses 'memory' only if it is set explicitly, because
             // its default is meant for a bookie.

@@ -136,6 +136,11 @@ public final class TestAuthority {
                         .buildIssuedBy(authorityBundle)));
     }
 
+    /** Issues a certificate that lists {@code address}, but no name that resolves to it. */
+    public Path issueForAddress(String address, String name) {
+        return writePem(name, () -> pem(peerCertificate(name, "daybook://daybook/" + name, "other.invalid", address).buildIssuedBy(authorityBundle)));
+    }
+
     private Path writePem(String name, Callable<String> text) {
         try {
             return write(directory, name.replace('/', '-') + ".pem", text.call());

@@ -172,6 +172,8 @@ final class HandleFactory implements ZookeeperFactory {
         private final ZxidClient client;
         /** Curator's watcher, or null while this is a spare. */
         private @Nullable Watcher curator;
+        /** Whether the SASL login that the settings require has failed. */
+        private boolean loginFailed;
 
         /** Fails if the process has no file descriptor left, or the SASL password cannot be read. */
         Handle(List<InetSocketAddress> addresses) throws IOException {
@@ -184,9 +186,10 @@ final class HandleFactory implements ZookeeperFactory {
         }
 
         void onEvent(WatchedEvent event) {
-            if (session.closed()) {
+            if (session.closed() || loginFailed) {
                 return;
             }
+            loginFailed = connector.requiresSasl() && event.getState() == KeeperState.AuthFailed;
             if (curator == null && event.getState() == KeeperState.SyncConnected) {
                 client.sync(
                         "/",
@@ -195,7 +198,7 @@ final class HandleFactory implements ZookeeperFactory {
                         null);
             } else if (curator != null && this == current && event.getState() != KeeperState.AuthFailed) {
                 curator.process(event);
-            } else if (this == current && (connector.requiresSasl() || !client.getState().isAlive())) {
+            } else if (this == current && (loginFailed || !client.getState().isAlive())) {
                 // Curator does not replace a handle that a failed login has killed. A handle that survives a failed
                 // login continues without one, which is acceptable only if the settings do not ask for SASL.
                 session.onRefused(Code.AUTHFAILED);

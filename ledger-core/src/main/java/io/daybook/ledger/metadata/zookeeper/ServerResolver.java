@@ -1,5 +1,7 @@
 package io.daybook.ledger.metadata.zookeeper;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
 import io.daybook.base.exec.FailureHandler;
 import io.daybook.base.exec.Threads;
 import io.daybook.base.seam.HostPort;
@@ -20,9 +22,15 @@ import java.util.concurrent.TimeUnit;
  * <p>Thread safety: may be called from any thread. The lock guards the lookups in flight.
  */
 final class ServerResolver {
+    private static final Logger LOG = LoggerFactory.getLogger(ServerResolver.class);
+
     /** How long a caller waits for lookups before it continues with the addresses that are known. */
     private static final long WAIT_MILLIS = 200;
 
+    /** How long a caller waits while no address is known. */
+    private static final long FIRST_WAIT_MILLIS = 800;
+
+    private final CompletableFuture<Void> firstAddress = new CompletableFuture<>();
     private final List<Server> servers;
     private final Lookup lookup;
 
@@ -38,9 +46,12 @@ final class ServerResolver {
 
     /** Resolves all names again, and returns the known addresses, shuffled to spread the clients over the servers. */
     List<InetSocketAddress> resolve() {
-        CompletableFuture.allOf(servers.stream().map(this::refresh).toArray(CompletableFuture<?>[]::new))
-                .completeOnTimeout(null, WAIT_MILLIS, TimeUnit.MILLISECONDS)
+        CompletableFuture<Void> all =
+                CompletableFuture.allOf(servers.stream().map(this::refresh).toArray(CompletableFuture<?>[]::new));
+        CompletableFuture.anyOf(all, firstAddress)
+                .completeOnTimeout(null, FIRST_WAIT_MILLIS, TimeUnit.MILLISECONDS)
                 .join();
+        all.completeOnTimeout(null, WAIT_MILLIS, TimeUnit.MILLISECONDS).join();
         List<InetSocketAddress> found = known();
         Collections.shuffle(found);
         return found;
@@ -71,21 +82,22 @@ final class ServerResolver {
     private synchronized CompletableFuture<?> refresh(Server server) {
         if (server.lookingUp.isDone()) {
             server.lookingUp = CompletableFuture.runAsync(
-                    () -> server.addresses = addressesOf(server),
+                    () -> lookUp(server),
                     work -> Threads.thread("db-zookeeper-dns", work, FailureHandler.logging())
                             .start());
         }
         return server.lookingUp;
     }
 
-    private List<InetSocketAddress> addressesOf(Server server) {
+    private void lookUp(Server server) {
         try {
-            return Arrays.stream(lookup.resolve(server.name.host()))
+            server.addresses = Arrays.stream(lookup.resolve(server.name.host()))
                     .map(address -> new InetSocketAddress(address, server.name.port()))
                     .toList();
+            firstAddress.complete(null);
         } catch (UnknownHostException unknown) {
-            // The name server may be down while ZooKeeper is not.
-            return server.addresses;
+            // The name server may be down while ZooKeeper is not, so the last known addresses remain.
+            LOG.debug("cannot resolve {}", server.name, unknown);
         }
     }
 

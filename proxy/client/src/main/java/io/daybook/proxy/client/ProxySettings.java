@@ -74,7 +74,11 @@ public final class ProxySettings {
      */
     public static void checkApplicable(Map<String, String> settings) {
         ConfigTree tree = ConfigTree.of("client settings", settings);
-        report(rejected(tree), unused(tree));
+        List<String> problems = new ArrayList<>(rejected(tree));
+        settings.keySet().stream()
+                .filter(key -> key.startsWith("metadata."))
+                .forEach(key -> problems.add("'%s' cannot be applied through a proxy; set it in the proxy's configuration".formatted(key)));
+        report(problems, unused(tree));
     }
 
     private static List<String> rejected(ConfigTree tree) {
