@@ -196,7 +196,7 @@ final class ArchitectureTest {
             .mayNotImport("org.apache.zookeeper..", "org.apache.curator..");
 
     /**
-     * The TLS package builds Netty's SSL contexts for both the transport and the proxy. The admin and proxy HTTP
+     * The TLS package builds Netty's SSL contexts for the transport, the ZooKeeper client and the proxy. The admin and proxy HTTP
      * servers use Netty channels to time out slow clients.
      */
     @ArchTest
@@ -204,6 +204,7 @@ final class ArchitectureTest {
             .except(
                     "io.daybook.admin",
                     "io.daybook.base.tls",
+                    "io.daybook.ledger.metadata.zookeeper",
                     "io.daybook.ledger.transport..",
                     "io.daybook.proxy..",
                     "io.daybook.benchmarks..")
@@ -448,7 +449,9 @@ final class ArchitectureTest {
             }
         }
 
+        // A package-info in ZooKeeper's package would apply its annotations to ZooKeeper's own classes.
         assertThat(sources.stream()
+                        .filter(file -> !file.equals(Path.of("org/apache/zookeeper/DaybookTlsSocket.java")))
                         .map(file -> file.resolveSibling("package-info.java"))
                         .filter(file -> !sources.contains(file))
                         .distinct())

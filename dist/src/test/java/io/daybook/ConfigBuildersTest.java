@@ -22,6 +22,7 @@ import io.daybook.ledger.DigestType;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.metadata.Labels;
+import io.daybook.ledger.metadata.MetadataSecurity;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.placement.PlacementConfig;
 import io.daybook.ledger.placement.SpreadPlacement.Strictness;
@@ -122,7 +123,9 @@ final class ConfigBuildersTest {
                                 ClientConfig.Wire.V3,
                                 placement,
                                 tls,
-                                33)),
+                                33,
+                                MetadataSecurity.of(files),
+                                seconds(5))),
                 pair(ReaderConfig.DEFAULT, reader),
                 pair(WriterConfig.DEFAULT, writer),
                 pair(

@@ -1,8 +1,8 @@
 package io.daybook.benchmarks.commit;
 
-import io.daybook.ledger.metadata.zookeeper.ZooKeeperConnector;
-import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.base.time.SystemClock;
+import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.zookeeper.ZooKeeperConnector;
 import java.io.IOException;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;

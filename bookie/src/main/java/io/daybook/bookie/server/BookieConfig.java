@@ -1,6 +1,5 @@
 package io.daybook.bookie.server;
 
-import io.daybook.ledger.metadata.MetadataSecurity;
 import io.daybook.base.config.ConfigSection;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
@@ -12,6 +11,7 @@ import io.daybook.bookie.repair.RepairConfig;
 import io.daybook.bookie.storage.StorageConfig;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.Labels;
+import io.daybook.ledger.metadata.MetadataSecurity;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.netty.util.internal.PlatformDependent;
 import java.nio.file.Path;

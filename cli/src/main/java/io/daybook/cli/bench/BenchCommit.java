@@ -80,8 +80,7 @@ final class BenchCommit implements Callable<Integer> {
         String uri = metadata.choose(settings.cluster());
         String stream = "bench-commit-%s-%s".formatted(ProcessHandle.current().pid(), SystemClock.INSTANCE.millis());
         try (Connection connection = Connection.open(uri, settings.client(), settings.streams());
-                BareZooKeeper zooKeeper =
-                        new BareZooKeeper(connection.uri());
+                BareZooKeeper zooKeeper = new BareZooKeeper(connection.uri());
                 Daybook direct = Daybook.of(connection.namespace(NamespaceOptions.DEFAULT_ROOT, "bench"));
                 CommitLoop directLoop = CommitLoop.create(direct, stream, commits)) {
             Map<String, Measurement> measurements = new LinkedHashMap<>();

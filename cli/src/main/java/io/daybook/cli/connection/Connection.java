@@ -1,7 +1,5 @@
 package io.daybook.cli.connection;
 
-import java.net.ConnectException;
-import io.daybook.bookie.server.BookieConfig;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.metrics.Metrics;
@@ -9,6 +7,7 @@ import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.base.time.CheckedClock;
+import io.daybook.bookie.server.BookieConfig;
 import io.daybook.cli.config.ClientOptions;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
@@ -30,6 +29,7 @@ import io.daybook.namespace.retention.Janitor;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.stream.writer.WriterConfig;
+import java.net.ConnectException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -71,7 +71,10 @@ public final class Connection implements AutoCloseable {
 
     /** Connects to the cluster of a bookie, with the bookie's own certificates and logins. */
     public static Connection open(BookieConfig bookie) {
-        return open(bookie.metadata(), ClientConfig.DEFAULT.withTls(bookie.security().tls()), WriterConfig.DEFAULT);
+        return open(
+                bookie.metadata(),
+                ClientConfig.DEFAULT.withTls(bookie.security().tls()),
+                WriterConfig.DEFAULT);
     }
 
     private static Connection open(MetadataUri parsed, ClientConfig config, WriterConfig streams) {
@@ -113,7 +116,8 @@ public final class Connection implements AutoCloseable {
 
     private static CommandFailure unreachable(MetadataUri uri, Throwable cause) {
         if (Futures.cause(cause).getCause() instanceof ConnectException) {
-            return new CommandFailure(ExitCode.UNAVAILABLE, String.valueOf(Futures.cause(cause).getMessage()), cause);
+            return new CommandFailure(
+                    ExitCode.UNAVAILABLE, String.valueOf(Futures.cause(cause).getMessage()), cause);
         }
         return new CommandFailure(
                 ExitCode.UNAVAILABLE,

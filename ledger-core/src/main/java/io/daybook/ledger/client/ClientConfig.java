@@ -1,6 +1,5 @@
 package io.daybook.ledger.client;
 
-import io.daybook.ledger.metadata.MetadataSecurity;
 import io.daybook.base.Internal;
 import io.daybook.base.config.ConfigProblems;
 import io.daybook.base.config.ConfigSection;
@@ -9,6 +8,7 @@ import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.tls.TlsSettings;
+import io.daybook.ledger.metadata.MetadataSecurity;
 import io.daybook.ledger.placement.PlacementConfig;
 import io.daybook.ledger.session.EntryLimit;
 import java.time.Duration;
@@ -55,7 +55,7 @@ public record ClientConfig(
         PlacementConfig placement,
         TlsSettings tls,
         int loops,
-        MetadataSecurity metadataSecurity,
+        @Internal MetadataSecurity metadataSecurity,
         Duration sessionTimeout)
         implements ClientSettings {
 
@@ -96,7 +96,10 @@ public record ClientConfig(
         Objects.requireNonNull(placement, "placement is null");
         Objects.requireNonNull(tls, "tls is null");
         Objects.requireNonNull(metadataSecurity, "metadataSecurity is null");
-        Check.argument(sessionTimeout.toMillis() > 0 && sessionTimeout.toDays() == 0, "session-timeout is %s but must be positive and less than a day", sessionTimeout);
+        Check.argument(
+                sessionTimeout.toMillis() > 0 && sessionTimeout.toDays() == 0,
+                "session-timeout is %s but must be positive and less than a day",
+                sessionTimeout);
         Loops.checkClientCount(loops);
         Check.argument(windowEntries >= 1, "window-entries is %s but must be at least 1", windowEntries);
         Check.argument(ensembleChangesMax >= 0, "ensemble-changes-max is %s but must be 0 or more", ensembleChangesMax);
@@ -114,9 +117,39 @@ public record ClientConfig(
                 wait);
     }
 
-    /** Creates a configuration with the default settings for ZooKeeper. New code should use {@link #builder}. */
-    public ClientConfig(Duration addTimeout, Duration readTimeout, int windowEntries, DataSize windowSize, DataSize bookieBudget, DataSize readAhead, Duration hedgeDelay, Duration quarantine, int ensembleChangesMax, DataSize frameSizeMax, Wire wire, PlacementConfig placement, TlsSettings tls, int loops) {
-        this(addTimeout, readTimeout, windowEntries, windowSize, bookieBudget, readAhead, hedgeDelay, quarantine, ensembleChangesMax, frameSizeMax, wire, placement, tls, loops, MetadataSecurity.NONE, SESSION_TIMEOUT);
+    /** Creates a configuration with the default settings for ZooKeeper. */
+    ClientConfig(
+            Duration addTimeout,
+            Duration readTimeout,
+            int windowEntries,
+            DataSize windowSize,
+            DataSize bookieBudget,
+            DataSize readAhead,
+            Duration hedgeDelay,
+            Duration quarantine,
+            int ensembleChangesMax,
+            DataSize frameSizeMax,
+            Wire wire,
+            PlacementConfig placement,
+            TlsSettings tls,
+            int loops) {
+        this(
+                addTimeout,
+                readTimeout,
+                windowEntries,
+                windowSize,
+                bookieBudget,
+                readAhead,
+                hedgeDelay,
+                quarantine,
+                ensembleChangesMax,
+                frameSizeMax,
+                wire,
+                placement,
+                tls,
+                loops,
+                MetadataSecurity.NONE,
+                SESSION_TIMEOUT);
     }
 
     /** Creates a configuration with the default number of loops. New code should use {@link #builder}. */
@@ -237,11 +270,14 @@ public record ClientConfig(
      * URI.
      *
      * @param root the top-level section, to which invalid values are reported
+     * @hidden
      */
+    @Internal
     public static ClientConfig fromRoot(ConfigSection root) {
         ConfigSection metadata = root.section("metadata");
         return from(root.section("client")).toBuilder()
-                .sessionTimeout(metadata.duration("session-timeout", SESSION_TIMEOUT, Duration.ofSeconds(1), Duration.ofMinutes(5)))
+                .sessionTimeout(metadata.duration(
+                        "session-timeout", SESSION_TIMEOUT, Duration.ofSeconds(1), Duration.ofMinutes(5)))
                 .metadataSecurity(MetadataSecurity.from(metadata))
                 .build();
     }
@@ -437,7 +473,23 @@ public record ClientConfig(
             return this;
         }
 
-        /** Sets the encryption and authentication of the connection to ZooKeeper. */
+        /**
+         * Sets the encryption of the connection to ZooKeeper.
+         *
+         * @param tls settings in mode off or required
+         * @throws IllegalArgumentException if the mode is compatible, which ZooKeeper does not support
+         */
+        public Builder metadataTls(TlsSettings tls) {
+            return metadataSecurity(
+                    new MetadataSecurity(Objects.requireNonNull(tls, "tls must not be null"), metadataSecurity.sasl()));
+        }
+
+        /**
+         * Sets the encryption and authentication of the connection to ZooKeeper.
+         *
+         * @hidden
+         */
+        @Internal
         public Builder metadataSecurity(MetadataSecurity metadataSecurity) {
             this.metadataSecurity = Objects.requireNonNull(metadataSecurity, "metadataSecurity must not be null");
             return this;
@@ -469,7 +521,9 @@ public record ClientConfig(
                     wire,
                     placement,
                     tls,
-                    loops, metadataSecurity, sessionTimeout);
+                    loops,
+                    metadataSecurity,
+                    sessionTimeout);
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.daybook.ledger.client;
 
-import io.daybook.ledger.metadata.MetadataSecurity;
 import io.daybook.base.Internal;
 import io.daybook.base.exec.Closing;
 import io.daybook.base.exec.Futures;
@@ -13,6 +12,7 @@ import io.daybook.base.seam.SecureEntropy;
 import io.daybook.base.time.SystemClock;
 import io.daybook.base.tls.TlsException;
 import io.daybook.ledger.LedgerClient;
+import io.daybook.ledger.metadata.MetadataSecurity;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.zookeeper.ZooKeeperMetaStore;
 import io.daybook.ledger.session.RecoveryLimits;
@@ -65,7 +65,9 @@ public final class Cluster implements AutoCloseable {
         NettyVersion.check();
         Objects.requireNonNull(uri, "the metadata URI must not be null");
         Objects.requireNonNull(config, "config must not be null; use ClientConfig.DEFAULT");
-        MetadataUri secured = config.metadataSecurity().equals(MetadataSecurity.NONE) ? uri : uri.withSecurity(config.metadataSecurity());
+        MetadataUri secured = config.metadataSecurity().equals(MetadataSecurity.NONE)
+                ? uri
+                : uri.withSecurity(config.metadataSecurity());
         NettyLoops threads = NettyLoops.start("db-client", config.loops(), SystemClock.INSTANCE);
         NettyTransport transport;
         try {
@@ -76,18 +78,19 @@ public final class Cluster implements AutoCloseable {
         }
         Loop loop = threads.loops().all().get(0);
         Promise<Cluster> opened = loop.promise();
-        Futures.whenDone(ZooKeeperMetaStore.open(secured, config.sessionTimeout(), loop), loop, (store, unreachable) -> {
-            if (store == null) {
-                opened.completeExceptionally(unreachable);
-                new Closing("an unreachable cluster", List.of(transport::close, threads::close)).close();
-                return;
-            }
-            Closing closing = new Closing("a cluster", List.of(transport::close, store::close, threads::close));
-            if (!opened.complete(new Cluster(secured, config, threads, transport, store, closing))) {
-                // The caller cancelled the promise.
-                closing.close();
-            }
-        });
+        Futures.whenDone(
+                ZooKeeperMetaStore.open(secured, config.sessionTimeout(), loop), loop, (store, unreachable) -> {
+                    if (store == null) {
+                        opened.completeExceptionally(unreachable);
+                        new Closing("an unreachable cluster", List.of(transport::close, threads::close)).close();
+                        return;
+                    }
+                    Closing closing = new Closing("a cluster", List.of(transport::close, store::close, threads::close));
+                    if (!opened.complete(new Cluster(secured, config, threads, transport, store, closing))) {
+                        // The caller cancelled the promise.
+                        closing.close();
+                    }
+                });
         return opened;
     }
 

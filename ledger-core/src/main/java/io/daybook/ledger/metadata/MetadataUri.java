@@ -1,12 +1,13 @@
 package io.daybook.ledger.metadata;
 
-import java.util.Objects;
+import io.daybook.base.Internal;
 import io.daybook.base.seam.HostPort;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +27,7 @@ public record MetadataUri(
         @Nullable LedgerTree tree,
         String root,
         @Nullable Path credentials,
-        MetadataSecurity security) {
+        @Internal MetadataSecurity security) {
 
     /** The port that is used for a server that is given without one. */
     public static final int DEFAULT_PORT = 2181;
@@ -34,6 +35,12 @@ public record MetadataUri(
     private static final String CREDENTIALS = "?credentials=";
     private static final String EXAMPLE = "zk+hierarchical://127.0.0.1:2181/ledgers";
 
+    /**
+     * Applications use {@link #parse}.
+     *
+     * @hidden
+     */
+    @Internal
     public MetadataUri {
         servers = List.copyOf(servers);
         if (servers.isEmpty()) {
@@ -99,7 +106,9 @@ public record MetadataUri(
      * Returns a copy with different TLS and SASL settings.
      *
      * @param next the settings of the copy
+     * @hidden
      */
+    @Internal
     public MetadataUri withSecurity(MetadataSecurity next) {
         return new MetadataUri(servers, tree, root, credentials, next);
     }

@@ -138,7 +138,10 @@ public final class TestAuthority {
 
     /** Issues a certificate that lists {@code address}, but no name that resolves to it. */
     public Path issueForAddress(String address, String name) {
-        return writePem(name, () -> pem(peerCertificate(name, "daybook://daybook/" + name, "other.invalid", address).buildIssuedBy(authorityBundle)));
+        return writePem(
+                name,
+                () -> pem(peerCertificate(name, "daybook://daybook/" + name, "other.invalid", address)
+                        .buildIssuedBy(authorityBundle)));
     }
 
     private Path writePem(String name, Callable<String> text) {

@@ -64,7 +64,8 @@ final class ExternalZooKeeper implements AutoCloseable {
     void awaitServing() {
         Awaiting.until("ZooKeeper is serving", () -> {
             try {
-                return FourLetterWordMain.send4LetterWord(HOST, plaintext.port(), "srvr").contains("Mode: ");
+                return FourLetterWordMain.send4LetterWord(HOST, plaintext.port(), "srvr")
+                        .contains("Mode: ");
             } catch (IOException notListening) {
                 return false;
             }

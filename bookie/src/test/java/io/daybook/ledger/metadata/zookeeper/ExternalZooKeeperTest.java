@@ -24,6 +24,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import javax.net.ssl.SSLException;
+import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -111,14 +112,15 @@ class ExternalZooKeeperTest {
         TlsConfig files = authority.peer("client/before");
         try (ZooKeeperMetaStore store = open(tls(server.encrypted, files), TIMEOUT)) {
             long session = store.sessionId();
+            ZooKeeper handle = store.connection();
 
-            Files.move(authority.peer("client/after").certificate(), files.certificate(), StandardCopyOption.ATOMIC_MOVE);
+            Files.move(
+                    authority.peer("client/after").certificate(), files.certificate(), StandardCopyOption.ATOMIC_MOVE);
 
             Awaiting.until("the server sees the new certificate", () -> {
-                store.connection().getTestable().closeSocket();
-                Awaiting.until("the client has reconnected", () -> store.connection() != null);
+                handle.getTestable().closeSocket();
                 real(store.get("/", loop));
-                return store.connection().whoAmI().toString().contains("client/after");
+                return String.valueOf(handle.whoAmI()).contains("client/after");
             });
             assertThat(store.sessionId()).isEqualTo(session);
         }

@@ -1,5 +1,6 @@
 package io.daybook.base.exec;
 
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
@@ -20,6 +21,11 @@ public final class Threads {
     /** Returns an executor with one daemon thread, for blocking calls that their caller may have to abandon. */
     public static ExecutorService singleThread(String name) {
         return Executors.newSingleThreadExecutor(work -> thread(name, work, FailureHandler.logging()));
+    }
+
+    /** Returns an executor that starts a daemon thread for each task, for rare calls that may block for long. */
+    public static Executor threadPerTask(String name) {
+        return work -> thread(name, work, FailureHandler.logging()).start();
     }
 
     /**

@@ -1,9 +1,9 @@
 package io.daybook.ledger.metadata.zookeeper;
 
-import java.net.InetAddress;
 import io.daybook.base.exec.Loop;
 import io.daybook.ledger.metadata.MetadataUri;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -59,7 +59,13 @@ final class HandleFactory implements ZookeeperFactory {
 
     private Loop.Timer nextSpare = () -> {};
 
-    HandleFactory(MetadataUri uri, int timeoutMillis, byte @Nullable [] login, ZooKeeperConnector connector, ZooKeeperSession session, Loop loop) {
+    HandleFactory(
+            MetadataUri uri,
+            int timeoutMillis,
+            byte @Nullable [] login,
+            ZooKeeperConnector connector,
+            ZooKeeperSession session,
+            Loop loop) {
         this.connector = connector;
         this.resolver = new ServerResolver(uri.servers(), InetAddress::getAllByName);
         this.uri = uri;
@@ -182,7 +188,7 @@ final class HandleFactory implements ZookeeperFactory {
                     timeoutMillis,
                     event -> ZooKeeperSession.post(loop, () -> onEvent(event)),
                     new ServerAddresses(resolver, addresses),
- connector.clientConfig());
+                    connector.clientConfig());
         }
 
         void onEvent(WatchedEvent event) {

@@ -45,7 +45,7 @@ final class ResultCodes {
             case NOAUTH ->
                 "the node's access list (ACL) excludes this client; add the file with the cluster's credentials to the"
                         + " metadata URI, as in zk://HOST/ledgers?credentials=FILE, or set metadata.sasl.* if the"
- + " cluster uses SASL";
+                        + " cluster uses SASL";
             case AUTHFAILED, SESSIONCLOSEDREQUIRESASLAUTH ->
                 "ZooKeeper requires clients to log in, or the login has failed; check metadata.sasl.user and"
                         + " metadata.sasl.password-file, or metadata.sasl.jaas-section for Kerberos";

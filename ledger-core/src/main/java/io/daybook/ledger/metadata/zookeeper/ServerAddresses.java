@@ -62,7 +62,8 @@ final class ServerAddresses implements HostProvider {
             // The client needs an address. Its attempt fails at once, and it then checks whether it has been closed.
             List<HostPort> unresolved = resolver.unresolved();
             remaining.addAll(resolver.known());
-            unresolved.forEach(server -> remaining.add(InetSocketAddress.createUnresolved(server.host(), server.port())));
+            unresolved.forEach(
+                    server -> remaining.add(InetSocketAddress.createUnresolved(server.host(), server.port())));
         }
     }
 

@@ -1,8 +1,5 @@
 package io.daybook.ledger.metadata.zookeeper;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import io.daybook.base.exec.FailureHandler;
 import io.daybook.base.exec.Threads;
 import io.daybook.base.seam.HostPort;
 import java.net.InetAddress;
@@ -13,7 +10,10 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Resolves the host names of the servers in the background, and remembers their last known addresses. A name server
@@ -29,6 +29,8 @@ final class ServerResolver {
 
     /** How long a caller waits while no address is known. */
     private static final long FIRST_WAIT_MILLIS = 800;
+
+    private static final Executor LOOKUP_THREADS = Threads.threadPerTask("db-zookeeper-dns");
 
     private final CompletableFuture<Void> firstAddress = new CompletableFuture<>();
     private final List<Server> servers;
@@ -81,10 +83,7 @@ final class ServerResolver {
 
     private synchronized CompletableFuture<?> refresh(Server server) {
         if (server.lookingUp.isDone()) {
-            server.lookingUp = CompletableFuture.runAsync(
-                    () -> lookUp(server),
-                    work -> Threads.thread("db-zookeeper-dns", work, FailureHandler.logging())
-                            .start());
+            server.lookingUp = CompletableFuture.runAsync(() -> lookUp(server), LOOKUP_THREADS);
         }
         return server.lookingUp;
     }

@@ -1,6 +1,5 @@
 package io.daybook.ledger.metadata.zookeeper;
 
-import io.daybook.base.exec.FailureHandler;
 import io.daybook.base.exec.Threads;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -31,10 +30,8 @@ final class TlsPortProbe {
     static CompletableFuture<Boolean> anyUsesTls(List<InetSocketAddress> servers) {
         CompletableFuture<Boolean> any = CompletableFuture.completedFuture(false);
         for (InetSocketAddress server : servers) {
-            CompletableFuture<Boolean> one = CompletableFuture.supplyAsync(
-                    () -> usesTls(server),
-                    work -> Threads.thread("db-zookeeper-probe", work, FailureHandler.logging())
-                            .start());
+            CompletableFuture<Boolean> one =
+                    CompletableFuture.supplyAsync(() -> usesTls(server), Threads.threadPerTask("db-zookeeper-probe"));
             any = any.thenCombine(one, Boolean::logicalOr);
         }
         return any;

@@ -60,7 +60,8 @@ public final class ZooKeeperConnector implements AutoCloseable {
         ZooKeeperConnector connector;
         try {
             connector = new ZooKeeperConnector(
-                    security, security.tls().on() ? TlsContexts.open(security.tls().files(), "db-zookeeper") : null);
+                    security,
+                    security.tls().on() ? TlsContexts.open(security.tls().files(), "db-zookeeper") : null);
         } catch (TlsException unusable) {
             throw new MetaException(Kind.REFUSED, "cannot use metadata.tls: " + unusable.getMessage(), unusable);
         }

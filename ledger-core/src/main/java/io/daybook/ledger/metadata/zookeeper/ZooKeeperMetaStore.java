@@ -2,9 +2,6 @@ package io.daybook.ledger.metadata.zookeeper;
 
 import static io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.ANY_SESSION;
 
-import java.util.stream.Collectors;
-import java.net.InetSocketAddress;
-import java.net.ConnectException;
 import io.daybook.base.Internal;
 import io.daybook.base.config.Secret;
 import io.daybook.base.error.FileReason;
@@ -22,6 +19,8 @@ import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.NotSentException;
 import io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.Request;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
@@ -35,6 +34,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.api.CuratorEvent;
@@ -91,7 +91,8 @@ public final class ZooKeeperMetaStore implements MetaStore {
     /** The session that all requests must reach, or {@link ZooKeeperSession#ANY_SESSION}. */
     private final long requiredSession;
 
-    private ZooKeeperMetaStore(MetadataUri uri, Duration sessionTimeout, byte @Nullable [] login, ZooKeeperConnector connector) {
+    private ZooKeeperMetaStore(
+            MetadataUri uri, Duration sessionTimeout, byte @Nullable [] login, ZooKeeperConnector connector) {
         this.uri = uri;
         this.access = new NodeAccess();
         this.session = new ZooKeeperSession(uri, sessionTimeout, login, connector, access);
@@ -463,7 +464,13 @@ public final class ZooKeeperMetaStore implements MetaStore {
                     : new MetaException(
                             Kind.UNAVAILABLE,
                             "%s: no ZooKeeper server responded at %s for %s s%s"
-                                    .formatted(operation, uri.connectString(), seconds(session.timeout()), session.connectionProblems().stream().map(problem -> "; " + problem).collect(Collectors.joining())));
+                                    .formatted(
+                                            operation,
+                                            uri.connectString(),
+                                            seconds(session.timeout()),
+                                            session.connectionProblems().stream()
+                                                    .map(problem -> "; " + problem)
+                                                    .collect(Collectors.joining())));
         }
         if (failure instanceof NotSentException) {
             return new MetaException(Kind.UNAVAILABLE, operation + ": the ZooKeeper session has ended");

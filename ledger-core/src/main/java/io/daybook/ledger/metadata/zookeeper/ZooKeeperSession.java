@@ -1,7 +1,5 @@
 package io.daybook.ledger.metadata.zookeeper;
 
-import java.net.InetSocketAddress;
-import java.util.ArrayList;
 import io.daybook.base.config.Durations;
 import io.daybook.base.exec.FailureHandler;
 import io.daybook.base.exec.Loop;
@@ -12,7 +10,9 @@ import io.daybook.base.seam.MetaStore.SessionListener;
 import io.daybook.base.seam.MetaStore.Watch;
 import io.daybook.base.time.SystemClock;
 import io.daybook.ledger.metadata.MetadataUri;
+import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -108,7 +108,12 @@ final class ZooKeeperSession {
     }
 
     /** @param login the user and password for digest authentication, or null to connect anonymously */
-    ZooKeeperSession(MetadataUri uri, Duration requestedTimeout, byte @Nullable [] login, ZooKeeperConnector connector, ACLProvider acls) {
+    ZooKeeperSession(
+            MetadataUri uri,
+            Duration requestedTimeout,
+            byte @Nullable [] login,
+            ZooKeeperConnector connector,
+            ACLProvider acls) {
         this.connector = connector;
         int timeoutMillis = Math.toIntExact(requestedTimeout.toMillis());
         this.requestedTimeout = requestedTimeout;

@@ -77,7 +77,8 @@ public final class ProxySettings {
         List<String> problems = new ArrayList<>(rejected(tree));
         settings.keySet().stream()
                 .filter(key -> key.startsWith("metadata."))
-                .forEach(key -> problems.add("'%s' cannot be applied through a proxy; set it in the proxy's configuration".formatted(key)));
+                .forEach(key -> problems.add(
+                        "'%s' cannot be applied through a proxy; set it in the proxy's configuration".formatted(key)));
         report(problems, unused(tree));
     }
 
