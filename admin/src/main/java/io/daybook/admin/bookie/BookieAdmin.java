@@ -12,6 +12,7 @@ import io.daybook.admin.AdminToken;
 import io.daybook.admin.BlockingResponder;
 import io.daybook.admin.Problem;
 import io.daybook.admin.cluster.ClusterApi;
+import io.daybook.admin.cluster.NamespaceSource;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.metrics.LastMinute;
 import io.daybook.base.seam.HostPort;
@@ -130,6 +131,16 @@ public final class BookieAdmin implements AutoCloseable {
      * Starts to serve {@code bookie}, replacing any previous one. It must have been started with {@link #published}.
      */
     public void serve(BookieProcess bookie) {
+        serve(bookie, NamespaceSource.NONE);
+    }
+
+    /**
+     * Like {@link #serve(BookieProcess)}, with proxies and janitors in the view of the cluster.
+     *
+     * @param bookie the running bookie
+     * @param namespaces reads the proxies and janitors
+     */
+    public void serve(BookieProcess bookie, NamespaceSource namespaces) {
         allowChanges();
         Running previous = running;
         LastMinute recent = new LastMinute(bookie.metrics(), SystemClock.INSTANCE);
@@ -146,7 +157,7 @@ public final class BookieAdmin implements AutoCloseable {
                 new BookKeeperApi(bookie, config, metrics),
                 new BookKeeperMetrics(recent),
                 recent,
-                ClusterApi.open(bookie.metadata(), false, config.security().tls()));
+                ClusterApi.open(bookie.metadata(), false, config.security().tls(), namespaces));
         close(previous);
     }
 

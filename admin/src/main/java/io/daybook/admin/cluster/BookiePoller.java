@@ -8,27 +8,22 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.HostPort;
 import io.daybook.ledger.BookieId;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Fetches the status of each bookie from its admin port.
  *
- * <p>All bookies are polled concurrently, with at most one request in flight for each. A poll does not wait long for a
- * slow bookie: that bookie's previous result stays valid until its request completes or times out.
+ * <p>All bookies are polled concurrently, with at most one request in flight for each. A slow bookie's
+ * previous result stays valid until its request completes or times out.
  *
  * <p>Confined to its loop.
  */
 final class BookiePoller {
-    /** How long a poll waits for responses. A healthy bookie needs only a fraction of this. */
-    private static final Duration POLL_TIMEOUT = Duration.ofMillis(300);
-
     private final Function<HostPort, CompletableFuture<byte[]>> fetchStatus;
     private final Loop loop;
     private final SortedMap<BookieId, PolledBookie> bookies = new TreeMap<>();
@@ -60,13 +55,11 @@ final class BookiePoller {
         private boolean inFlight;
     }
 
-    /** Polls the given bookies and forgets all others. Completes when all have responded, or after the poll timeout. */
+    /** Polls the given bookies and forgets all others. Completes when all requests have ended, and never fails. */
     Promise<Void> poll(SortedMap<BookieId, HostPort> adminPorts) {
         bookies.keySet().retainAll(adminPorts.keySet());
-        Promise<Void> requests = Async.forEach(
+        return Async.forEach(
                 loop, adminPorts.entrySet(), Integer.MAX_VALUE, entry -> request(entry.getKey(), entry.getValue()));
-        return Async.withTimeout(loop, POLL_TIMEOUT, "polling the bookies", requests)
-                .recover(TimeoutException.class, timeout -> null);
     }
 
     Result lastResult(BookieId id) {

@@ -11,16 +11,20 @@ import org.jspecify.annotations.Nullable;
  * @param state the state according to the bookie registry
  * @param address the address for ledger clients, or the last one if the bookie is down; null if unknown
  * @param labels the bookie's location, such as its zone and rack
+ * @param version the Daybook version; null if the bookie is down or publishes none
  * @param adminPort the address of the admin server; null if the bookie is down, has none, or is a BookKeeper bookie
  * @param poll the result of the last status request
+ * @param outage the consequences of the bookie being down; unknown if it is up
  */
 record BookieSummary(
         BookieId id,
         State state,
         @Nullable HostPort address,
         Labels labels,
+        @Nullable String version,
         @Nullable HostPort adminPort,
-        BookiePoller.Result poll) {
+        BookiePoller.Result poll,
+        BookieOutages.Outage outage) {
 
     /** How a bookie is registered. A bookie without a registration is down. */
     enum State {

@@ -15,7 +15,6 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.ThreadLoop;
-import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.base.time.SystemClock;
@@ -31,7 +30,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -74,19 +72,19 @@ public final class ClusterApi implements HttpService, AutoCloseable {
             MetaStore store,
             ClusterLayout cluster,
             boolean servesStreams,
-            Function<HostPort, CompletableFuture<byte[]>> fetchStatus,
+            ClusterSources sources,
             Loop loop,
             Runnable closeLoop) {
         this.servesStreams = servesStreams;
         this.loop = loop;
         this.closeLoop = closeLoop;
         this.clusterId = cluster.instanceId();
-        this.view = new ClusterView(store, cluster, new BookiePoller(fetchStatus, loop), loop);
+        this.view = new ClusterView(store, cluster, sources, ClusterView.Timeouts.CONSOLE, loop);
         this.ledgers = new LedgerPages(store, cluster, loop);
         this.drains = new DrainProgress(
                 new LedgersByBookie(new LedgerMetadataStore(store, cluster, new SecureEntropy()), loop), loop);
         this.feed = new EventFeed(this::currentParts, loop);
-        for (String part : List.of("overview", "bookies", "repair", "operations")) {
+        for (String part : List.of("overview", "nodes", "bookies", "repair", "operations")) {
             routes.put(part, context -> respondOnLoop(() -> currentParts().thenApply(all -> json(all, part))));
         }
         routes.put("ledgers", this::listLedgers);
@@ -100,26 +98,18 @@ public final class ClusterApi implements HttpService, AutoCloseable {
      *
      * @param store the cluster's metadata store, which the caller still has to close
      * @param servesStreams whether the same server has the stream API; the console then shows its stream pages
-     */
-    public static ClusterApi open(SameClusterStore store, boolean servesStreams) {
-        return open(store, servesStreams, TlsSettings.OFF);
-    }
-
-    /**
-     * Creates the API for a cluster whose admin ports may use HTTPS.
-     *
-     * @param store the cluster's metadata store, which the caller still has to close
-     * @param servesStreams whether the same server has the stream API; the console then shows its stream pages
      * @param tls the settings for connections to bookies, whose authorities verify their admin ports
+     * @param namespaces reads the proxies and janitors
      */
-    public static ClusterApi open(SameClusterStore store, boolean servesStreams, TlsSettings tls) {
+    public static ClusterApi open(
+            SameClusterStore store, boolean servesStreams, TlsSettings tls, NamespaceSource namespaces) {
         AdminClient client = AdminClient.open(tls);
         ThreadLoop thread = ThreadLoop.start("db-console", SystemClock.INSTANCE);
-        return new ClusterApi(
-                store, store.cluster(), servesStreams, port -> client.get(port, "/api/v2/bookie"), thread, () -> {
-                    thread.close();
-                    client.close();
-                });
+        ClusterSources sources = ClusterSources.of(store.uri(), client, namespaces);
+        return new ClusterApi(store, store.cluster(), servesStreams, sources, thread, () -> {
+            thread.close();
+            client.close();
+        });
     }
 
     @Override
@@ -163,6 +153,7 @@ public final class ClusterApi implements HttpService, AutoCloseable {
             repairProgress = repairProgress.update(metadata.repairs().marked(), state.timeMillis());
         }
         updatePart("overview", ClusterResponses.overview(state, findings, clusterId, servesStreams));
+        updatePart("nodes", ClusterResponses.nodes(state));
         updatePart("bookies", ClusterResponses.bookies(state));
         updatePart("repair", ClusterResponses.repair(state, repairProgress));
         updatePart("operations", ClusterResponses.operations(state, drains.of(state.operations())));

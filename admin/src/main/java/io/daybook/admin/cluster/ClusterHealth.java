@@ -14,6 +14,7 @@ import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.metadata.repair.CopyRisks;
 import io.daybook.ledger.metadata.repair.RepairMark;
 import io.daybook.ledger.metadata.repair.RepairReason;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -32,6 +33,8 @@ final class ClusterHealth {
 
     /** A disk with less free space than this leaves the operator little time to react. */
     private static final int FREE_PERCENT_MIN = 10;
+
+    private static final String FREE_SPACE = "daybook cluster free-space";
 
     private final ClusterState state;
     private final List<Finding> findings = new ArrayList<>();
@@ -55,6 +58,7 @@ final class ClusterHealth {
             metadata.risks().bookies().forEach(health::checkRisk);
             health.checkRepairs(metadata.repairs());
         }
+        health.findings.addAll(NodeHealth.of(state));
         return health.findings.stream()
                 .sorted(Comparator.comparing(Finding::severity))
                 .toList();
@@ -64,10 +68,10 @@ final class ClusterHealth {
         long writable = state.count(State.WRITABLE);
         if (!state.current()) {
             String sentence =
-                    "The metadata store is not responding. Ledgers cannot be created or closed, and this page may be out of date.";
+                    "The metadata store is not responding. Ledgers cannot be created or closed, and this report may be out of date.";
             findings.add(
                     Finding.of(CRITICAL, "metadata-away", sentence).withAdvice("Check the ZooKeeper servers.", ""));
-        } else if (writable < DEFAULT_ENSEMBLE_SIZE && !state.bookies().isEmpty()) {
+        } else if (writable < DEFAULT_ENSEMBLE_SIZE) {
             String subject =
                     writable == 0 ? "No bookie is" : writable == 1 ? "Only one bookie is" : "Only two bookies are";
             String sentence = "%s writable, but new ledgers with the default replication need %d."
@@ -111,6 +115,16 @@ final class ClusterHealth {
         if (report != null) {
             report.directories().forEach(directory -> checkDirectory(id, directory));
         }
+        if (hasOperation(id, Kind.NO_COLLECTION)) {
+            boolean needed = findings.stream()
+                    .anyMatch(each -> each.bookie().equals(id.value())
+                            && each.severity() == WARNING
+                            && Set.of("full-disk", "read-only").contains(each.kind()));
+            String sentence = "Garbage collection is suspended on bookie %s, so deleted data frees no space.";
+            findings.add(Finding.of(needed ? WARNING : NOTE, "gc-suspended", sentence.formatted(id))
+                    .withLocation(id, "")
+                    .withAdvice("To resume it:", "daybook bookie gc %s --resume".formatted(id)));
+        }
     }
 
     private Finding readOnly(BookieId id, List<String> reasons) {
@@ -119,17 +133,56 @@ final class ClusterHealth {
                     .withAdvice("To make it writable again:", "daybook bookie readonly %s --off".formatted(id));
         }
         String detail = reasons.isEmpty() ? "" : ": " + String.join("; ", reasons);
-        return Finding.of(WARNING, "read-only", "Bookie %s is read-only%s.".formatted(id, detail));
+        return Finding.of(WARNING, "read-only", "Bookie %s is read-only%s.".formatted(id, detail))
+                .withAdvice("If a disk is full, delete or truncate streams. Then free their space now:", FREE_SPACE);
     }
 
     private Finding down(BookieSummary bookie) {
         BookieId id = bookie.id();
         if (hasOperation(id, Kind.MAINTENANCE)) {
-            return Finding.of(NOTE, "maintenance", "Bookie %s is down for maintenance.".formatted(id));
+            return Finding.of(
+                    NOTE, "maintenance", "Bookie %s is down for maintenance.%s".formatted(id, consequence(bookie)));
         }
         String detail = bookie.address() == null ? "" : "; its last address was " + bookie.address();
-        return Finding.of(WARNING, "down", "Bookie %s is down%s.".formatted(id, detail))
+        return Finding.of(WARNING, "down", "Bookie %s is down%s.%s".formatted(id, detail, consequence(bookie)))
                 .withAdvice("Restart it. If its disks are lost, run:", "daybook bookie replace " + id);
+    }
+
+    /** Says how many ledgers have a copy on a bookie that is down, and when their repair starts. */
+    private String consequence(BookieSummary bookie) {
+        Integer ledgers = bookie.outage().ledgers();
+        if (!state.current()) {
+            return "";
+        }
+        if (ledgers != null && ledgers == 0) {
+            return " No ledger has a copy on it.";
+        }
+        String subject =
+                ledgers == null ? "Ledgers may have" : ledgers == 1 ? "One ledger has" : ledgers + " ledgers have";
+        return " %s a copy on it; %s.".formatted(subject, repairStart(bookie));
+    }
+
+    private String repairStart(BookieSummary bookie) {
+        ClusterMetadata metadata = state.metadata();
+        Duration delay = bookie.outage().untilRepair();
+        if (metadata != null && !metadata.repairs().on()) {
+            return "automatic repair is disabled";
+        }
+        if (delay == null || metadata == null || metadata.repairs().auditor() == null) {
+            return "repair starts only when an auditor is elected and bookie.repair.lost-after has passed";
+        }
+        long maintenanceMillis = state.operations().stream()
+                .filter(each -> each.bookie().equals(bookie.id()) && each.kind() == Kind.MAINTENANCE)
+                .mapToLong(each -> each.untilMillis() - state.timeMillis())
+                .max()
+                .orElse(0);
+        long millis = Math.max(delay.toMillis(), maintenanceMillis);
+        long minutes = Duration.ofMillis(millis + 59_999).toMinutes();
+        boolean noSpare = state.count(State.WRITABLE) < DEFAULT_ENSEMBLE_SIZE;
+        String start = millis > 0
+                ? "repair starts in %d min".formatted(minutes)
+                : noSpare ? "repair is due" : "repair has started";
+        return noSpare ? start + ", but needs another writable bookie" : start;
     }
 
     private void checkDirectory(BookieId id, DirectoryUsage directory) {
@@ -147,7 +200,9 @@ final class ClusterHealth {
                     "The disk of %s on bookie %s is nearly full: %d %% free.".formatted(path, id, freePercent);
             findings.add(Finding.of(WARNING, "full-disk", sentence)
                     .withLocation(id, path)
-                    .withAdvice("Add a directory or a bookie, or shorten the retention of streams.", ""));
+                    .withAdvice(
+                            "Add a directory or a bookie, or shorten the retention of streams. To free the space of deleted data now:",
+                            FREE_SPACE));
         }
     }
 

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.daybook.admin.cluster.BookieSummary.State;
-import io.daybook.admin.cluster.Finding.Severity;
 import io.daybook.bookie.repair.RepairStatus;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.repair.CopyRisks;
@@ -17,7 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JSON responses of {@code /api/v2/overview}, {@code bookies}, {@code repair} and {@code operations}, which are all
+ * The JSON responses of {@code /api/v2/overview}, {@code nodes}, {@code bookies}, {@code repair} and {@code operations}, which are all
  * derived from one {@link ClusterState}. The fields are documented in openapi.json, and must never be renamed.
  */
 final class ClusterResponses {
@@ -38,6 +37,9 @@ final class ClusterResponses {
             @Nullable Integer operations) {}
 
     record BookieCounts(long writable, long readOnly, long down) {}
+
+    /** The response of {@code /api/v2/nodes}. */
+    record NodeList(boolean current, boolean mixedVersions, List<ClusterNode> nodes) {}
 
     record BookieList(boolean current, List<BookieRow> bookies) {}
 
@@ -93,18 +95,22 @@ final class ClusterResponses {
      * @param streams whether this server also serves the stream API
      */
     static Overview overview(ClusterState state, List<Finding> findings, @Nullable String clusterId, boolean streams) {
-        Severity worst = findings.isEmpty() ? Severity.NOTE : findings.get(0).severity();
         ClusterMetadata metadata = state.metadata();
         return new Overview(
                 state.timeMillis(),
                 clusterId,
                 streams,
-                worst == Severity.NOTE ? "OK" : worst.name(),
+                Finding.health(findings),
                 findings,
                 new BookieCounts(state.count(State.WRITABLE), state.count(State.READ_ONLY), state.count(State.DOWN)),
                 metadata == null ? null : metadata.repairs().marked(),
                 metadata == null ? null : risks(state, metadata).size(),
                 metadata == null ? null : metadata.operations().size());
+    }
+
+    static NodeList nodes(ClusterState state) {
+        List<ClusterNode> nodes = ClusterNode.all(state);
+        return new NodeList(state.current(), ClusterNode.daybookVersions(nodes).size() > 1, nodes);
     }
 
     static BookieList bookies(ClusterState state) {

@@ -1,28 +1,37 @@
 package io.daybook.admin.cluster;
 
 import io.daybook.admin.cluster.BookieSummary.State;
+import io.daybook.admin.cluster.ClusterState.CertificateExpiry;
+import io.daybook.admin.cluster.NamespaceSource.NamespaceState;
+import io.daybook.admin.cluster.NamespaceSource.RegisteredProxy;
 import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.BookieRegistry;
+import io.daybook.ledger.metadata.BookieServiceInfo;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.Labels;
 import io.daybook.ledger.metadata.Membership;
 import io.daybook.ledger.metadata.RegisteredBookie;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds snapshots of the cluster from the metadata store and the status of each bookie. A snapshot is cached briefly,
+ * Builds snapshots of the cluster from the metadata store and the responses of the servers. A snapshot is cached briefly,
  * so that concurrent requests share it. Nothing is polled while there are no requests. Confined to its loop.
  */
 final class ClusterView implements AutoCloseable {
@@ -34,26 +43,60 @@ final class ClusterView implements AutoCloseable {
      */
     private static final Duration METADATA_TTL = Duration.ofSeconds(2);
 
-    /** The timeout for reading the metadata. If it expires, the snapshot uses the previously read metadata. */
-    private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(1);
+    /** Certificates expire over days, and the page of metrics that has their expiry is large. */
+    private static final Duration CERTIFICATE_INTERVAL = Duration.ofMinutes(1);
 
     private final Loop loop;
+    private final Timeouts timeouts;
+    private final List<HostPort> zooKeeperServers;
     private final BookiePoller poller;
+    private final NodePoller<ZooKeeperMember> zooKeeper;
+    private final NodePoller<byte[]> proxyHealth;
+    private final NodePoller<OptionalLong> certificates;
+    private final BookieOutages outages;
     private final BookieRegistry registry;
     private final CachedValue<ClusterMetadata> metadata;
+    private final CachedValue<List<NamespaceState>> namespaces;
     private final CachedValue<ClusterState> snapshot;
 
     /** Completes when the registry has been read for the first time; null until the first request. */
     private @Nullable Promise<Membership> firstMembership;
 
     private @Nullable ClusterMetadata lastMetadata;
+    private List<NamespaceState> lastNamespaces = List.of();
+    private @Nullable String namespaceError;
 
-    ClusterView(MetaStore store, ClusterLayout cluster, BookiePoller poller, Loop loop) {
+    /**
+     * How long a snapshot waits. After a timeout it uses the previous results.
+     *
+     * @param metadata the timeout for reading the metadata
+     * @param nodes the timeout for the responses of the servers, and for counting the ledgers of bookies that are down
+     */
+    record Timeouts(Duration metadata, Duration nodes) {
+        /** Short timeouts, because the console takes one snapshot after another. */
+        static final Timeouts CONSOLE = new Timeouts(Duration.ofSeconds(1), Duration.ofMillis(300));
+
+        /** For a single snapshot, which has no previous results. Requests to servers time out before it does. */
+        static final Timeouts ONCE = new Timeouts(Duration.ofSeconds(5), Duration.ofSeconds(5));
+    }
+
+    ClusterView(MetaStore store, ClusterLayout cluster, ClusterSources sources, Timeouts timeouts, Loop loop) {
         this.loop = loop;
-        this.poller = poller;
+        this.timeouts = timeouts;
+        this.zooKeeperServers = sources.zooKeeperServers();
+        this.poller = new BookiePoller(port -> sources.adminGet().apply(port, "/api/v2/bookie"), loop);
+        this.zooKeeper = new NodePoller<>(sources.zooKeeperProbe(), METADATA_TTL, loop);
+        this.proxyHealth = new NodePoller<>(port -> sources.adminGet().apply(port, "/livez"), METADATA_TTL, loop);
+        this.certificates = new NodePoller<>(
+                port -> sources.adminGet().apply(port, "/metrics").thenApply(CertificateMetric::earliestExpiryMillis),
+                CERTIFICATE_INTERVAL,
+                loop);
+        this.outages = new BookieOutages(store, cluster, loop);
         this.registry = new BookieRegistry(store, cluster);
         this.metadata =
                 new CachedValue<>(METADATA_TTL, loop, () -> ClusterMetadata.read(store, cluster, registry, loop));
+        this.namespaces =
+                new CachedValue<>(METADATA_TTL, loop, () -> sources.namespaces().read(store, cluster, loop));
         this.snapshot = new CachedValue<>(SNAPSHOT_TTL, loop, this::takeSnapshot);
     }
 
@@ -63,27 +106,110 @@ final class ClusterView implements AutoCloseable {
     }
 
     private Promise<ClusterState> takeSnapshot() {
+        // These requests overlap with the read of the metadata, because both hang if ZooKeeper does.
+        Promise<Void> probes = zooKeeper.poll(zooKeeperServers);
         return refreshMetadata().thenCompose(refreshed -> {
             Membership members = registry.members();
             boolean current = refreshed && members.current();
-            return poller.poll(adminPorts(members))
-                    .thenApply(
-                            done -> new ClusterState(loop.clock().millis(), current, bookies(members), lastMetadata));
+            List<Promise<Void>> requests = List.of(
+                    probes,
+                    poller.poll(adminPorts(members)),
+                    proxyHealth.poll(proxyPorts().values()),
+                    certificates.poll(certificatePorts(members).values()),
+                    current ? outages.refresh(downBookies(members)) : loop.<Void>completed(null));
+            Promise<Void> all = Async.forEach(loop, requests, requests.size(), request -> request);
+            return Async.withTimeout(loop, timeouts.nodes(), "polling the servers", all)
+                    .recover(TimeoutException.class, timeout -> null)
+                    .thenApply(done -> assemble(current, members));
         });
     }
 
-    /** Updates {@link #lastMetadata}, and completes with whether that succeeded in time. */
+    private ClusterState assemble(boolean current, Membership members) {
+        SortedMap<String, String> proxyErrors = new TreeMap<>();
+        proxyPorts().forEach((url, port) -> {
+            String error = proxyHealth.last(port).error();
+            if (error != null) {
+                proxyErrors.put(url, error);
+            }
+        });
+        List<CertificateExpiry> expiries = new ArrayList<>();
+        certificatePorts(members)
+                .forEach((owner, port) -> Objects.requireNonNullElse(
+                                certificates.last(port).value(), OptionalLong.empty())
+                        .ifPresent(millis -> expiries.add(new CertificateExpiry(owner, millis))));
+        return new ClusterState(
+                loop.clock().millis(),
+                current,
+                bookies(members),
+                lastMetadata,
+                lastNamespaces,
+                namespaceError,
+                proxyErrors,
+                zooKeeperServers.stream()
+                        .map(server -> ZooKeeperMember.of(server, zooKeeper.last(server)))
+                        .toList(),
+                expiries);
+    }
+
+    /** Updates {@link #lastMetadata} and {@link #lastNamespaces}, and completes with whether that succeeded in time. */
     private Promise<Boolean> refreshMetadata() {
         if (firstMembership == null) {
             firstMembership = registry.follow(loop);
         }
+        // The stream root can have other ACLs than the ledgers, so a failure to read it is not an outage.
+        Promise<Boolean> namespacesRead = namespaces.get().handle((latest, failure) -> {
+            lastNamespaces = failure == null ? latest : lastNamespaces;
+            namespaceError = failure == null
+                    ? null
+                    : String.valueOf(Futures.cause(failure).getMessage());
+            return true;
+        });
         // Ignore a failure of the first read: the registry retries by itself, but the promise of that read stays
         // failed.
-        Promise<ClusterMetadata> read =
-                firstMembership.handle((members, failure) -> true).thenCompose(done -> metadata.get());
-        return Async.withTimeout(loop, METADATA_TIMEOUT, "reading the cluster's metadata", read)
+        Promise<ClusterMetadata> read = firstMembership
+                .handle((members, failure) -> true)
+                .thenCompose(done -> metadata.get())
+                .thenCompose(latest -> namespacesRead.thenApply(done -> latest));
+        return Async.withTimeout(loop, timeouts.metadata(), "reading the cluster's metadata", read)
                 .thenAccept(latest -> lastMetadata = latest)
                 .handle((done, failure) -> failure == null);
+    }
+
+    private List<BookieId> downBookies(Membership members) {
+        return lastMetadata == null
+                ? List.of()
+                : lastMetadata.knownBookies().stream()
+                        .filter(id -> members.find(id) == null)
+                        .toList();
+    }
+
+    /** Returns the admin ports by the proxy's URL. Omits the loopback ports of proxies that serve other machines. */
+    private SortedMap<String, HostPort> proxyPorts() {
+        SortedMap<String, HostPort> ports = new TreeMap<>();
+        for (NamespaceState namespace : lastNamespaces) {
+            for (RegisteredProxy proxy : namespace.proxies()) {
+                HostPort port = proxy.adminPort();
+                if (port != null && (!port.isLoopback() || proxy.url().contains("//" + port.host() + ":"))) {
+                    ports.put(proxy.url(), port);
+                }
+            }
+        }
+        return ports;
+    }
+
+    /** Returns the admin ports of the processes that may have certificates, by a name such as "bookie b1". */
+    private SortedMap<String, HostPort> certificatePorts(Membership members) {
+        SortedMap<String, HostPort> ports = new TreeMap<>();
+        adminPorts(members).forEach((id, port) -> {
+            RegisteredBookie bookie = Objects.requireNonNull(members.find(id));
+            HostPort address = bookie.address();
+            boolean reachable = !port.isLoopback() || address == null || address.isLoopback();
+            if (reachable && bookie.properties().containsKey(BookieServiceInfo.TLS)) {
+                ports.put("bookie " + id, port);
+            }
+        });
+        proxyPorts().forEach((url, port) -> ports.put("proxy " + url, port));
+        return ports;
     }
 
     private static SortedMap<BookieId, HostPort> adminPorts(Membership members) {
@@ -121,11 +247,19 @@ final class ClusterView implements AutoCloseable {
         if (bookie == null) {
             HostPort lastAddress =
                     lastMetadata == null ? null : lastMetadata.lastAddresses().get(id);
-            return new BookieSummary(id, State.DOWN, lastAddress, Labels.NONE, null, BookiePoller.Result.NONE);
+            return new BookieSummary(
+                    id, State.DOWN, lastAddress, Labels.NONE, null, null, BookiePoller.Result.NONE, outages.of(id));
         }
         State state = members.readOnly().containsKey(id) ? State.READ_ONLY : State.WRITABLE;
         return new BookieSummary(
-                id, state, bookie.address(), bookie.labels(), adminPort(bookie), poller.lastResult(id));
+                id,
+                state,
+                bookie.address(),
+                bookie.labels(),
+                bookie.version(),
+                adminPort(bookie),
+                poller.lastResult(id),
+                BookieOutages.Outage.UNKNOWN);
     }
 
     @Override

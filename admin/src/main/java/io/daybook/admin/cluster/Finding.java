@@ -4,11 +4,14 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.daybook.ledger.BookieId;
+import java.util.Comparator;
+import java.util.List;
 
 /**
  * One result of the cluster's health check: a problem, or an intended state that an operator should know about. The
  * overview serializes findings as they are, without their empty fields.
  *
+ * @param severity how urgent the finding is
  * @param kind a machine-readable type, such as {@code slow-disk}
  * @param bookie the affected bookie; empty if the finding is about the whole cluster
  * @param directory the affected directory; empty if the finding is not about a disk
@@ -19,7 +22,7 @@ import io.daybook.ledger.BookieId;
  * @param orEarlier whether the problem already existed at the first check, and so may be older than {@code sinceMillis}
  */
 @JsonInclude(Include.NON_EMPTY)
-record Finding(
+public record Finding(
         Severity severity,
         String kind,
         String bookie,
@@ -31,7 +34,7 @@ record Finding(
         @JsonInclude(Include.NON_DEFAULT) boolean orEarlier) {
 
     /** The severities, from the most to the least severe. */
-    enum Severity {
+    public enum Severity {
         /** Data or a service is lost, or the next failure will lose it. */
         CRITICAL,
         /** The cluster is degraded, but may recover without help. */
@@ -43,6 +46,15 @@ record Finding(
     /** Creates a finding about the whole cluster, without advice or start time. */
     static Finding of(Severity severity, String kind, String sentence) {
         return new Finding(severity, kind, "", "", sentence, "", "", 0, false);
+    }
+
+    /** Returns the health of a cluster with these findings: OK, WARNING or CRITICAL. */
+    static String health(List<Finding> findings) {
+        Severity worst = findings.stream()
+                .map(Finding::severity)
+                .min(Comparator.naturalOrder())
+                .orElse(Severity.NOTE);
+        return worst == Severity.NOTE ? "OK" : worst.name();
     }
 
     Finding withLocation(BookieId id, String path) {

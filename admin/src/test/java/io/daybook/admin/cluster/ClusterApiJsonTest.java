@@ -62,7 +62,17 @@ final class ClusterApiJsonTest {
     private final Loop loop = server.loop("admin");
     private final MetaStore store = server.metaStore();
     private final ClusterLayout cluster = world.await(ClusterLayout.init(store, URI, server.entropy(), loop));
-    private final ClusterApi api = new ClusterApi(store, cluster, true, ClusterApiJsonTest::status, loop, () -> {});
+    private final ClusterSources sources = new ClusterSources(
+            (port, path) -> status(port),
+            URI.servers(),
+            address -> CompletableFuture.completedFuture(
+                    ZooKeeperMember.parse(address, "Zookeeper version: 3.9.5-abc, built\nMode: standalone\n", 0)),
+            (ignored, layout, caller) -> caller.completed(List.of(new NamespaceSource.NamespaceState(
+                    "default",
+                    true,
+                    "http://p1:3180",
+                    List.of(new NamespaceSource.RegisteredProxy("http://p1:3180", null, null))))));
+    private final ClusterApi api = new ClusterApi(store, cluster, true, sources, loop, () -> {});
     private final StringBuilder transcript = new StringBuilder();
 
     @Test
@@ -76,6 +86,7 @@ final class ClusterApiJsonTest {
         world.runFor(Duration.ofMinutes(1));
 
         get("/overview", "/bookies", "/repair", "/operations");
+        get("/nodes");
         get("/ledgers?limit=2", "/ledgers?before=2", "/ledgers/1", "/ledgers/2", "/ledgers/9", "/ledgers/x");
 
         try (InputStream expected = getClass().getResourceAsStream("cluster-api.txt")) {

@@ -10,6 +10,7 @@ import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -21,8 +22,12 @@ final class ClusterApiTest {
     void listsExactlyTheServedPathsInOpenApi() throws IOException {
         SimNode server = new SimWorld(1).node("server");
         ClusterLayout cluster = new ClusterLayout("/ledgers", LedgerTree.HIERARCHICAL, null);
-        ClusterApi api = new ClusterApi(
-                server.metaStore(), cluster, false, port -> new CompletableFuture<>(), server.loop("admin"), () -> {});
+        ClusterSources sources = new ClusterSources(
+                (port, path) -> new CompletableFuture<>(),
+                List.of(),
+                port -> new CompletableFuture<>(),
+                NamespaceSource.NONE);
+        ClusterApi api = new ClusterApi(server.metaStore(), cluster, false, sources, server.loop("admin"), () -> {});
 
         Map<?, ?> description;
         try (InputStream file = AdminServer.class.getResourceAsStream("openapi.json")) {

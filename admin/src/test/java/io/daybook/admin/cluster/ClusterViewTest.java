@@ -4,22 +4,36 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.admin.AdminJson;
 import io.daybook.admin.cluster.BookieSummary.State;
+import io.daybook.admin.cluster.NamespaceSource.NamespaceState;
+import io.daybook.admin.cluster.NamespaceSource.RegisteredProxy;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.seam.HostPort;
 import io.daybook.ledger.BookieId;
+import io.daybook.ledger.DigestType;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerMetadata;
+import io.daybook.ledger.Password;
+import io.daybook.ledger.Replication;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.BookieServiceInfo;
 import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.identity.Cookie;
 import io.daybook.ledger.metadata.identity.CookieStore;
 import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.repair.AuditState;
+import io.daybook.ledger.metadata.repair.AuditorElection;
 import io.daybook.ledger.metadata.repair.CopyRisks;
+import io.daybook.ledger.metadata.repair.RepairMarks;
+import io.daybook.ledger.metadata.repair.RepairSettings;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -35,11 +49,135 @@ final class ClusterViewTest {
     private final ClusterLayout cluster =
             world.await(ClusterLayout.init(server.metaStore(), URI, server.entropy(), loop));
     private final Map<String, CompletableFuture<Map<String, Object>>> reports = new TreeMap<>();
+    private final Map<String, String> metricsPages = new TreeMap<>();
+    private final Map<String, CompletableFuture<String>> srvrResponses =
+            new TreeMap<>(Map.of("z1", srvr("leader"), "z2", srvr("follower"), "z3", srvr("follower")));
+    private final List<NamespaceState> namespaces = new ArrayList<>();
     private final ClusterView view = new ClusterView(
             server.metaStore(),
             cluster,
-            new BookiePoller(port -> reports.get(port.host()).thenApply(AdminJson::compact), loop),
+            new ClusterSources(
+                    (port, path) -> path.equals("/metrics")
+                            ? CompletableFuture.completedFuture(
+                                    metricsPages.getOrDefault(port.host(), "").getBytes(StandardCharsets.UTF_8))
+                            : reports.get(port.host()).thenApply(AdminJson::compact),
+                    MetadataUri.parse("zk://z1,z2,z3/ledgers").servers(),
+                    address -> srvrResponses
+                            .get(address.host())
+                            .thenApply(text -> ZooKeeperMember.parse(address, text, 0)),
+                    (store, layout, caller) -> caller.completed(List.copyOf(namespaces))),
+            ClusterView.Timeouts.CONSOLE,
             loop);
+
+    @Test
+    void reportsZooKeeperServerThatIsDownWhileTheQuorumHolds() {
+        srvrResponses.put("z3", CompletableFuture.failedFuture(new IOException("Connection refused")));
+
+        ClusterState state = state();
+
+        assertThat(sentence(state, "zookeeper-down"))
+                .isEqualTo("ZooKeeper server z3:2181 is not responding. The ensemble cannot tolerate another failure.");
+        assertThat(ClusterNode.all(state))
+                .extracting(node -> node.state() + node.roles() + node.version())
+                .containsExactly("UP[leader]3.9.5", "UP[follower]3.9.5", "DOWN[]null");
+    }
+
+    @Test
+    void reportsEachZooKeeperServerWithoutAQuorum() {
+        world.metadata().outage(true);
+        srvrResponses.put(
+                "z1", CompletableFuture.completedFuture("This ZooKeeper instance is not currently serving requests\n"));
+        srvrResponses.put("z2", new CompletableFuture<>());
+        srvrResponses.put("z3", CompletableFuture.failedFuture(new IOException("Connection refused")));
+
+        ClusterState state = state();
+
+        assertThat(Finding.health(ClusterHealth.of(state))).isEqualTo("CRITICAL");
+        assertThat(ClusterNode.all(state))
+                .extracting(ClusterNode::state)
+                .containsExactly("NO_QUORUM", "UNKNOWN", "DOWN");
+    }
+
+    @Test
+    void reportsMixedVersionsAndANamespaceWithoutJanitor() {
+        bookie("b1", true);
+        reports.put("b1", CompletableFuture.completedFuture(Map.of()));
+        RegisteredProxy proxy = new RegisteredProxy("http://p1:3180", null, "2.0");
+        namespaces.add(new NamespaceState("default", true, proxy.url(), List.of(proxy)));
+        namespaces.add(new NamespaceState("orders", true, null, List.of()));
+        namespaces.add(new NamespaceState("unused", false, null, List.of()));
+
+        ClusterState state = state();
+
+        assertThat(ClusterResponses.nodes(state).mixedVersions()).isTrue();
+        assertThat(sentence(state, "mixed-versions")).endsWith(": 2.0, unknown.");
+        assertThat(sentence(state, "no-janitor")).startsWith("No janitor runs for namespace orders, so");
+    }
+
+    @Test
+    void reportsUnresponsiveProxyAndExpiringCertificate() {
+        reports.put("p1", CompletableFuture.completedFuture(Map.of()));
+        reports.put("p2", CompletableFuture.failedFuture(new IOException("timed out")));
+        long now = loop.clock().millis() / 1000;
+        String sample = "daybook_tls_certificate_expiry_seconds{file=\"a.pem\"} %s\n";
+        metricsPages.put("p1", sample.formatted((double) (now + 86_400)));
+        metricsPages.put("p2", sample.formatted((double) (now + 15 * 86_400)));
+        namespaces.add(new NamespaceState(
+                "default",
+                false,
+                null,
+                List.of(
+                        new RegisteredProxy("http://p1:3180", new HostPort("p1", 8080), null),
+                        new RegisteredProxy("http://p2:3180", new HostPort("p2", 8080), null),
+                        new RegisteredProxy("http://p3:3180", new HostPort("127.0.0.1", 8080), null))));
+
+        ClusterState state = state();
+
+        assertThat(state.proxyErrors()).containsOnlyKeys("http://p2:3180");
+        assertThat(sentence(state, "certificate-expiry"))
+                .startsWith("A certificate of proxy http://p1:3180 expires at")
+                .doesNotContain("p2");
+    }
+
+    @Test
+    void countsTheLedgersOfADownBookieAndSaysWhenRepairStarts() {
+        for (String name : List.of("b1", "b2", "b3")) {
+            bookie(name, true);
+            reports.put(name, CompletableFuture.completedFuture(Map.of()));
+        }
+        bookie("b4", false);
+        BookieId down = new BookieId("b4");
+        LedgerMetadataStore ledgers = new LedgerMetadataStore(server.metaStore(), cluster, server.entropy());
+        for (int id = 1; id <= 3; id++) {
+            List<BookieId> ensemble = List.of(new BookieId("b1"), id < 3 ? down : new BookieId("b2"));
+            world.await(ledgers.create(
+                    new LedgerId(id),
+                    LedgerMetadata.open(
+                            new Replication(2, 2, 2), DigestType.CRC32C, Password.EMPTY, ensemble, 0, 0, Map.of()),
+                    loop));
+        }
+        world.await(new RepairMarks(server.metaStore(), cluster).prepare(loop));
+        world.await(new RepairSettings(server.metaStore(), cluster).setDelay(Duration.ofMinutes(5), loop));
+        new AuditorElection(server.metaStore(), cluster, new BookieId("b1"), loop, elected -> {});
+        world.runFor(Duration.ofSeconds(5));
+        world.await(AuditState.in(server.metaStore(), cluster)
+                .update(down, before -> new AuditState(1, Duration.ofSeconds(70), 0, false), loop));
+
+        assertThat(sentence(state(), "down")).endsWith("2 ledgers have a copy on it; repair starts in 4 min.");
+    }
+
+    private static CompletableFuture<String> srvr(String mode) {
+        return CompletableFuture.completedFuture(
+                "Zookeeper version: 3.9.5-abc, built on\nMode: " + mode + "\nNode count: 5\n");
+    }
+
+    private static String sentence(ClusterState state, String kind) {
+        return ClusterHealth.of(state).stream()
+                .filter(each -> each.kind().equals(kind))
+                .findFirst()
+                .orElseThrow()
+                .sentence();
+    }
 
     @Test
     void reportsRestoredMetadataUntilCollectionIsResumed() {

@@ -1,5 +1,6 @@
 package io.daybook.bookie.server;
 
+import io.daybook.base.config.Release;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
@@ -471,6 +472,7 @@ public final class BookieServer {
     private BookieServiceInfo serviceInfo(Identity identity) {
         TreeMap<String, String> properties = new TreeMap<>();
         properties.put(BookieServiceInfo.FEATURES, FEATURES);
+        properties.put(BookieServiceInfo.VERSION, Release.VERSION);
         properties.put(BookieServiceInfo.INCARNATION, Long.toString(identity.incarnation()));
         properties.put(
                 BookieServiceInfo.BOOT, Long.toUnsignedString(seams.host().bootId(), 16));

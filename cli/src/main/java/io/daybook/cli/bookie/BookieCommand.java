@@ -9,6 +9,7 @@ import io.daybook.bookie.server.BookieProcess;
 import io.daybook.bookie.tools.BookKeeperDirectories;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.NamespaceOptions;
 import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
@@ -20,6 +21,7 @@ import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.Membership;
 import io.daybook.ledger.metadata.RegisteredBookie;
 import io.daybook.ledger.metadata.identity.BookieAddresses;
+import io.daybook.proxy.server.NamespaceSurvey;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -62,6 +64,9 @@ public final class BookieCommand extends CommandGroup {
                     "Runs a bookie until it is interrupted. It prints a 'ready' line as soon as it accepts requests.",
             footer = {"", "Example: daybook bookie start --port 3181 --journal j --data d --set memory=1GiB"})
     static final class Start implements Callable<Integer> {
+        /** A bookie has no setting for the stream root, so its console lists the proxies of the default one. */
+        private static final NamespaceSurvey NAMESPACES = new NamespaceSurvey(NamespaceOptions.DEFAULT_ROOT);
+
         @Mixin
         private final BookieOptions options = new BookieOptions();
 
@@ -82,7 +87,7 @@ public final class BookieCommand extends CommandGroup {
                 BookieHost host = new BookieHost(config.layout());
                 BookieProcess bookie = start(config, host);
                 if (admin != null) {
-                    admin.serve(bookie);
+                    admin.serve(bookie, NAMESPACES);
                 }
                 printReady(bookie, admin == null ? null : admin.address().toString());
                 shutdown.await(host.survivingDirectories());
@@ -95,7 +100,7 @@ public final class BookieCommand extends CommandGroup {
                     host = new BookieHost(config.layout());
                     bookie = start(config, host);
                     if (admin != null) {
-                        admin.serve(bookie);
+                        admin.serve(bookie, NAMESPACES);
                     }
                     shutdown.await(host.survivingDirectories());
                 }

@@ -63,6 +63,9 @@ public record BookieServiceInfo(List<Endpoint> endpoints, SortedMap<String, Stri
     /** The property with the {@link Labels} for placement, as {@code key=value} pairs separated by commas. */
     public static final String LABELS = "daybook.labels";
 
+    /** The property with the bookie's Daybook version. Earlier releases and BookKeeper bookies do not publish it. */
+    public static final String VERSION = "daybook.version";
+
     public BookieServiceInfo {
         endpoints = List.copyOf(endpoints);
         properties = Collections.unmodifiableSortedMap(new TreeMap<>(properties));

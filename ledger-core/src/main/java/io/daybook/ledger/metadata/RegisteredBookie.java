@@ -81,6 +81,11 @@ public record RegisteredBookie(
         return Labels.published(properties.getOrDefault(BookieServiceInfo.LABELS, ""));
     }
 
+    /** Returns the bookie's Daybook version, or null if it publishes none. */
+    public @Nullable String version() {
+        return properties.get(BookieServiceInfo.VERSION);
+    }
+
     private SortedSet<String> splitProperty(String property) {
         SortedSet<String> items = new TreeSet<>();
         for (String item : properties.getOrDefault(property, "").split(",", -1)) {

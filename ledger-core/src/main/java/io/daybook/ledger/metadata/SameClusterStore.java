@@ -94,6 +94,11 @@ public final class SameClusterStore implements MetaStore {
         return cluster;
     }
 
+    /** Returns the URI at which the cluster was opened. */
+    public MetadataUri uri() {
+        return uri;
+    }
+
     /** Returns whether the last check has found the instance id of a different cluster. */
     public boolean replaced() {
         return lastFailure == Kind.REFUSED;

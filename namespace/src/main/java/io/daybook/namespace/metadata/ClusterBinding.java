@@ -2,6 +2,7 @@ package io.daybook.namespace.metadata;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaException;
@@ -13,6 +14,8 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.util.List;
 import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,6 +36,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ClusterBinding {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterBinding.class);
+    private static final int READ_PARALLELISM = 16;
     private static final List<String> CONTENT_NODES = List.of("streams", "access", "config");
 
     private final MetaStore store;
@@ -61,12 +65,55 @@ public final class ClusterBinding {
         this.cluster = cluster;
         this.ledgers = ledgers;
         this.streamRoot = streamRoot;
-        // Clusters of very old BookKeeper releases have no instance id.
-        this.clusterId = Objects.requireNonNullElse(
-                cluster.instanceId(), "root" + cluster.root().replace('/', ':'));
+        this.clusterId = idOf(cluster);
         this.primaryLayout = NamespaceLayout.of(streamRoot, namespace);
-        this.separateLayout = NamespaceLayout.of(streamRoot + "/.clusters/" + clusterId, namespace);
+        this.separateLayout = NamespaceLayout.of(separateRoot(streamRoot, clusterId), namespace);
         this.loop = loop;
+    }
+
+    /** Clusters of very old BookKeeper releases have no instance id. */
+    private static String idOf(ClusterLayout cluster) {
+        return Objects.requireNonNullElse(
+                cluster.instanceId(), "root" + cluster.root().replace('/', ':'));
+    }
+
+    private static String separateRoot(String streamRoot, String clusterId) {
+        return streamRoot + "/.clusters/" + clusterId;
+    }
+
+    /**
+     * Lists the namespaces that are not bound to another cluster, ordered by name. Binds nothing.
+     *
+     * @param store the metadata store
+     * @param cluster the cluster whose namespaces are listed
+     * @param streamRoot the path below which the namespaces are stored
+     * @param loop the loop on which the promise completes
+     */
+    public static Promise<List<NamespaceLayout>> namespaces(
+            MetaStore store, ClusterLayout cluster, String streamRoot, Loop loop) {
+        String id = idOf(cluster);
+        SortedMap<String, NamespaceLayout> found = new TreeMap<>();
+        return Async.forEach(
+                        loop,
+                        List.of(streamRoot, separateRoot(streamRoot, id)),
+                        1,
+                        root -> store.children(root, loop)
+                                .thenApply(names -> (names == null ? List.<String>of() : names)
+                                        .stream()
+                                                .filter(name -> !name.startsWith("."))
+                                                .map(name -> NamespaceLayout.of(root, name))
+                                                .toList())
+                                .thenCompose(layouts -> Async.forEach(
+                                        loop,
+                                        layouts,
+                                        READ_PARALLELISM,
+                                        layout -> store.get(layout.cluster(), loop)
+                                                .thenAccept(owner -> {
+                                                    if (owner == null || id.equals(new String(owner.data(), UTF_8))) {
+                                                        found.put(layout.name(), layout);
+                                                    }
+                                                }))))
+                .thenApply(done -> List.copyOf(found.values()));
     }
 
     /**

@@ -41,6 +41,11 @@ public record NamespaceLayout(String root) {
                 namespace);
     }
 
+    /** Returns the name of the namespace, which is the last part of its path. */
+    public String name() {
+        return root.substring(root.lastIndexOf('/') + 1);
+    }
+
     public String config() {
         return root + "/config";
     }

@@ -1,6 +1,7 @@
 package io.daybook.namespace.ownership;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.daybook.base.config.Release;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
@@ -134,8 +135,34 @@ public final class Instances implements Ownership {
         return store.watch(layout.instance(owner.instanceId()), changed, caller);
     }
 
+    /**
+     * The registration of a process.
+     *
+     * @param address identifies the process to other clients and to operators
+     * @param adminAddress the {@code host:port} of its admin server, or the empty string
+     * @param version its Daybook version, or the empty string if it publishes none
+     * @param startedMillis when it registered, on its own clock
+     */
+    public record Registered(String address, String adminAddress, String version, long startedMillis) {}
+
     /** Returns the sorted addresses of all registered processes. */
     public CompletableFuture<List<String>> addresses() {
+        return registered(store, layout, loop)
+                .thenApply(all -> all.stream()
+                        .map(Registered::address)
+                        .distinct()
+                        .sorted()
+                        .toList());
+    }
+
+    /**
+     * Reads the registrations of all processes of a namespace, without registering.
+     *
+     * @param store the metadata store
+     * @param layout the paths of the namespace
+     * @param loop the loop on which the promise completes
+     */
+    public static Promise<List<Registered>> registered(MetaStore store, NamespaceLayout layout, Loop loop) {
         return store.children(layout.instances(), loop)
                 .thenCompose(ids -> Async.map(
                         loop,
@@ -145,15 +172,15 @@ public final class Instances implements Ownership {
                 // A node is null if its process has ended since the listing.
                 .thenApply(nodes -> nodes.stream()
                         .filter(Objects::nonNull)
-                        .map(Instances::parseAddress)
-                        .distinct()
-                        .sorted()
+                        .map(Instances::parse)
                         .toList());
     }
 
-    private static String parseAddress(MetaStore.Node node) {
+    private static Registered parse(MetaStore.Node node) {
         try {
-            return InstanceRecord.parseFrom(node.data()).getAddress();
+            InstanceRecord record = InstanceRecord.parseFrom(node.data());
+            return new Registered(
+                    record.getAddress(), record.getAdminAddress(), record.getVersion(), record.getStartedMs());
         } catch (InvalidProtocolBufferException e) {
             throw new StreamException.Corrupt("cannot parse the registration node of a process", e);
         }
@@ -200,6 +227,7 @@ public final class Instances implements Ownership {
                 .setAddress(address)
                 .setNodeId(address)
                 .setAdminAddress(adminAddress)
+                .setVersion(Release.VERSION)
                 .setStartedMs(loop.clock().millis())
                 .build()
                 .toByteArray();

@@ -14,6 +14,7 @@ import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.metadata.WriteOutcome;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster-wide settings of auto-recovery, which Daybook and BookKeeper share: whether repair is enabled, and the
@@ -79,6 +80,12 @@ public final class RepairSettings {
                                         .thenApply(outcome -> outcome instanceof WriteOutcome.Conflict first
                                                 ? decoded(first.current())
                                                 : new Versioned<>(initial, 0))));
+    }
+
+    /** Reads the lost-after delay without writing anything. Completes with null if none is set. */
+    public Promise<@Nullable Duration> storedDelay(Loop loop) {
+        return store.get(paths.delay(), loop)
+                .thenApply(node -> node == null ? null : decoded(node).value());
     }
 
     /**

@@ -99,7 +99,8 @@ public final class ProxyProcess implements AutoCloseable {
                 ClusterApi.open(
                         new SameClusterStore(cluster.store(), cluster.uri(), layout, loop),
                         true,
-                        config.client().tls()));
+                        config.client().tls(),
+                        new NamespaceSurvey(namespaceConfig.streamRoot())));
         NamespaceConfig published = namespaceConfig
                 .withAddress(server.url())
                 .withAdminAddress(admin.toString())

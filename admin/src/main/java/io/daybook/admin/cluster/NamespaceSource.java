@@ -1,0 +1,48 @@
+package io.daybook.admin.cluster;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.HostPort;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.ledger.metadata.ClusterLayout;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the proxies and janitors of a cluster. The admin module itself does not depend on the stream layer. */
+@FunctionalInterface
+public interface NamespaceSource {
+    /** A source that reports no namespaces. */
+    NamespaceSource NONE = (store, cluster, loop) -> loop.completed(List.of());
+
+    /**
+     * Reads the namespaces. Must be called on {@code loop}.
+     *
+     * @param store the metadata store
+     * @param cluster the cluster whose namespaces are read
+     * @param loop the loop on which the promise completes
+     */
+    Promise<List<NamespaceState>> read(MetaStore store, ClusterLayout cluster, Loop loop);
+
+    /**
+     * The processes that serve one namespace.
+     *
+     * @param name the name of the namespace
+     * @param hasStreams whether a stream has ever been created in the namespace
+     * @param janitor the name of the elected janitor, which is its URL if it runs in a proxy; null if there is none
+     * @param proxies the registered proxies
+     */
+    record NamespaceState(
+            String name, boolean hasStreams, @Nullable String janitor, List<RegisteredProxy> proxies) {}
+
+    /**
+     * The registration of a proxy.
+     *
+     * @param url the URL for clients
+     * @param adminPort the address of the admin server, or null if it is unknown
+     * @param version the Daybook version, or null if the proxy publishes none
+     */
+    record RegisteredProxy(
+            String url,
+            @Nullable HostPort adminPort,
+            @Nullable String version) {}
+}
