@@ -68,6 +68,7 @@
     <jctools.version>4.0.7</jctools.version>
     <micrometer.version>1.17.2</micrometer.version>
     <nimbus.version>10.11.1</nimbus.version>
+    <uplot.version>1.6.30</uplot.version>
     <armeria.version>1.35.0</armeria.version>
     <grpc.version>1.83.0</grpc.version>
     <!-- gRPC, Guava and protobuf-java-util ask for different versions of these three -->
@@ -414,6 +415,11 @@
         <groupId>org.jctools</groupId>
         <artifactId>jctools-core</artifactId>
         <version>${jctools.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>uplot</artifactId>
+        <version>${uplot.version}</version>
       </dependency>
       <dependency>
         <groupId>com.nimbusds</groupId>

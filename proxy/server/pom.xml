@@ -77,5 +77,10 @@
       <artifactId>protobuf-java-util</artifactId>
       <scope>runtime</scope>
     </dependency>
+    <dependency><!-- draws the console's charts -->
+      <groupId>org.webjars.npm</groupId>
+      <artifactId>uplot</artifactId>
+      <scope>runtime</scope>
+    </dependency>
   </dependencies>
 </project>
