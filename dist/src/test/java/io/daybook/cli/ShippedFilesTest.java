@@ -79,7 +79,7 @@ class ShippedFilesTest {
                 services++;
             }
         }
-        assertThat(services).isEqualTo(3);
+        assertThat(services).isEqualTo(4);
     }
 
     @Test
