@@ -125,7 +125,7 @@ final class ArchitectureTest {
             "bookie.storage..",
             "bookie.ledger.. bookie.membership.. bookie.repair.. bookie.memory..",
             "bookie.gc..",
-            "bookie.server..",
+            "bookie.server.. bookie.zookeeper..",
             "bookie.embedded.. bookie.tools..",
             // stream-api
             "stream",
@@ -184,26 +184,26 @@ final class ArchitectureTest {
             in("io.daybook..").except("io.daybook.bookie.index..").mayNotImport("org.rocksdb..");
 
     /**
-     * The embedded cluster runs a ZooKeeper server, and the commit benchmark uses the plain ZooKeeper client as its
-     * baseline.
+     * One package runs ZooKeeper servers, and the commit benchmark uses the plain ZooKeeper client as its baseline.
      */
     @ArchTest
     static final ArchRule onlyZooKeeperMetadataAndEmbeddedServersUseZooKeeper = in("io.daybook..")
             .except(
                     "io.daybook.ledger.metadata.zookeeper..",
-                    "io.daybook.bookie.embedded..",
+                    "io.daybook.bookie.zookeeper",
                     "io.daybook.benchmarks.commit")
             .mayNotImport("org.apache.zookeeper..", "org.apache.curator..");
 
     /**
      * The TLS package builds Netty's SSL contexts for the transport, the ZooKeeper client and the proxy. The admin and proxy HTTP
-     * servers use Netty channels to time out slow clients.
+     * servers use Netty channels to time out slow clients. The ZooKeeper server adds TLS to its clients' channels.
      */
     @ArchTest
     static final ArchRule onlyTheTransportUsesNettyChannels = in("io.daybook..")
             .except(
                     "io.daybook.admin",
                     "io.daybook.base.tls",
+                    "io.daybook.bookie.zookeeper",
                     "io.daybook.ledger.metadata.zookeeper",
                     "io.daybook.ledger.transport..",
                     "io.daybook.proxy..",

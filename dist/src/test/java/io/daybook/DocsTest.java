@@ -6,6 +6,7 @@ import io.daybook.base.config.ConfigSetting;
 import io.daybook.base.config.ConfigTree;
 import io.daybook.base.config.DataSize;
 import io.daybook.bookie.server.BookieConfig;
+import io.daybook.bookie.zookeeper.ZooKeeperConfig;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.proxy.client.ProxyClientConfig;
 import io.daybook.proxy.server.ProxyConfig;
@@ -116,6 +117,7 @@ final class DocsTest {
         WriterConfig.from(tree.section("client").section("stream"));
         ProxyClientConfig.from(tree.section("client"));
         ProxyConfig.from(tree.section("proxy"));
+        ZooKeeperConfig.from(tree.section("zookeeper"));
         return tree;
     }
 

@@ -33,6 +33,9 @@ public final class LogConfigurator extends ContextAwareBase implements Configura
         logs.getLogger("org.apache.zookeeper").setLevel(Level.ERROR);
         // Logs a stack trace for every unreachable server. Commands report connection failures themselves.
         logs.getLogger("org.apache.zookeeper.client").setLevel(Level.OFF);
+        // These log a stack trace whenever another member of the ensemble stops. Daybook reports a lost quorum itself.
+        logs.getLogger("org.apache.zookeeper.server.quorum.LearnerHandler").setLevel(Level.OFF);
+        logs.getLogger("org.apache.zookeeper.server.quorum.LearnerSender").setLevel(Level.OFF);
         // Repeats the changes of the session, which Daybook logs itself.
         logs.getLogger("org.apache.curator").setLevel(Level.ERROR);
         // Logs a hex dump of plaintext sent to a TLS port, which may contain a token.

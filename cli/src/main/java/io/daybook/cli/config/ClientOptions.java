@@ -3,6 +3,7 @@ package io.daybook.cli.config;
 import io.daybook.base.config.ConfigSetting;
 import io.daybook.base.config.ConfigTree;
 import io.daybook.bookie.server.BookieConfig;
+import io.daybook.bookie.zookeeper.ZooKeeperConfig;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.client.ClientConfig;
@@ -75,6 +76,7 @@ public final class ClientOptions {
             // unknown.
             BookieConfig.from(tree);
             ProxyConfig.from(tree.section("proxy"));
+            ZooKeeperConfig.from(tree.section("zookeeper"));
         }
         tree.check();
         return new Settings(client, streams, proxies, cluster(tree.settings()));

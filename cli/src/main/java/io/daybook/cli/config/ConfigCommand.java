@@ -43,7 +43,7 @@ public final class ConfigCommand extends CommandGroup {
     @Command(
             name = "show",
             description =
-                    "Prints every bookie, client and proxy setting, with its effective value and the source of that value.",
+                    "Prints every bookie, client, proxy and ZooKeeper setting, with its effective value and the source of that value.",
             footer = {"", "Example: daybook config show bookie.yaml"})
     static final class Show extends Base {
         record SettingRow(

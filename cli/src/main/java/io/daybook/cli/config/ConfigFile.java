@@ -3,6 +3,7 @@ package io.daybook.cli.config;
 import io.daybook.base.config.ConfigSetting;
 import io.daybook.base.config.ConfigTree;
 import io.daybook.bookie.server.BookieConfig;
+import io.daybook.bookie.zookeeper.ZooKeeperConfig;
 import io.daybook.cli.stock.StockConfig;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
@@ -93,6 +94,7 @@ public record ConfigFile(ConfigTree tree, boolean stock, List<String> notes) {
         WriterConfig.from(tree.section("client").section("stream"));
         ProxyClientConfig.from(tree.section("client"));
         ProxyConfig.from(tree.section("proxy"));
+        ZooKeeperConfig.from(tree.section("zookeeper"));
         return tree.settings();
     }
 }

@@ -4,6 +4,7 @@ import io.daybook.base.config.ConfigTree;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.seam.HostPort;
 import io.daybook.bookie.server.BookieConfig;
+import io.daybook.bookie.zookeeper.ZooKeeperConfig;
 import io.daybook.cli.config.ClientOptions;
 import io.daybook.cli.config.ConfigOptions;
 import io.daybook.cli.connection.ConnectedCommand;
@@ -99,6 +100,7 @@ public final class ProxyCommand extends CommandGroup {
                 settings = settings.toBuilder().memory(memory).build();
             }
             ProxyClientConfig.from(tree.section("client"));
+            ZooKeeperConfig.from(tree.section("zookeeper"));
             tree.check();
             String configured = ClientOptions.cluster(tree.settings());
             String cluster = configured != null && config.sets("metadata.uri") && !metadata.onCommandLine()

@@ -63,7 +63,7 @@ final class CertificateAuthority {
     private static final Duration CLOCK_SKEW = Duration.ofHours(1);
     private static final String CURVE = "secp256r1";
     private static final String SIGNATURE = "SHA256withECDSA";
-    private static final Set<String> SERVER_KINDS = Set.of(PeerName.BOOKIE, PeerName.PROXY);
+    private static final Set<String> SERVER_KINDS = Set.of(PeerName.BOOKIE, PeerName.PROXY, PeerName.ZOOKEEPER);
 
     private final Path directory;
     private final String cluster;

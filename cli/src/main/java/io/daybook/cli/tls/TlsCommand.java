@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 /** {@code daybook tls …}: creates TLS certificates. */
 @Command(
         name = "tls",
-        description = "Creates TLS certificates for bookies, proxies and clients.",
+        description = "Creates TLS certificates for bookies, proxies, ZooKeeper servers and clients.",
         subcommands = {TlsCommand.Init.class})
 public final class TlsCommand extends CommandGroup {
     /** The default host names of a server certificate: those of the local machine. */
@@ -29,7 +29,7 @@ public final class TlsCommand extends CommandGroup {
             name = "init",
             description = {
                 "Issues certificates for the given peers. It first creates a certificate authority in DIR, unless there is one.",
-                "A peer is bookie/ID, proxy/NAME or client/NAME. For a server, append '@' and the host names or addresses that clients use to connect to it. Without them, the certificate of a bookie or proxy is valid only for localhost.",
+                "A peer is bookie/ID, proxy/NAME, zookeeper/NAME or client/NAME. For a server, append '@' and the host names or addresses that clients use to connect to it. Without them, the certificate of a server is valid only for localhost.",
                 "Each peer gets one file with its key and certificate, and also needs authority.pem. Do not copy authority-key.pem to any peer."
             },
             footer = {"", "Example: daybook tls init certificates bookie/b1@10.0.0.11 bookie/b2@10.0.0.12 client/app"})
@@ -96,7 +96,7 @@ public final class TlsCommand extends CommandGroup {
             if (peerName == null) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "'%s' of cluster '%s' is not a valid peer; use bookie/ID, proxy/NAME or client/NAME, with letters, digits, '.', '_', '-' and ':' only"
+                        "'%s' of cluster '%s' is not a valid peer; use bookie/ID, proxy/NAME, zookeeper/NAME or client/NAME, with letters, digits, '.', '_', '-' and ':' only"
                                 .formatted(peer, cluster));
             }
             boolean server = !peerName.kind().equals(PeerName.CLIENT);

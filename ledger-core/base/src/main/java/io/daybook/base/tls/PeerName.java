@@ -17,24 +17,25 @@ import org.jspecify.annotations.Nullable;
  * {@code daybook://<cluster>/<kind>/<name>}.
  *
  * @param cluster the name of the cluster, as chosen by its certificate authority
- * @param kind {@code bookie}, {@code client} or {@code proxy}
+ * @param kind {@code bookie}, {@code client}, {@code proxy} or {@code zookeeper}
  * @param name the id of a bookie, or the name of a program or person
  */
 public record PeerName(String cluster, String kind, String name) {
     public static final String BOOKIE = "bookie";
     public static final String CLIENT = "client";
     public static final String PROXY = "proxy";
+    public static final String ZOOKEEPER = "zookeeper";
 
     // The type number of a URI subject alternative name (RFC 5280).
     private static final int URI_NAME = 6;
-    private static final Pattern URI_PATTERN =
-            Pattern.compile("daybook://([A-Za-z0-9._-]{1,100})/(bookie|client|proxy)/([A-Za-z0-9._:-]{1,200})");
+    private static final Pattern URI_PATTERN = Pattern.compile(
+            "daybook://([A-Za-z0-9._-]{1,100})/(bookie|client|proxy|zookeeper)/([A-Za-z0-9._:-]{1,200})");
 
     public PeerName {
         String uri = "daybook://%s/%s/%s".formatted(cluster, kind, name);
         Check.argument(
                 URI_PATTERN.matcher(uri).matches(),
-                "'%s' is not a valid peer name: expected daybook://<cluster>/<bookie, client or proxy>/<name>, with letters, digits, '.', '_', '-' and ':'",
+                "'%s' is not a valid peer name: expected daybook://<cluster>/<bookie, client, proxy or zookeeper>/<name>, with letters, digits, '.', '_', '-' and ':'",
                 uri);
     }
 

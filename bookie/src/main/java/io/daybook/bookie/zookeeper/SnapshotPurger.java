@@ -1,4 +1,4 @@
-package io.daybook.bookie.embedded;
+package io.daybook.bookie.zookeeper;
 
 import io.daybook.base.error.FileReason;
 import io.daybook.base.exec.ThreadLoop;

@@ -1,0 +1,169 @@
+package io.daybook.bookie.zookeeper;
+
+import io.daybook.base.seam.HostPort;
+import io.daybook.base.time.SystemClock;
+import io.daybook.base.tls.TlsContexts;
+import io.daybook.bookie.BookieException;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.OptionalSslHandler;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.time.Duration;
+import javax.net.ssl.SSLException;
+import org.apache.zookeeper.server.NIOServerCnxnFactory;
+import org.apache.zookeeper.server.NettyServerCnxnFactory;
+import org.apache.zookeeper.server.ServerCnxn;
+import org.apache.zookeeper.server.ServerCnxnFactory;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The port on which a ZooKeeper server accepts clients, in plaintext or with mutual TLS.
+ *
+ * <p>ZooKeeper's own TLS support is configured by system properties, and adds the subject of a client's certificate to
+ * the ACLs of the nodes that the client creates. Therefore ZooKeeper runs in plaintext mode here, and each accepted
+ * connection gets a TLS handler from {@link TlsContexts} in front of ZooKeeper's handler.
+ */
+final class ClientPort {
+    private static final Logger LOG = LoggerFactory.getLogger(ClientPort.class);
+    // File descriptors that the server needs for its logs, snapshots and selectors.
+    private static final int FILES_RESERVED = 30;
+    private static final int CONNECTIONS_MIN = 10;
+    private static final int CONNECTIONS_MAX = 100_000;
+    private static final long WARNING_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
+
+    private final ServerCnxnFactory factory;
+    private final @Nullable TlsContexts tls;
+    private final boolean plaintextToo;
+    private final int connectionsMax;
+    private volatile long nextWarningNanos = SystemClock.INSTANCE.nanos();
+
+    /**
+     * @param tls the server's certificates, or null for plaintext
+     * @param plaintextToo whether plaintext is accepted in addition to TLS
+     * @param files the number of file descriptors that the server may use, including its connections
+     */
+    ClientPort(HostPort bind, @Nullable TlsContexts tls, boolean plaintextToo, long files) throws IOException {
+        this.tls = tls;
+        this.plaintextToo = plaintextToo;
+        // The server would fail if its connections left no file descriptor for its log and snapshots.
+        this.connectionsMax = (int) Math.min(CONNECTIONS_MAX, Math.max(CONNECTIONS_MIN, files - FILES_RESERVED));
+        this.factory = tls == null ? new NIOServerCnxnFactory() : createNettyFactory();
+        factory.configure(new InetSocketAddress(bind.host(), bind.port()), connectionsMax);
+    }
+
+    /** The constructor of the Netty factory is not public, so a system property must select it. */
+    private static synchronized ServerCnxnFactory createNettyFactory() throws IOException {
+        String property = ServerCnxnFactory.ZOOKEEPER_SERVER_CNXN_FACTORY;
+        String before = System.setProperty(property, NettyServerCnxnFactory.class.getName());
+        try {
+            return ServerCnxnFactory.createFactory();
+        } finally {
+            if (before == null) {
+                System.clearProperty(property);
+            } else {
+                System.setProperty(property, before);
+            }
+        }
+    }
+
+    /** Fails with a clear message if {@code address} cannot be bound. ZooKeeper would retry, or only log the error. */
+    static void checkFree(HostPort address) {
+        try (ServerSocket probe = new ServerSocket()) {
+            probe.setReuseAddress(true);
+            probe.bind(new InetSocketAddress(address.host(), address.port()));
+        } catch (IOException failure) {
+            throw new BookieException.Refused(
+                    "ZooKeeper cannot listen on %s (%s); choose a port that is not in use, and an address of this machine"
+                            .formatted(address, failure.getMessage()),
+                    failure);
+        }
+    }
+
+    ServerCnxnFactory factory() {
+        return factory;
+    }
+
+    /** Starts to listen. This must happen before the factory is given a server, so that no request bypasses TLS. */
+    void listen() {
+        factory.start();
+        if (tls != null && factory instanceof NettyServerCnxnFactory netty) {
+            Channel listener = netty.getParentChannel();
+            listener.eventLoop()
+                    .submit(() -> listener.pipeline().addFirst(new TlsAcceptor(tls)))
+                    .syncUninterruptibly();
+            // Connections that were accepted in the meantime have no TLS handler.
+            factory.closeAll(ServerCnxn.DisconnectReason.SERVER_SHUTDOWN);
+        }
+    }
+
+    /** Closes all connections, and blocks until the port is free. */
+    void close() {
+        factory.shutdown();
+        if (factory instanceof NettyServerCnxnFactory netty && netty.getParentChannel() != null) {
+            netty.getParentChannel().closeFuture().awaitUninterruptibly();
+        }
+    }
+
+    /** Receives each accepted connection before ZooKeeper does. */
+    private final class TlsAcceptor extends ChannelInboundHandlerAdapter {
+        private final TlsContexts contexts;
+
+        TlsAcceptor(TlsContexts contexts) {
+            this.contexts = contexts;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object accepted) {
+            Channel connection = (Channel) accepted;
+            if (factory.getNumAliveConnections() >= connectionsMax) {
+                // The connection is not registered with an event loop yet, so close() is not available.
+                connection.unsafe().closeForcibly();
+                return;
+            }
+            if (plaintextToo) {
+                connection.pipeline().addFirst(new OptionalSslHandler(contexts.server()) {
+                    @Override
+                    protected SslHandler newSslHandler(ChannelHandlerContext unused, SslContext same) {
+                        return mutualTls(connection);
+                    }
+                });
+            } else {
+                connection.pipeline().addFirst(mutualTls(connection));
+            }
+            context.fireChannelRead(connection);
+        }
+
+        private SslHandler mutualTls(Channel connection) {
+            SslHandler handler = contexts.server().newHandler(connection.alloc());
+            handler.engine().setNeedClientAuth(true);
+            handler.handshakeFuture().addListener(handshake -> {
+                if (handshake.cause() instanceof SSLException failure) {
+                    warnOfRejection(connection, failure);
+                }
+            });
+            return handler;
+        }
+
+        private void warnOfRejection(Channel connection, SSLException failure) {
+            long now = SystemClock.INSTANCE.nanos();
+            if (now - nextWarningNanos >= 0) {
+                nextWarningNanos = now + WARNING_INTERVAL_NANOS;
+                // Netty's message for plaintext may contain the received bytes, and thereby a password.
+                LOG.warn(
+                        "rejected the ZooKeeper client at {}: {}",
+                        connection.remoteAddress(),
+                        failure instanceof NotSslRecordException
+                                ? "it does not use TLS; set metadata.tls.mode: required there"
+                                : failure.getMessage());
+            }
+        }
+    }
+}
