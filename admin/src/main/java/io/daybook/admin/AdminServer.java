@@ -79,7 +79,7 @@ public final class AdminServer implements AutoCloseable {
     private AdminServer(Builder builder) {
         HostPort bind = builder.bind;
         tls = builder.tls == null ? null : new AdminTls(builder.tls);
-        metricsPage = new MetricsPage(builder.texts);
+        metricsPage = new MetricsPage(builder.snapshots, builder.texts);
         guard = new RequestGuard(builder.names, builder.protectedPrefixes);
         // Armeria's own metrics are discarded. Each server gets a separate registry for them, because several servers
         // in one process would register the same names.
@@ -231,6 +231,7 @@ public final class AdminServer implements AutoCloseable {
         private final List<String> names = new ArrayList<>();
         private final Map<String, Supplier<@Nullable String>> checks = new LinkedHashMap<>();
         private final List<Consumer<AdminServer>> metricBindings = new ArrayList<>();
+        private final List<Consumer<Metrics>> snapshots = new ArrayList<>();
         private final List<Supplier<String>> texts = new ArrayList<>();
         private final List<String> protectedPrefixes = new ArrayList<>();
         private final Map<String, HttpService> services = new LinkedHashMap<>();
@@ -304,7 +305,17 @@ public final class AdminServer implements AutoCloseable {
         }
 
         /**
-         * Appends raw text to {@code /metrics}.
+         * Adds metrics whose series come and go, such as those of cursors.
+         *
+         * @param source registers the current series with the empty {@link Metrics} of one scrape
+         */
+        public Builder metricsSnapshot(Consumer<Metrics> source) {
+            snapshots.add(source);
+            return this;
+        }
+
+        /**
+         * Appends metrics with legacy names to {@code /metrics}. They are left out of {@code /metrics?legacy=false}.
          *
          * @param lines returns lines in the Prometheus text format, whose names must differ from those of all other
          *     metrics; called for each scrape, on a thread that may block

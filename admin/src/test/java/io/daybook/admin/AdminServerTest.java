@@ -61,6 +61,42 @@ final class AdminServerTest {
     }
 
     @Test
+    void exposesOnlyTheCurrentSeriesOfASnapshot() throws Exception {
+        AtomicReference<String> cursor = new AtomicReference<>("first");
+        try (AdminServer server = AdminServer.builder()
+                .metricsSnapshot(snapshot ->
+                        snapshot.gauge("daybook.test.lag", "cursor", cursor.get()).set(3))
+                .open()) {
+            assertThat(get(server, "/metrics").body()).contains("daybook_test_lag{cursor=\"first\"} 3.0");
+
+            cursor.set("a\"b");
+
+            assertThat(get(server, "/metrics").body())
+                    .contains("daybook_test_lag{cursor=\"a\\\"b\"} 3.0")
+                    .doesNotContain("cursor=\"first\"");
+        }
+    }
+
+    @Test
+    void omitsLegacyNamesOnlyOnRequest() throws Exception {
+        Metrics metrics = new Metrics();
+        metrics.counter("daybook.client.loop.cpu.milliseconds", "loop", "0").add(1_500);
+        String[] legacy = {"bookie_OLD 1", "daybook_client_loop_cpu_milliseconds_total", "process_cpu_time_ns_total"};
+        String[] current = {"daybook_client_loop_cpu_seconds_total{loop=\"0\"} 1.5", "process_cpu_seconds_total "};
+        try (AdminServer server = AdminServer.builder()
+                .metrics(metrics)
+                .metricsText(() -> "bookie_OLD 1\n")
+                .open()) {
+
+            assertThat(get(server, "/metrics").body()).contains(legacy).contains(current);
+            assertThat(get(server, "/metrics?legacy=false").body())
+                    .doesNotContain(legacy)
+                    .contains(current);
+            assertThat(get(server, "/metrics?legacy=no").status()).isEqualTo(400);
+        }
+    }
+
+    @Test
     void usesOneThreadForAllScrapes() throws Exception {
         Set<Thread> threads = ConcurrentHashMap.newKeySet();
         try (AdminServer server = AdminServer.builder()

@@ -92,18 +92,15 @@ final class BookKeeperMetrics {
     }
 
     /** One exported metric. For each combination of labels, {@code samples} has the series that are summed. */
-    private record Family(String name, String type, Map<String, List<Metrics.Series>> samples) {}
+    private record Family(String name, String type, String source, Map<String, List<Metrics.Series>> samples) {}
 
     /** Renders all aliases in the Prometheus text format. */
     String text(boolean writable) {
-        StringBuilder text = new StringBuilder("# TYPE bookie_SERVER_STATUS gauge\n");
+        StringBuilder text = new StringBuilder();
+        header(text, "bookie_SERVER_STATUS", "gauge", "1 if the bookie is writable.");
         line(text, "bookie_SERVER_STATUS", "", writable ? "1" : "0");
         for (Family family : families()) {
-            text.append("# TYPE ")
-                    .append(family.name())
-                    .append(' ')
-                    .append(family.type())
-                    .append('\n');
+            header(text, family.name(), family.type(), "The BookKeeper name of " + family.source() + ".");
             family.samples().forEach((labels, series) -> {
                 if (family.type().equals("summary")) {
                     writeSummary(text, family.name(), labels, series);
@@ -134,7 +131,7 @@ final class BookKeeperMetrics {
                 if (alias.tag().isEmpty() || series.tags().contains(alias.tag())) {
                     byName.computeIfAbsent(
                                     alias.bookKeeperName(),
-                                    name -> new Family(name, alias.type(), new LinkedHashMap<>()))
+                                    name -> new Family(name, alias.type(), alias.daybookName(), new LinkedHashMap<>()))
                             .samples()
                             .computeIfAbsent(labels(alias, series, named.indexOf(series)), none -> new ArrayList<>())
                             .add(series);
@@ -193,6 +190,10 @@ final class BookKeeperMetrics {
     /** Converts nanoseconds to milliseconds with three decimal places. */
     private static String millis(long nanos) {
         return BigDecimal.valueOf((nanos + 500) / 1_000, 3).toPlainString();
+    }
+
+    private static void header(StringBuilder text, String name, String type, String help) {
+        text.append("# HELP %1$s %2$s\n# TYPE %1$s %3$s\n".formatted(name, help, type));
     }
 
     private static void line(StringBuilder text, String name, String labels, String value) {

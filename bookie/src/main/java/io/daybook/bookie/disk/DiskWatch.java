@@ -85,6 +85,9 @@ public final class DiskWatch {
          */
         void onChange(boolean readOnly, String reason);
 
+        /** Called after each successful check of a directory. */
+        default void onChecked(Path directory, Disk.Space space, Limits limits) {}
+
         /** Returns whether the bookie can stay writable although {@code directory} cannot be checked. */
         default boolean isDispensable(Path directory) {
             return false;
@@ -177,7 +180,9 @@ public final class DiskWatch {
         disk.space(directory, loop).whenComplete((space, failure) -> {
             CheckResult updated = soFar;
             if (failure == null) {
-                updated = soFar.and(directory, space.usable(), limits.of(directory, space.total()));
+                Limits thresholds = limits.of(directory, space.total());
+                listener.onChecked(directory, space, thresholds);
+                updated = soFar.and(directory, space.usable(), thresholds);
             } else if (!listener.isDispensable(directory)) {
                 // A failed check of a dispensable directory is ignored. The next write to that directory detects the
                 // failure.

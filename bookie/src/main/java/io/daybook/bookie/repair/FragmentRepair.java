@@ -249,6 +249,7 @@ final class FragmentRepair {
                     return client.metadata().readLinearizable(ledger, loop).thenCompose(latest -> {
                         if (latest != null && !result.lost().isEmpty()) {
                             LOG.error("ledger={} confirmed entries are lost on all bookies: {}", ledger, result.lost());
+                            context.onLoss().run();
                         }
                         if (latest != null && result.obstacle() == null) {
                             return commit(current, job, result, targets);

@@ -41,6 +41,7 @@ final class LedgerRepair {
      * The objects that all repairs on one bookie share.
      *
      * @param onCopied receives the number of entries and of bytes after each fragment copy
+     * @param onLoss called after a fragment copy has found confirmed entries that no bookie has
      */
     record Context(
             ClientLoop client,
@@ -48,7 +49,8 @@ final class LedgerRepair {
             RepairLocks locks,
             OperatorCommandStore commands,
             CopyThrottle throttle,
-            BiConsumer<Long, Long> onCopied) {}
+            BiConsumer<Long, Long> onCopied,
+            Runnable onLoss) {}
 
     private final Context context;
     private final ClientLoop client;

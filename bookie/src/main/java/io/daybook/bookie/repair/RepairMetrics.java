@@ -12,6 +12,7 @@ final class RepairMetrics {
     final Counter entries;
     final Counter bytes;
     final Counter failures;
+    final Counter damaged;
     final Gauge auditor;
 
     RepairMetrics(Metrics metrics) {
@@ -21,6 +22,7 @@ final class RepairMetrics {
         entries = metrics.counter("daybook.repair.copied.entries");
         bytes = metrics.counter("daybook.repair.copied.bytes");
         failures = metrics.counter("daybook.repair.failures");
+        damaged = metrics.counter("daybook.repair.damaged.fragments");
         auditor = metrics.gauge("daybook.repair.auditor");
     }
 }

@@ -105,7 +105,8 @@ final class Replicator {
                 new RepairLocks(access.store(), access.store().cluster(), bookie),
                 new OperatorCommandStore(access.store(), access.store().cluster()),
                 new CopyThrottle(config.copyRate(), loop),
-                this::onCopied);
+                this::onCopied,
+                metrics.damaged::increment);
         this.capacity = loop.completed(null);
         this.polls = new PeriodicTask(
                 loop, "the repair of ledgers", () -> emptyPolls > 1 ? IDLE_POLL_INTERVAL : POLL_INTERVAL, this::poll);

@@ -27,6 +27,7 @@ import io.daybook.bookie.repair.AutoRecovery;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.ledger.metadata.SessionGauge;
 import io.daybook.ledger.metadata.zookeeper.ZooKeeperMetaStore;
 import io.daybook.ledger.transport.Buffers;
 import io.daybook.ledger.transport.NettyLoops;
@@ -176,6 +177,7 @@ public final class BookieProcess {
                         return;
                     }
                     metaStore = opened;
+                    SessionGauge.register(opened, metrics, control);
                     Futures.whenDone(
                             serve(config, replaceSeams.apply(seams(config, host, opened))),
                             control,

@@ -1,8 +1,10 @@
 package io.daybook.bookie.server;
 
+import io.daybook.base.metrics.Metrics;
 import io.daybook.bookie.ledger.WriteGate;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
 
 /** Tracks the reasons why a bookie is read-only. Confined to the control loop, except for {@link #messages}. */
 final class ReadOnlyReasons {
@@ -40,6 +42,14 @@ final class ReadOnlyReasons {
         }
         gate.readOnly(any());
         messages = reasons.stream().map(each -> each.message).toList();
+    }
+
+    /** Registers a gauge for each reason. */
+    void register(Metrics metrics) {
+        for (Reason reason : Reason.values()) {
+            String tag = reason.name().toLowerCase(Locale.ROOT).replace('_', '-');
+            metrics.gauge("daybook.readonly", () -> messages.contains(reason.message) ? 1 : 0, "reason", tag);
+        }
     }
 
     boolean any() {

@@ -99,6 +99,11 @@ public final class Janitor implements AutoCloseable {
         urgentWork.start(Duration.ZERO);
     }
 
+    /** Returns whether this janitor has won the election. May be called from any thread. */
+    public boolean isActive() {
+        return election.isLeader();
+    }
+
     /** Stops after the step in flight, and releases the leader node so that another janitor can take over. */
     @Override
     public void close() {

@@ -6,6 +6,13 @@ import io.daybook.base.exec.Awaiting;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.HostPort;
 import io.daybook.proxy.RunningProxies;
+import io.daybook.proxy.peer.ProxyCalls;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.health.v1.HealthGrpc;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -63,13 +70,47 @@ class ProxyAdminTest {
     }
 
     @Test
+    void reportsNotReadyWhileDraining() throws Exception {
+        try (RunningProxies proxies = new RunningProxies()) {
+            String url = proxies.start(ProxyConfig.DEFAULT);
+            String admin = proxies.admin(url);
+            ProxyCalls calls = new ProxyCalls();
+
+            calls.drain(url, false).join();
+            HttpResponse<String> draining = send("GET", admin + "/readyz", "", "");
+            assertThat(draining.statusCode()).isEqualTo(503);
+            assertThat(draining.body()).contains("the proxy is draining");
+            assertThat(grpcHealth(url)).isEqualTo(ServingStatus.NOT_SERVING);
+            assertThat(send("GET", admin + "/livez", "", "").statusCode()).isEqualTo(200);
+            assertThat(proxies.metric(url, "daybook.proxy.draining")).isEqualTo(1);
+
+            calls.drain(url, true).join();
+            assertThat(send("GET", admin + "/readyz", "", "").statusCode()).isEqualTo(200);
+            assertThat(grpcHealth(url)).isEqualTo(ServingStatus.SERVING);
+        }
+    }
+
+    private static ServingStatus grpcHealth(String url) {
+        ManagedChannel channel = Grpc.newChannelBuilder(
+                        URI.create(url).getAuthority(), InsecureChannelCredentials.create())
+                .build();
+        try {
+            return HealthGrpc.newBlockingStub(channel)
+                    .check(HealthCheckRequest.getDefaultInstance())
+                    .getStatus();
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    @Test
     void acceptsTheHostNamesOfItsMachine() throws Exception {
         AdminSettings everywhere = new AdminSettings(new HostPort("0.0.0.0", 0), null, List.of("proxy-1.monitoring"));
         ProxyConfig config = ProxyConfig.builder()
                 .admin(everywhere)
                 .advertised("proxy-1.example")
                 .build();
-        try (ProxyAdmin admin = ProxyAdmin.open(config, new Metrics(), null, false)) {
+        try (ProxyAdmin admin = ProxyAdmin.open(config, new Metrics(), null, false, () -> null)) {
             HostPort address = admin.address();
 
             assertThat(address.host()).isEqualTo("proxy-1.example");

@@ -505,6 +505,8 @@ final class RepairTest {
         assertThat(now.lastEntry()).isEqualTo(4);
         assertThat(DamagedEntries.of(now)).containsExactly(Map.entry(0L, 4L));
         assertThat(cluster.marked()).isEmpty();
+        assertThat(cluster.metrics.series())
+                .anyMatch(series -> series.name().equals("daybook.repair.damaged.fragments") && series.value() > 0);
     }
 
     @Test

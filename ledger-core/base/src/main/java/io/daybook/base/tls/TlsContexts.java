@@ -96,6 +96,7 @@ public final class TlsContexts implements AutoCloseable {
             }
             contexts.reloadPeriodically();
         });
+        LoadedCertificates.add(contexts, config);
         return contexts;
     }
 
@@ -228,6 +229,7 @@ public final class TlsContexts implements AutoCloseable {
     /** Stops the thread. Contexts that are in use remain valid. */
     @Override
     public void close() {
+        LoadedCertificates.remove(this);
         loop.close();
     }
 }

@@ -119,9 +119,9 @@ public final class GrpcApi {
         serving.setHealthy(true);
     }
 
-    /** Reports the services as unhealthy, so that load balancers choose another proxy. Calls are still served. */
-    public void reportUnhealthy() {
-        serving.setHealthy(false);
+    /** Sets the result of health checks, by which load balancers choose a proxy. Calls are served in any case. */
+    public void reportHealth(boolean healthy) {
+        serving.setHealthy(healthy);
     }
 
     /** Refuses new calls and ends the open ones, with a retriable status. */

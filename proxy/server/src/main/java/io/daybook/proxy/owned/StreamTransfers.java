@@ -11,6 +11,7 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -33,8 +34,9 @@ public final class StreamTransfers {
     private final Placement placement;
     private final OtherProxies proxies;
     private final Loop loop;
-    // Confined to the main loop. Each table has a copy for its own loop.
-    private boolean draining;
+    // Changed only on the main loop. Each table has a copy for its own loop.
+    private volatile boolean draining;
+    private volatile Consumer<Boolean> drainListener = next -> {};
 
     /** A stream, and the table on whose loop it may be accessed. */
     private record Entry(OwnershipTable table, OwnedStream stream) {}
@@ -173,6 +175,17 @@ public final class StreamTransfers {
     private void setDraining(boolean next) {
         draining = next;
         tables.forEach(table -> table.draining = next);
+        drainListener.accept(next);
+    }
+
+    /** Returns whether a drain has started and has not been ended with {@link #resume}. */
+    public boolean isDraining() {
+        return draining;
+    }
+
+    /** Sets the listener that is called on the main loop with true when a drain starts, and with false when it ends. */
+    public void onDrainChange(Consumer<Boolean> listener) {
+        drainListener = listener;
     }
 
     /** Ends a drain, and accepts streams again. */

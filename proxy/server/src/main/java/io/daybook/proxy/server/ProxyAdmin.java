@@ -11,11 +11,14 @@ import io.daybook.admin.cluster.ClusterApi;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.SecureEntropy;
+import io.daybook.namespace.summary.NamespaceMetrics;
 import io.daybook.proxy.http.HttpApi;
 import io.daybook.proxy.http.Problems;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,9 +36,10 @@ final class ProxyAdmin implements AutoCloseable {
     private final AdminServer server;
     private final @Nullable AdminToken token;
     private volatile @Nullable HttpApi streams;
+    private volatile Consumer<Metrics> namespaceMetrics = snapshot -> {};
 
     private ProxyAdmin(
-            ProxyConfig config, Metrics metrics, @Nullable ClusterApi cluster, boolean authenticationEnabled) {
+            ProxyConfig config, Metrics metrics, @Nullable ClusterApi cluster, boolean authenticationEnabled, Supplier<@Nullable String> whyNotReady) {
         AdminSettings settings = config.admin();
         this.host = config.advertised();
         this.cluster = cluster;
@@ -44,8 +48,9 @@ final class ProxyAdmin implements AutoCloseable {
         AdminServer.Builder builder = AdminServer.builder()
                 .bind(settings.bind())
                 .name(host)
-                .check("streams", () -> streams == null ? "the proxy is starting" : null)
+                .check("streams", () -> streams == null ? "the proxy is starting" : whyNotReady.get())
                 .metrics(metrics)
+                .metricsSnapshot(snapshot -> namespaceMetrics.accept(snapshot))
                 .serviceUnder("/v1/", this::serveStreamApi);
         settings.names().forEach(builder::name);
         if (settings.tls()) {
@@ -68,10 +73,11 @@ final class ProxyAdmin implements AutoCloseable {
      *
      * @param cluster serves the console's pages about bookies and ledgers, or null; closed with this server
      * @param authenticationEnabled whether the proxy authenticates its callers
+     * @param whyNotReady returns why a proxy that has started should get no new clients, or null
      */
     static ProxyAdmin open(
-            ProxyConfig config, Metrics metrics, @Nullable ClusterApi cluster, boolean authenticationEnabled) {
-        return new ProxyAdmin(config, metrics, cluster, authenticationEnabled);
+            ProxyConfig config, Metrics metrics, @Nullable ClusterApi cluster, boolean authenticationEnabled, Supplier<@Nullable String> whyNotReady) {
+        return new ProxyAdmin(config, metrics, cluster, authenticationEnabled, whyNotReady);
     }
 
     private static @Nullable AdminToken token(@Nullable Path directory) {
@@ -92,6 +98,11 @@ final class ProxyAdmin implements AutoCloseable {
     /** Starts to serve the paths below {@code /v1/}. */
     void serve(HttpApi api) {
         streams = api;
+    }
+
+    /** Starts to export the metrics of the janitor. */
+    void export(NamespaceMetrics metrics) {
+        namespaceMetrics = metrics::addTo;
     }
 
     private HttpResponse serveStreamApi(ServiceRequestContext context, HttpRequest request) {

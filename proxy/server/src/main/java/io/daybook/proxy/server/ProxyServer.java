@@ -18,6 +18,7 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.access.AccessStore;
+import io.daybook.namespace.summary.NamespaceMetrics;
 import io.daybook.proxy.access.Authenticator;
 import io.daybook.proxy.grpc.GrpcApi;
 import io.daybook.proxy.http.EventSourceRetry;
@@ -39,6 +40,7 @@ import io.daybook.stream.StreamException.Outcome;
 import io.netty.handler.ssl.ClientAuth;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -79,6 +81,7 @@ public final class ProxyServer implements AutoCloseable {
     private volatile @Nullable HttpApi api;
     private volatile @Nullable RequestMetrics requests;
     private volatile @Nullable ProxyAdmin admin;
+    private volatile boolean stopping;
 
     private ProxyServer(ProxyConfig config) {
         this.config = config;
@@ -167,13 +170,18 @@ public final class ProxyServer implements AutoCloseable {
      */
     HostPort openAdmin(Metrics metrics, ClusterApi cluster) {
         try {
-            ProxyAdmin opened = ProxyAdmin.open(config, metrics, cluster, authenticator.isEnabled());
+            ProxyAdmin opened = ProxyAdmin.open(config, metrics, cluster, authenticator.isEnabled(), this::whyNotReady);
             admin = opened;
             return opened.address();
         } catch (RuntimeException failure) {
             cluster.close();
             throw failure;
         }
+    }
+
+    /** Adds the metrics of the janitor to the admin port, which must be open. */
+    void export(NamespaceMetrics metrics) {
+        Objects.requireNonNull(admin, "the admin port is not open").export(metrics);
     }
 
     /**
@@ -193,6 +201,8 @@ public final class ProxyServer implements AutoCloseable {
         OwnedStreams owned = new OwnedStreams(streams, config.limits(), url(), proxies, loops);
         ProxyComponents current = new ProxyComponents(streams, owned, new SharedTails(streams, loops, memory), loops);
         memory.register(streams.metrics());
+        streams.metrics().gauge("daybook.proxy.draining", () -> owned.transfers().isDraining() ? 1 : 0);
+        owned.transfers().onDrainChange(draining -> reportHealth());
         requests = new RequestMetrics(streams.metrics(), grpc.methodNames());
         serving = current;
         StreamService service = new StreamService(current, proxies);
@@ -202,6 +212,25 @@ public final class ProxyServer implements AutoCloseable {
         if (adminServer != null) {
             adminServer.serve(new HttpApi(service, Authenticator.DISABLED));
         }
+    }
+
+    /**
+     * Returns why load balancers should choose another proxy, or null. The loss of ZooKeeper is no reason: it affects
+     * all proxies together, and they still serve the writers and readers that are open.
+     */
+    private @Nullable String whyNotReady() {
+        if (stopping) {
+            return "the proxy is stopping";
+        }
+        ProxyComponents current = serving;
+        return current != null && current.owned().transfers().isDraining()
+                ? "the proxy is draining; end that with 'daybook proxy drain --end'"
+                : null;
+    }
+
+    // Synchronized, so that the end of a drain cannot report a stopping proxy as healthy.
+    private synchronized void reportHealth() {
+        grpc.reportHealth(whyNotReady() == null);
     }
 
     /** Returns the metrics of the proxy and of its writers and readers. They are empty until it serves. */
@@ -234,7 +263,8 @@ public final class ProxyServer implements AutoCloseable {
     /** Hands the streams to other proxies, ends the open requests, and closes the ports and the namespace. */
     @Override
     public void close() {
-        grpc.reportUnhealthy();
+        stopping = true;
+        reportHealth();
         ProxyComponents active = serving;
         if (active != null) {
             active.owned()

@@ -1,0 +1,158 @@
+package io.daybook.sim.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.entry;
+
+import io.daybook.base.metrics.Metrics;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.retention.Janitor;
+import io.daybook.namespace.summary.NamespaceMetrics;
+import io.daybook.namespace.summary.ScanConfig;
+import io.daybook.stream.CursorOptions;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamCursor;
+import io.daybook.stream.StreamWriter;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/** Tests the metrics that the active janitor exports for streams and cursors. */
+final class NamespaceMetricsTest {
+    private static final Duration INTERVAL = Duration.ofSeconds(10);
+    private static final String LAG = "daybook.cursor.lag.records";
+    private static final String LAG_TIME = "daybook.cursor.lag.seconds";
+
+    private final StreamWorld world = new StreamWorld(7);
+    private final Namespace application = world.process("application");
+    private final Janitor janitor = world.janitor();
+
+    private NamespaceMetrics start(int limit) {
+        NamespaceMetrics metrics = new NamespaceMetrics(
+                world.process("exporter"),
+                "default",
+                new ScanConfig(INTERVAL, limit, limit),
+                janitor::isActive,
+                world.sim.node("exporter").loops("scan", 1).of(0));
+        metrics.start();
+        awaitScan();
+        return metrics;
+    }
+
+    private void awaitScan() {
+        world.sim.runFor(INTERVAL.plusSeconds(2));
+    }
+
+    /** Creates a stream, and leaves it without an owner. */
+    private LogStream create(String name, int records) {
+        LogStream stream = world.await(application.create(name));
+        StreamWriter writer = world.await(application.openWriter(name));
+        for (int i = 0; i < records; i++) {
+            world.await(writer.append(LogRecord.of("record " + i)));
+        }
+        world.await(writer.close());
+        return stream;
+    }
+
+    private StreamCursor commit(Namespace consumer, String stream, String name, long offset) {
+        StreamCursor cursor = world.await(consumer.openCursor(stream, name, CursorOptions.DEFAULT));
+        world.await(cursor.commit(offset));
+        return cursor;
+    }
+
+    /** Returns the series of a metric by the value of their last tag. */
+    private static Map<String, Long> values(NamespaceMetrics metrics, String name) {
+        Metrics snapshot = new Metrics();
+        metrics.addTo(snapshot);
+        Map<String, Long> values = new TreeMap<>();
+        snapshot.series().stream()
+                .filter(series -> series.name().equals(name))
+                .forEach(series -> values.put(series.tags().get(series.tags().size() - 1), series.value()));
+        return values;
+    }
+
+    @Test
+    void reportsTheLagOfADeadConsumerOnAStreamWithoutOwner() {
+        create("s", 10);
+        commit(application, "s", "live", 10);
+        commit(world.process("consumer"), "s", "dead", 4);
+        world.sim.node("consumer").crash();
+        NamespaceMetrics metrics = start(10);
+        world.sim.runFor(Duration.ofMinutes(2));
+
+        assertThat(values(metrics, LAG)).containsExactly(entry("dead", 6L), entry("live", 0L));
+        assertThat(values(metrics, "daybook.cursor.expired")).containsExactly(entry("dead", 1L), entry("live", 0L));
+        assertThat(values(metrics, "daybook.cursor.held")).containsExactly(entry("dead", 0L), entry("live", 1L));
+        assertThat(values(metrics, LAG_TIME).get("dead")).isBetween(120L, 140L);
+        // The last record is old too, but a consumer of an idle stream is not behind.
+        assertThat(values(metrics, LAG_TIME)).containsEntry("live", 0L);
+        assertThat(values(metrics, "daybook.stream.tail.offset")).containsExactly(entry("s", 10L));
+    }
+
+    @Test
+    void dropsTheSeriesOfDeletedCursorsAndStreams() {
+        create("a", 1);
+        create("b", 1);
+        commit(application, "a", "deleted", 0);
+        commit(application, "a", "kept", 0);
+        commit(application, "b", "orphaned", 0);
+        NamespaceMetrics metrics = start(10);
+        assertThat(values(metrics, LAG)).hasSize(3);
+
+        world.await(application.deleteCursor("a", "deleted"));
+        world.await(application.delete("b"));
+        awaitScan();
+
+        assertThat(values(metrics, LAG)).containsOnlyKeys("kept");
+        assertThat(values(metrics, "daybook.stream.size.bytes")).containsOnlyKeys("a");
+    }
+
+    @Test
+    void exportsNothingAboutStreamsAfterLosingTheLeadership() {
+        create("s", 1);
+        commit(application, "s", "c", 0);
+        NamespaceMetrics metrics = start(10);
+        assertThat(values(metrics, "daybook.janitor.active")).containsExactly(entry("default", 1L));
+
+        janitor.close();
+
+        Metrics snapshot = new Metrics();
+        metrics.addTo(snapshot);
+        assertThat(snapshot.series()).singleElement().matches(active -> active.value() == 0);
+    }
+
+    @Test
+    void keepsTheLargestStreamsAndTheWorstCursorsWithinTheLimit() {
+        create("a-small", 1);
+        create("b-large", 9);
+        commit(application, "a-small", "near", 0);
+        commit(application, "b-large", "current", 9);
+        commit(application, "b-large", "far", 0);
+
+        NamespaceMetrics metrics = start(1);
+
+        assertThat(values(metrics, LAG)).containsExactly(entry("far", 9L));
+        assertThat(values(metrics, "daybook.stream.size.bytes")).containsOnlyKeys("b-large");
+        assertThat(values(metrics, "daybook.janitor.omitted.cursors")).containsValue(2L);
+        assertThat(values(metrics, "daybook.janitor.omitted.streams")).containsValue(1L);
+    }
+
+    @Test
+    void keepsTheLastValuesOfAStreamThatCannotBeRead() {
+        LogStream broken = create("broken", 3);
+        create("intact", 2);
+        commit(application, "broken", "stale", 0);
+        NamespaceMetrics metrics = start(10);
+
+        commit(application, "intact", "fresh", 1);
+        world.unreadable = broken.id().toString();
+        world.sim.runFor(Duration.ofMinutes(1));
+        assertThat(values(metrics, LAG)).containsExactly(entry("fresh", 1L), entry("stale", 3L));
+        assertThat(values(metrics, "daybook.janitor.scan.failed.streams")).containsValue(1L);
+
+        world.unreadable = "nothing";
+        world.sim.runFor(Duration.ofMinutes(1));
+        assertThat(values(metrics, "daybook.janitor.scan.failed.streams")).containsValue(0L);
+    }
+}
