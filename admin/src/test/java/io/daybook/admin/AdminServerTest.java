@@ -64,8 +64,8 @@ final class AdminServerTest {
     void exposesOnlyTheCurrentSeriesOfASnapshot() throws Exception {
         AtomicReference<String> cursor = new AtomicReference<>("first");
         try (AdminServer server = AdminServer.builder()
-                .metricsSnapshot(snapshot ->
-                        snapshot.gauge("daybook.test.lag", "cursor", cursor.get()).set(3))
+                .metricsSnapshot(snapshot -> snapshot.gauge("daybook.test.lag", "cursor", cursor.get())
+                        .set(3))
                 .open()) {
             assertThat(get(server, "/metrics").body()).contains("daybook_test_lag{cursor=\"first\"} 3.0");
 

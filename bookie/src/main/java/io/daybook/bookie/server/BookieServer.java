@@ -6,6 +6,7 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.Disk;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.Transport;
@@ -15,6 +16,7 @@ import io.daybook.bookie.DurableLog;
 import io.daybook.bookie.disk.DiskWatch;
 import io.daybook.bookie.disk.DurableFiles;
 import io.daybook.bookie.disk.Layout;
+import io.daybook.bookie.disk.SpaceMetrics;
 import io.daybook.bookie.gc.RestoreWatch;
 import io.daybook.bookie.index.EntryIndex;
 import io.daybook.bookie.journal.JournalConfig;
@@ -330,6 +332,7 @@ public final class BookieServer {
         TieredEntryStore opened = Objects.requireNonNull(store);
         DurableLog log = Objects.requireNonNull(journals).log();
         reasons.set(Reason.CONFIGURED, config.readOnly());
+        reasons.register(seams.metrics());
         LedgerMetadataStore ledgerMetadata = new LedgerMetadataStore(clusterStore, layout, seams.entropy());
         if (access != null) {
             access.namespaces().setSource(LedgerNamespaces.in(ledgerMetadata));
@@ -403,7 +406,13 @@ public final class BookieServer {
 
     /** Starts to monitor free space. The bookie is read-only while its disks are nearly full. */
     private Promise<Void> watchSpace() {
+        SpaceMetrics spaceMetrics = new SpaceMetrics(seams.metrics());
         DiskWatch.Listener spaceListener = new DiskWatch.Listener() {
+            @Override
+            public void onChecked(Path directory, Disk.Space space, DiskWatch.Limits limits) {
+                spaceMetrics.record(directory, space, limits);
+            }
+
             @Override
             public void onChange(boolean readOnly, String reason) {
                 onSpace(readOnly, reason);

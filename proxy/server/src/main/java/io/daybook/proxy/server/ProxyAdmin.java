@@ -39,7 +39,11 @@ final class ProxyAdmin implements AutoCloseable {
     private volatile Consumer<Metrics> namespaceMetrics = snapshot -> {};
 
     private ProxyAdmin(
-            ProxyConfig config, Metrics metrics, @Nullable ClusterApi cluster, boolean authenticationEnabled, Supplier<@Nullable String> whyNotReady) {
+            ProxyConfig config,
+            Metrics metrics,
+            @Nullable ClusterApi cluster,
+            boolean authenticationEnabled,
+            Supplier<@Nullable String> whyNotReady) {
         AdminSettings settings = config.admin();
         this.host = config.advertised();
         this.cluster = cluster;
@@ -76,7 +80,11 @@ final class ProxyAdmin implements AutoCloseable {
      * @param whyNotReady returns why a proxy that has started should get no new clients, or null
      */
     static ProxyAdmin open(
-            ProxyConfig config, Metrics metrics, @Nullable ClusterApi cluster, boolean authenticationEnabled, Supplier<@Nullable String> whyNotReady) {
+            ProxyConfig config,
+            Metrics metrics,
+            @Nullable ClusterApi cluster,
+            boolean authenticationEnabled,
+            Supplier<@Nullable String> whyNotReady) {
         return new ProxyAdmin(config, metrics, cluster, authenticationEnabled, whyNotReady);
     }
 

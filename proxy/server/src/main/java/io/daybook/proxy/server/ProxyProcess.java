@@ -12,12 +12,15 @@ import io.daybook.ledger.client.Cluster;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.ledger.metadata.SessionGauge;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.access.AccessStore;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.namespace.metadata.ClusterBinding;
 import io.daybook.namespace.retention.Janitor;
+import io.daybook.namespace.summary.NamespaceMetrics;
+import io.daybook.namespace.summary.ScanConfig;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -39,8 +42,15 @@ public final class ProxyProcess implements AutoCloseable {
      * @param client the settings of the proxy's ledger client
      * @param namespace the namespace and the settings of its writers; the proxy sets the addresses and the read-ahead
      * @param proxy the settings of the proxy itself
+     * @param scan the settings of the metrics of streams and cursors, which the proxy exports while its janitor is active
      */
-    public record Config(MetadataUri metadata, ClientConfig client, NamespaceConfig namespace, ProxyConfig proxy) {
+    public record Config(
+            MetadataUri metadata, ClientConfig client, NamespaceConfig namespace, ProxyConfig proxy, ScanConfig scan) {
+
+        /** Creates a configuration with the default settings for the metrics of streams and cursors. */
+        public Config(MetadataUri metadata, ClientConfig client, NamespaceConfig namespace, ProxyConfig proxy) {
+            this(metadata, client, namespace, proxy, ScanConfig.DEFAULT);
+        }
 
         /** Serves the default namespace with default client settings. */
         public static Config of(MetadataUri metadata, ProxyConfig proxy) {
@@ -84,6 +94,7 @@ public final class ProxyProcess implements AutoCloseable {
         Loop loop = cluster.loops().of(0);
         LedgerClient ledgers = cluster.openLedgers().join();
         closers.push(ledgers::close);
+        SessionGauge.register(cluster.store(), ledgers.metrics(), loop);
         ClusterLayout layout =
                 ClusterLayout.open(cluster.store(), cluster.uri(), loop).join();
         NamespaceConfig namespaceConfig = config.namespace();
@@ -119,6 +130,11 @@ public final class ProxyProcess implements AutoCloseable {
         Janitor janitor = Namespaces.lookAfter(published, cluster, ledgers).join();
         closers.push(janitor::close);
         janitor.start();
+        NamespaceMetrics namespaceMetrics =
+                new NamespaceMetrics(namespace, published.namespace(), config.scan(), janitor::isActive, loop);
+        closers.push(namespaceMetrics::close);
+        namespaceMetrics.start();
+        server.export(namespaceMetrics);
         return new ProxyProcess(server, admin, access, new Closing("a proxy", List.copyOf(closers)));
     }
 

@@ -201,7 +201,8 @@ public final class ProxyServer implements AutoCloseable {
         OwnedStreams owned = new OwnedStreams(streams, config.limits(), url(), proxies, loops);
         ProxyComponents current = new ProxyComponents(streams, owned, new SharedTails(streams, loops, memory), loops);
         memory.register(streams.metrics());
-        streams.metrics().gauge("daybook.proxy.draining", () -> owned.transfers().isDraining() ? 1 : 0);
+        streams.metrics()
+                .gauge("daybook.proxy.draining", () -> owned.transfers().isDraining() ? 1 : 0);
         owned.transfers().onDrainChange(draining -> reportHealth());
         requests = new RequestMetrics(streams.metrics(), grpc.methodNames());
         serving = current;
