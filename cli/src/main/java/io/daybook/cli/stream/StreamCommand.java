@@ -6,8 +6,6 @@ import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.connection.NamespaceOptions;
 import io.daybook.cli.connection.ProxyAddressConverter;
-import io.daybook.cli.output.BufferedOutput;
-import io.daybook.cli.output.JsonOutput;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.CommandGroup;
 import io.daybook.cli.support.ConfirmOptions;
@@ -19,8 +17,6 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +31,7 @@ import picocli.CommandLine.Parameters;
         description = "Creates, reads, writes and manages streams, which are named, ordered sequences of records.",
         subcommands = {
             StreamCommand.Create.class,
-            StreamCommand.ListAll.class,
+            StreamList.class,
             StreamCommand.Info.class,
             StreamAppend.class,
             StreamRead.class,
@@ -202,54 +198,6 @@ public final class StreamCommand extends CommandGroup {
         @Override
         int run(Namespace namespace) {
             printStream(options.create(namespace, name()).describe().join());
-            return ExitCode.OK;
-        }
-    }
-
-    @Command(
-            name = "list",
-            description = "Lists the names of the streams.",
-            footer = {"", "Example: daybook stream list --prefix orders/ -o json"})
-    static final class ListAll extends Base {
-        private static final int PAGE_SIZE = 10_000;
-
-        @Option(names = "--prefix", paramLabel = "TEXT", description = "list only names with this prefix")
-        private String prefix = "";
-
-        @Option(names = "--after", paramLabel = "NAME", description = "list only names that sort after this one")
-        private String after = "";
-
-        @Option(names = "--limit", paramLabel = "N", description = "list at most N names")
-        private long limit = Long.MAX_VALUE;
-
-        record StreamName(String name) {}
-
-        @Override
-        protected void check() {
-            super.check();
-            if (limit < 1) {
-                throw new CommandFailure(ExitCode.USAGE, "--limit %d lists nothing; use 1 or more".formatted(limit));
-            }
-        }
-
-        @Override
-        int run(Namespace namespace) {
-            BufferedOutput out = new BufferedOutput(System.out);
-            String last = after;
-            long left = limit;
-            while (left > 0) {
-                int pageSize = (int) Math.min(PAGE_SIZE, left);
-                List<String> page = namespace.list(prefix, last, pageSize).join();
-                for (String name : page) {
-                    out.line(
-                            output.json()
-                                    ? JsonOutput.toBytes(new StreamName(name))
-                                    : name.getBytes(StandardCharsets.UTF_8));
-                    last = name;
-                }
-                left = page.size() < pageSize ? 0 : left - pageSize;
-            }
-            out.flush();
             return ExitCode.OK;
         }
     }

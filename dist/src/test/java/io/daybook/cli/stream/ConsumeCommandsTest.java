@@ -7,17 +7,22 @@ import static org.awaitility.Awaitility.await;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.cli.CommandOutcome;
 import io.daybook.cli.Main;
+import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.StandardOutput;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.namespace.Daybook;
+import io.daybook.namespace.Namespace;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
+import io.daybook.stream.StreamException;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.lang.reflect.Proxy;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -27,6 +32,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -150,6 +156,57 @@ class ConsumeCommandsTest {
         }
         assertThat(printed("ls")).contains("s");
         assertThat(printed("cursor -o json ls s")).isEqualTo(printed("cursor list s -o json"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void listsSizeRetentionAndLag(boolean proxied) {
+        String prefix = "long-" + proxied;
+        feed("a\nb\nc\n", "append " + prefix + "/a --create --retention-age 7d").assertSucceeded(1);
+        printed("read " + prefix + "/a --cursor slow --count 1");
+        printed("create " + prefix + "/b");
+        String list = "list -l --prefix " + prefix + (proxied ? " --proxy " + proxy.address() : "");
+
+        assertThat(printed(list))
+                .satisfiesExactly(
+                        line -> assertThat(line).matches("name +records +size +cursors +lag +retention"),
+                        line -> assertThat(line).matches(prefix + "/a +3 +[1-9]\\d+B +1 +2 +7d"),
+                        line -> assertThat(line).matches(prefix + "/b +0 +0B +0 +- +until truncated"));
+        assertThat(printed(list + " --limit 1 -o json"))
+                .singleElement()
+                .asString()
+                .contains("\"records\":3", "\"cursors\":1", "\"lag\":2", "\"retention\":\"7d\"");
+    }
+
+    @Test
+    void listsTheOtherStreamsIfOneIsUnreadableOrGone() {
+        Namespace real = daybook.async();
+        Namespace failing = (Namespace) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {Namespace.class},
+                (self, method, arguments) -> arguments[0].equals("broken")
+                        ? CompletableFuture.failedFuture(new StreamException.Unavailable(StreamException.Outcome.NOT_APPLIED, "no bookie responds", null))
+                        : method.invoke(real, arguments));
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        PrintStream before = System.out;
+        System.setOut(new PrintStream(out, true, StandardCharsets.UTF_8));
+        try {
+            assertThat(StreamTable.read(failing, List.of("broken", "gone", "s")).print(new OutputOptions()))
+                    .isEqualTo(ExitCode.UNAVAILABLE);
+        } finally {
+            System.setOut(before);
+        }
+
+        assertThat(out.toString(StandardCharsets.UTF_8).lines().skip(1))
+                .satisfiesExactly(
+                        line -> assertThat(line).matches("broken( +\\?){5}"),
+                        line -> assertThat(line).matches("s +5 .*"));
+    }
+
+    @Test
+    void roundsSizes() {
+        assertThat(LongStream.of(1023, 1024, 3L << 29, Long.MAX_VALUE).mapToObj(StreamTable::roundedSize))
+                .containsExactly("1023B", "1.0KiB", "1.5GiB", "8.0EiB");
     }
 
     private static List<String> printed(String command) {
