@@ -55,7 +55,8 @@ final class ClosingClientTest {
         slow.heal();
         slow.delay(Match.requests().of(Operation.ADD), Duration.ofMillis(300));
 
-        LedgerId ledger = writeAndClose();
+        // The add timeout also determines how long closing waits, so a stall of the machine cannot end that wait.
+        LedgerId ledger = writeAndClose(ClientConfig.builder().addTimeout(Duration.ofMinutes(1)).build());
 
         try (ClientSession reading = ClientSession.open(cluster.uri(), ClientConfig.DEFAULT, Map.of());
                 CopyReader copies = new CopyReader(
@@ -70,7 +71,7 @@ final class ClosingClientTest {
         slow.heal();
         slow.hold(Match.requests().of(Operation.ADD));
 
-        LedgerId ledger = writeAndClose();
+        LedgerId ledger = writeAndClose(ClientConfig.DEFAULT);
 
         try (ClientSession reading = ClientSession.open(cluster.uri(), ClientConfig.DEFAULT, Map.of())) {
             List<RepairHint> hints = Awaiting.real(reading.client().repairHints(ledger));
@@ -82,9 +83,9 @@ final class ClosingClientTest {
         }
     }
 
-    private static LedgerId writeAndClose() {
+    private static LedgerId writeAndClose(ClientConfig config) {
         try (ClientSession writing = ClientSession.open(
-                cluster.uri(), ClientConfig.DEFAULT, new LinkedHashMap<>(Map.of(slow.bookie(), slow.address())))) {
+                cluster.uri(), config, new LinkedHashMap<>(Map.of(slow.bookie(), slow.address())))) {
             LedgerWriter writer = Awaiting.real(
                     writing.client().create(LedgerOptions.DEFAULT.withReplication(new Replication(3, 3, 2))));
             List<CompletableFuture<Long>> appends = new ArrayList<>();

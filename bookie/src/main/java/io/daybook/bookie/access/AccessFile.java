@@ -1,10 +1,10 @@
 package io.daybook.bookie.access;
 
+import io.daybook.base.config.TextEncodings;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.exec.Loop;
 import io.daybook.bookie.BookieException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
@@ -43,7 +43,7 @@ public final class AccessFile implements Supplier<AccessRules> {
      */
     public static AccessFile open(Path file, Loop loop) {
         try {
-            AccessFile opened = new AccessFile(file, loop, Files.readString(file));
+            AccessFile opened = new AccessFile(file, loop, TextEncodings.read(file));
             loop.execute(opened::scheduleReload);
             return opened;
         } catch (IOException unreadable) {
@@ -66,7 +66,7 @@ public final class AccessFile implements Supplier<AccessRules> {
     private void reload() {
         String problem = null;
         try {
-            String latest = Files.readString(file);
+            String latest = TextEncodings.read(file);
             if (!latest.equals(text)) {
                 rules = AccessRules.parse(latest, file.toString());
                 text = latest;

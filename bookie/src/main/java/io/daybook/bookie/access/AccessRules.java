@@ -1,5 +1,6 @@
 package io.daybook.bookie.access;
 
+import io.daybook.base.config.WrittenValue;
 import io.daybook.bookie.BookieException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -58,7 +59,8 @@ public final class AccessRules {
     public static AccessRules parse(String text, String source) {
         List<Rule> rules = new ArrayList<>();
         int number = 0;
-        for (String line : text.lines().toList()) {
+        // A pasted no-break space would otherwise become part of an identity, which then never matches.
+        for (String line : WrittenValue.normalizeSpaces(text).lines().toList()) {
             number++;
             int comment = line.indexOf('#');
             String content = (comment < 0 ? line : line.substring(0, comment)).strip();

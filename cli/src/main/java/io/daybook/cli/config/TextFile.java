@@ -1,5 +1,6 @@
 package io.daybook.cli.config;
 
+import io.daybook.base.config.TextEncodings;
 import io.daybook.base.config.WrittenValue;
 import io.daybook.base.error.FileReason;
 import io.daybook.cli.support.CommandFailure;
@@ -10,7 +11,6 @@ import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.CoderResult;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
@@ -46,7 +46,7 @@ final class TextFile {
      * command with their line number.
      */
     static String text(Path file, byte[] bytes) {
-        Charset charset = charset(bytes);
+        Charset charset = TextEncodings.detect(bytes);
         ByteBuffer in = ByteBuffer.wrap(bytes);
         CharBuffer out = CharBuffer.allocate(bytes.length);
         CoderResult result = charset.newDecoder().decode(in, out, true);
@@ -70,30 +70,6 @@ final class TextFile {
             }
         }
         return text;
-    }
-
-    /**
-     * Detects the encoding from the byte-order mark. If there is no mark, the first character is assumed to be ASCII,
-     * and the zero bytes around it identify UTF-16 and UTF-32.
-     */
-    private static Charset charset(byte[] bytes) {
-        int first = 0;
-        for (int i = 0; i < 4; i++) {
-            first = first << 8 | (i < bytes.length ? bytes[i] & 0xFF : 0xFF);
-        }
-        if (first == 0x0000FEFF || first >>> 8 == 0) {
-            return Charset.forName("UTF-32BE");
-        }
-        if (first == 0xFFFE0000 || (first & 0x00FFFFFF) == 0) {
-            return Charset.forName("UTF-32LE");
-        }
-        if (first >>> 16 == 0xFEFF || (first & 0xFF00FF00) == 0) {
-            return StandardCharsets.UTF_16BE;
-        }
-        if (first >>> 16 == 0xFFFE || (first & 0x00FF00FF) == 0) {
-            return StandardCharsets.UTF_16LE;
-        }
-        return StandardCharsets.UTF_8;
     }
 
     /** Returns the number of the line on which {@code text} ends, starting at 1. */

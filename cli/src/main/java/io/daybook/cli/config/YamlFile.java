@@ -20,13 +20,17 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Reads a YAML configuration file into a {@link ConfigTree}, with the line number of each setting, and writes one. */
 final class YamlFile {
     // The maximum nesting depth of sections. No setting is even half as deep.
     private static final int DEPTH_MAX = 10;
     private static final Pattern TAB_INDENT = Pattern.compile("^ *\t[ \t]*[^\\s#]");
+    private static final Pattern PROBLEM_LINE = Pattern.compile("(?m)^ in '\\w+', line (\\d+),");
+    private static final Pattern COLON_AND_UNICODE_SPACE = Pattern.compile(":([\\p{Zs}&&[^ ]])");
 
     private final Path file;
     private final ConfigTree.Builder tree;
@@ -45,7 +49,12 @@ final class YamlFile {
         try (YAMLParser yaml = new YAMLFactory().createParser(text)) {
             new YamlFile(file, tree).document(yaml);
         } catch (JsonProcessingException e) {
-            int line = e.getLocation() == null ? 1 : e.getLocation().getLineNr();
+            // The parser's location is that of the last valid token. Its message has the line of the problem.
+            int line = PROBLEM_LINE
+                    .matcher(e.getOriginalMessage())
+                    .results()
+                    .map(match -> Integer.parseInt(match.group(1)))
+                    .reduce(e.getLocation() == null ? 1 : e.getLocation().getLineNr(), (earlier, later) -> later);
             int tab = firstTabIndentedLine(text, line);
             if (tab > 0) {
                 throw new CommandFailure(
@@ -60,12 +69,20 @@ final class YamlFile {
                             .formatted(
                                     file,
                                     line,
-                                    e.getOriginalMessage().lines().findFirst().orElse("")),
+                                    problem(e)),
                     e);
         } catch (IOException e) {
             throw new CommandFailure(
                     ExitCode.USAGE, "cannot read %s (%s); check its permissions".formatted(file, e.getMessage()), e);
         }
+    }
+
+    /** Returns what the parser was reading and what it found, without the indented excerpts of the file. */
+    private static String problem(JsonProcessingException failure) {
+        return failure.getOriginalMessage()
+                .lines()
+                .filter(line -> !line.isEmpty() && !line.startsWith(" "))
+                .collect(Collectors.joining(", "));
     }
 
     /**
@@ -152,6 +169,14 @@ final class YamlFile {
     private String value(YAMLParser yaml, String path) throws IOException {
         if (yaml.isCurrentAlias()) {
             throw failure(yaml, "'%s' refers to *%s; write the value itself".formatted(path, yaml.getText()));
+        }
+        Matcher space = COLON_AND_UNICODE_SPACE.matcher(yaml.getText());
+        if (space.find()) {
+            // YAML reads such a key and its value as one string.
+            throw failure(
+                    yaml,
+                    "a colon is followed by %s; replace it with an ordinary space"
+                            .formatted(WrittenValue.name(space.group(1).charAt(0))));
         }
         return yaml.getText();
     }

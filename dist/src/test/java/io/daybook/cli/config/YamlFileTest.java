@@ -102,6 +102,9 @@ class YamlFileTest {
                 directory.resolve("latin.yaml"), "memory: 1GiB\n# caf\u00e9\n".getBytes(StandardCharsets.ISO_8859_1));
         assertThatThrownBy(() -> ConfigFile.open(latin, Map.of()).tree())
                 .hasMessageContainingAll("latin.yaml:2", "0xE9", "save the file as UTF-8");
+        refuses("bookie:\n  # one\n  # two\n\tport: 4000\n", "bookie.yaml:4", "begins with a tab");
+        refuses("```yaml\nmemory: 64MiB\n```\n", "bookie.yaml:1", "'`'");
+        refuses("bookie:\n  port:\u00a04000\n", "bookie.yaml:2", "no-break space");
         refuses("bookie:\n\tport: 4000\n", "bookie.yaml:2", "begins with a tab");
         refuses("bookie:\n  port: 4000\n\tbind: 127.0.0.1\n", "bookie.yaml:3", "begins with a tab");
         refuses("bookie:\n\u00a0 port: 4000\n", "bookie.yaml:2", "U+00A0 (no-break space)");

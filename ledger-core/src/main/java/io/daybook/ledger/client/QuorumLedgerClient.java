@@ -51,8 +51,9 @@ import org.slf4j.LoggerFactory;
  */
 final class QuorumLedgerClient implements LedgerClient {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumLedgerClient.class);
-    // How long close() waits for slow bookies to acknowledge confirmed entries.
-    private static final Duration PENDING_ADDS_TIMEOUT = Duration.ofSeconds(2);
+    // The bounds of how long close() waits for slow bookies to acknowledge confirmed entries.
+    private static final Duration PENDING_ADDS_TIMEOUT_MIN = Duration.ofSeconds(2);
+    private static final Duration PENDING_ADDS_TIMEOUT_MAX = Duration.ofSeconds(30);
     // How long close() waits for missing replicas to be recorded as repair hints.
     private static final Duration REPAIR_HINTS_TIMEOUT = Duration.ofSeconds(1);
 
@@ -87,7 +88,8 @@ final class QuorumLedgerClient implements LedgerClient {
         this.metrics = metrics;
         clientLoops.forEach((loop, clientLoop) -> watches.add(registry.watch(clientLoop::onMembership, loop)));
         List<Runnable> closeSteps = new ArrayList<>();
-        closeSteps.add(() -> endHandles(PENDING_ADDS_TIMEOUT));
+        Duration addTimeout = clientLoops.values().iterator().next().config().addTimeout();
+        closeSteps.add(() -> endHandles(pendingAddsTimeout(addTimeout)));
         closeSteps.add(this::closeConnections);
         closeSteps.add(() -> endHandles(REPAIR_HINTS_TIMEOUT));
         closeSteps.addAll(closeAfter);
@@ -261,6 +263,18 @@ final class QuorumLedgerClient implements LedgerClient {
     public void close() {
         closed = true;
         closing.close();
+    }
+
+    /**
+     * Returns how long a closing client waits for slow bookies. The wait grows with the add timeout, which operators
+     * raise where bookies or the network are slow.
+     */
+    static Duration pendingAddsTimeout(Duration addTimeout) {
+        Duration share = addTimeout.multipliedBy(2).dividedBy(5);
+        if (share.compareTo(PENDING_ADDS_TIMEOUT_MIN) < 0) {
+            return PENDING_ADDS_TIMEOUT_MIN;
+        }
+        return share.compareTo(PENDING_ADDS_TIMEOUT_MAX) > 0 ? PENDING_ADDS_TIMEOUT_MAX : share;
     }
 
     /**

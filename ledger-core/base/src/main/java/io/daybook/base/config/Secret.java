@@ -30,7 +30,7 @@ public final class Secret {
     /** Reads a secret from a file, and strips surrounding white space. The file must pass {@link #checkPrivate}. */
     public static Secret in(Path file) throws IOException {
         checkPrivate(file);
-        return new Secret(Files.readString(file).strip());
+        return new Secret(TextEncodings.read(file).strip());
     }
 
     /**

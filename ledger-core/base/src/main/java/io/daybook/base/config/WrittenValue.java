@@ -20,7 +20,7 @@ public final class WrittenValue {
     }
 
     /** Replaces each Unicode space, such as a no-break space, with an ASCII space. */
-    static String normalizeSpaces(String text) {
+    public static String normalizeSpaces(String text) {
         StringBuilder out = new StringBuilder(text.length());
         text.chars().forEach(c -> out.append(Character.isSpaceChar(c) ? ' ' : (char) c));
         return out.toString();

@@ -1,6 +1,7 @@
 package io.daybook.base.tls;
 
 import io.daybook.base.config.Secret;
+import io.daybook.base.config.TextEncodings;
 import io.daybook.base.error.FileReason;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -141,7 +142,7 @@ final class TlsFiles {
     }
 
     private String text(Path file) {
-        return new String(bytes(file), StandardCharsets.US_ASCII);
+        return new String(TextEncodings.toUtf8(bytes(file)), StandardCharsets.UTF_8);
     }
 
     private record Store(@Nullable PrivateKey key, List<X509Certificate> certificates) {}

@@ -1,6 +1,7 @@
 package io.daybook.proxy.wire;
 
 import io.daybook.base.config.Secret;
+import io.daybook.base.config.TextEncodings;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.time.Clock;
 import io.daybook.stream.StreamException;
@@ -63,7 +64,9 @@ public final class TokenFile implements Supplier<@Nullable Secret> {
 
     private String read() {
         try (InputStream in = Files.newInputStream(file)) {
-            return new String(in.readNBytes(2 * TOKEN_LENGTH_MAX), StandardCharsets.ISO_8859_1).strip();
+            // In UTF-32, a character has four bytes.
+            byte[] content = TextEncodings.toUtf8(in.readNBytes(8 * TOKEN_LENGTH_MAX));
+            return new String(content, StandardCharsets.ISO_8859_1).strip();
         } catch (IOException e) {
             throw unusable(FileReason.of(e));
         }

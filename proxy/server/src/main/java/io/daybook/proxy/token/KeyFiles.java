@@ -1,6 +1,7 @@
 package io.daybook.proxy.token;
 
 import io.daybook.base.config.Secret;
+import io.daybook.base.config.TextEncodings;
 import io.daybook.base.error.Check;
 import io.daybook.base.error.FileReason;
 import java.io.IOException;
@@ -51,7 +52,7 @@ public final class KeyFiles {
             if (content.length > FILE_BYTES_MAX) {
                 throw new UnusableKeyException("it is larger than 1 MiB");
             }
-            List<TokenKey> keys = KeyEncodings.decode(content);
+            List<TokenKey> keys = KeyEncodings.decode(TextEncodings.toUtf8(content));
             if (keys.stream().anyMatch(TokenKey::signs)) {
                 Secret.checkPrivate(file);
             }
