@@ -126,6 +126,7 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
     /** Runs a command or prints its help. Also handles a failure while the help is printed, such as a closed pipe. */
     int execute(ParseResult parsed) {
         rejectUnknownCommand(parsed);
+        rejectMisleadingBooleans(parsed);
         try {
             return new RunLast().execute(parsed);
         } catch (CommandFailure failure) {
@@ -141,6 +142,30 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
                     && !unmatched.isEmpty()
                     && !unmatched.get(0).startsWith("-")) {
                 throw new UnmatchedArgumentException(level.commandSpec().commandLine(), unmatched);
+            }
+        }
+    }
+
+    /**
+     * Rejects two forms that picocli reads as false. An empty value, as in {@code --dry-run=$UNSET}, would run the
+     * command for real. A negated alternative, such as {@code --off=false}, would count as chosen.
+     */
+    private static void rejectMisleadingBooleans(ParseResult parsed) {
+        for (ParseResult level = parsed; level != null; level = level.subcommand()) {
+            CommandLine command = level.commandSpec().commandLine();
+            for (OptionSpec option : level.matchedOptions()) {
+                if (!option.typeInfo().isBoolean()) {
+                    continue;
+                }
+                String name = option.longestName();
+                if (parsed.originalArgs().contains(name + "=")) {
+                    throw new ParameterException(
+                            command, name + "= has an empty value; give true or false, or omit the option");
+                }
+                if (option.group() != null && option.group().exclusive() && Boolean.FALSE.equals(option.getValue())) {
+                    throw new ParameterException(
+                            command, name + " is one of several alternatives and cannot be false; give the one you mean");
+                }
             }
         }
     }

@@ -12,6 +12,9 @@ class ArgumentErrorsTest {
             stream delete --dry-run true s        | --dry-run takes no value
             stream config s --retention-unread no | --retention-unread takes true or false
             stream config s --retention-unread=no | is not true or false
+            stream seal s --dry-run=              | --dry-run= has an empty value
+            cluster repair --off=false            | --off is one of several alternatives
+            bookie gc b1 --resume=false           | --resume is one of several alternatives
             -o json                               | needs a format and a command
             stream -o list                        | needs a format and a command
             -o json strem list                    | did you mean stream
