@@ -56,7 +56,8 @@ final class ClosingClientTest {
         slow.delay(Match.requests().of(Operation.ADD), Duration.ofMillis(300));
 
         // The add timeout also determines how long closing waits, so a stall of the machine cannot end that wait.
-        LedgerId ledger = writeAndClose(ClientConfig.builder().addTimeout(Duration.ofMinutes(1)).build());
+        LedgerId ledger = writeAndClose(
+                ClientConfig.builder().addTimeout(Duration.ofMinutes(1)).build());
 
         try (ClientSession reading = ClientSession.open(cluster.uri(), ClientConfig.DEFAULT, Map.of());
                 CopyReader copies = new CopyReader(
@@ -84,8 +85,8 @@ final class ClosingClientTest {
     }
 
     private static LedgerId writeAndClose(ClientConfig config) {
-        try (ClientSession writing = ClientSession.open(
-                cluster.uri(), config, new LinkedHashMap<>(Map.of(slow.bookie(), slow.address())))) {
+        try (ClientSession writing =
+                ClientSession.open(cluster.uri(), config, new LinkedHashMap<>(Map.of(slow.bookie(), slow.address())))) {
             LedgerWriter writer = Awaiting.real(
                     writing.client().create(LedgerOptions.DEFAULT.withReplication(new Replication(3, 3, 2))));
             List<CompletableFuture<Long>> appends = new ArrayList<>();

@@ -164,7 +164,8 @@ final class FailureReporter implements IParameterExceptionHandler, IExecutionExc
                 }
                 if (option.group() != null && option.group().exclusive() && Boolean.FALSE.equals(option.getValue())) {
                     throw new ParameterException(
-                            command, name + " is one of several alternatives and cannot be false; give the one you mean");
+                            command,
+                            name + " is one of several alternatives and cannot be false; give the one you mean");
                 }
             }
         }

@@ -31,8 +31,12 @@ class WindowsFilesTest {
 
     @BeforeAll
     static void generateKeys() {
-        assertThat(CommandOutcome.daybook("tls", "init", directory + "/tls", "client/a").code()).isZero();
-        assertThat(CommandOutcome.daybook("access", "key", directory + "/tokens.key").code()).isZero();
+        assertThat(CommandOutcome.daybook("tls", "init", directory + "/tls", "client/a")
+                        .code())
+                .isZero();
+        assertThat(CommandOutcome.daybook("access", "key", directory + "/tokens.key")
+                        .code())
+                .isZero();
     }
 
     @ParameterizedTest
@@ -43,10 +47,12 @@ class WindowsFilesTest {
         String rules = TextEncodings.read(saved("client/a\u00a0 read\n", charset));
 
         assertThat(Secret.in(saved("user:password\n", charset))).isEqualTo(Secret.of("user:password"));
-        assertThat(new TokenFile(saved("a.b.c\n", charset), SystemClock.INSTANCE).get()).isEqualTo(Secret.of("a.b.c"));
+        assertThat(new TokenFile(saved("a.b.c\n", charset), SystemClock.INSTANCE).get())
+                .isEqualTo(Secret.of("a.b.c"));
         assertThat(AccessRules.parse(rules, "rules").roles("client/a")).containsExactly(Role.READ);
         assertThat(KeyFiles.verificationKeys(publicKey)).hasSize(1);
-        assertThat(TlsCredentials.load(TlsConfig.of(certificate, certificate)).key()).isNotNull();
+        assertThat(TlsCredentials.load(TlsConfig.of(certificate, certificate)).key())
+                .isNotNull();
     }
 
     @Test
@@ -59,6 +65,7 @@ class WindowsFilesTest {
     private static Path saved(String text, Charset charset) throws IOException {
         // A temporary file is accessible only to its owner, as secrets must be.
         return Files.write(
-                Files.createTempFile(directory, "saved", ""), ("\ufeff" + text.replace("\n", "\r\n")).getBytes(charset));
+                Files.createTempFile(directory, "saved", ""),
+                ("\ufeff" + text.replace("\n", "\r\n")).getBytes(charset));
     }
 }

@@ -63,14 +63,7 @@ final class YamlFile {
                                 .formatted(file, tab),
                         e);
             }
-            throw new CommandFailure(
-                    ExitCode.USAGE,
-                    "%s:%d: invalid YAML: %s"
-                            .formatted(
-                                    file,
-                                    line,
-                                    problem(e)),
-                    e);
+            throw new CommandFailure(ExitCode.USAGE, "%s:%d: invalid YAML: %s".formatted(file, line, problem(e)), e);
         } catch (IOException e) {
             throw new CommandFailure(
                     ExitCode.USAGE, "cannot read %s (%s); check its permissions".formatted(file, e.getMessage()), e);

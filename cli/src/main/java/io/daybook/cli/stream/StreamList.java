@@ -16,11 +16,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "list",
         description = "Lists the streams.",
-        footer = {
-            "",
-            "Example: daybook stream list --prefix orders/ -o json",
-            "         daybook stream ls -l"
-        })
+        footer = {"", "Example: daybook stream list --prefix orders/ -o json", "         daybook stream ls -l"})
 final class StreamList extends StreamCommand.Base {
     private static final int PAGE_SIZE = 10_000;
 

@@ -185,7 +185,8 @@ class ConsumeCommandsTest {
                 getClass().getClassLoader(),
                 new Class<?>[] {Namespace.class},
                 (self, method, arguments) -> arguments[0].equals("broken")
-                        ? CompletableFuture.failedFuture(new StreamException.Unavailable(StreamException.Outcome.NOT_APPLIED, "no bookie responds", null))
+                        ? CompletableFuture.failedFuture(new StreamException.Unavailable(
+                                StreamException.Outcome.NOT_APPLIED, "no bookie responds", null))
                         : method.invoke(real, arguments));
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         PrintStream before = System.out;

@@ -10,6 +10,7 @@ final class QuorumLedgerClientTest {
     @ParameterizedTest
     @CsvSource({"1, 2", "5, 2", "60, 24", "3600, 30"})
     void waitsLongerForSlowBookiesWithALongerAddTimeout(long addSeconds, long closeSeconds) {
-        assertThat(QuorumLedgerClient.pendingAddsTimeout(Duration.ofSeconds(addSeconds))).hasSeconds(closeSeconds);
+        assertThat(QuorumLedgerClient.pendingAddsTimeout(Duration.ofSeconds(addSeconds)))
+                .hasSeconds(closeSeconds);
     }
 }
