@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata.zookeeper;
 
+import org.apache.zookeeper.common.X509Exception.SSLContextException;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.tls.TestAuthority;
@@ -44,6 +45,7 @@ final class ExternalZooKeeper implements AutoCloseable {
                 ssl.trustStore.location=%6$s
                 ssl.clientHostnameVerification=false
                 authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
+                4lw.commands.whitelist=mntr
                 fips-mode=false
                 admin.enableServer=false
                 """.formatted(
@@ -70,6 +72,12 @@ final class ExternalZooKeeper implements AutoCloseable {
                 return false;
             }
         });
+    }
+
+    /** Returns the number of data watches and child watches that the server holds. */
+    int watches() throws IOException, SSLContextException {
+        String metrics = FourLetterWordMain.send4LetterWord(HOST, plaintext.port(), "mntr");
+        return Integer.parseInt(metrics.split("zk_watch_count\t", 2)[1].lines().findFirst().orElseThrow());
     }
 
     static MetadataUri uri(HostPort server) {

@@ -4,6 +4,9 @@ import static io.daybook.base.exec.Awaiting.real;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.seam.MetaStore.Watch;
+import java.util.concurrent.CompletableFuture;
+import java.util.List;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.seam.HostPort;
@@ -139,6 +142,22 @@ class ExternalZooKeeperTest {
     }
 
     @Test
+    void removesAClosedWatchFromTheServer() throws Exception {
+        try (ZooKeeperMetaStore store = open(tls(server.encrypted, client), TIMEOUT)) {
+            real(store.ensure("/watched", loop));
+            CompletableFuture<Void> armed = new CompletableFuture<>();
+            Watch watch = store.watch("/watched", () -> armed.complete(null), loop);
+            real(armed);
+            assertThat(server.watches()).isEqualTo(2);
+
+            watch.close();
+            real(store.get("/watched", loop));
+
+            assertThat(server.watches()).isZero();
+        }
+    }
+
+    @Test
     void reportsAWrongSaslPassword() throws IOException {
         MetadataUri uri = sasl(ExternalZooKeeper.uri(server.plaintext), "alice", "canary");
 
@@ -156,12 +175,23 @@ class ExternalZooKeeperTest {
     }
 
     @Test
-    void logsInWithSaslOverTlsAndPlaintext() throws Exception {
-        try (ZooKeeperMetaStore alice = open(sasl(tls(server.encrypted, client), "alice", "alice-password"), TIMEOUT);
-                ZooKeeperMetaStore bob =
-                        open(sasl(ExternalZooKeeper.uri(server.plaintext), "bob", "bob-password"), TIMEOUT)) {
-            assertThat(alice.connection().whoAmI().toString()).contains("alice");
-            assertThat(bob.connection().whoAmI().toString()).contains("bob");
+    void restrictsTheMetadataToASaslUserButNotToItsCertificate() throws IOException {
+        MetadataUri encrypted = tls(server.encrypted, client);
+        MetadataUri plaintext = ExternalZooKeeper.uri(server.plaintext);
+        try (ZooKeeperMetaStore alice = open(sasl(encrypted, "alice", "alice-password"), TIMEOUT)) {
+            real(alice.ensure("/ledgers/before", loop));
+            real(alice.protect("/ledgers", loop));
+        }
+
+        try (ZooKeeperMetaStore alice = open(sasl(plaintext, "alice", "alice-password"), TIMEOUT);
+                ZooKeeperMetaStore bob = open(sasl(encrypted, "bob", "bob-password"), TIMEOUT);
+                ZooKeeperMetaStore anonymous = open(encrypted, TIMEOUT)) {
+            real(alice.ensure("/ledgers/after", loop));
+            for (String path : List.of("/ledgers", "/ledgers/before", "/ledgers/after")) {
+                assertThat(real(alice.get(path, loop))).isNotNull();
+                assertThatThrownBy(() -> real(bob.get(path, loop))).hasMessageContaining("ACL");
+                assertThatThrownBy(() -> real(anonymous.get(path, loop))).hasMessageContaining("ACL");
+            }
         }
     }
 

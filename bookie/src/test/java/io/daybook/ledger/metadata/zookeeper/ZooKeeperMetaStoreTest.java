@@ -3,6 +3,7 @@ package io.daybook.ledger.metadata.zookeeper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.jupiter.api.Tag;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.ThreadLoop;
@@ -300,6 +301,30 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
 
             opening.forEach(each -> await(each).close());
         }
+    }
+
+    /** The client notices the silence after two thirds of the session timeout. */
+    @Test
+    @Tag("long")
+    void keepsTheSessionWhenItsServerFallsSilent() throws Exception {
+        try (SilentRelay first = SilentRelay.to(server.address());
+                SilentRelay second = SilentRelay.to(server.address())) {
+            MetadataUri uri = new MetadataUri(List.of(first.address(), second.address()), null, "/ledgers");
+            try (ZooKeeperMetaStore client = await(ZooKeeperMetaStore.open(uri, Duration.ofSeconds(10), loop))) {
+                long session = client.sessionId();
+                boolean onFirst = client.connection().toString().contains(":" + first.address().port() + " lastZxid");
+
+                (onFirst ? first : second).beSilent();
+
+                await(client.get("/", loop));
+                assertThat(client.sessionId()).isEqualTo(session);
+            }
+        }
+    }
+
+    @Test
+    void disablesSaslAndItsReverseLookupWithoutALogin() {
+        assertThat(store.connection().getClientConfig().isSaslClientEnabled()).isFalse();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata.zookeeper;
 
+import java.util.stream.Stream;
 import io.daybook.base.exec.Loop;
 import io.daybook.ledger.metadata.MetadataUri;
 import java.io.IOException;
@@ -45,7 +46,7 @@ final class HandleFactory implements ZookeeperFactory {
 
     private final MetadataUri uri;
     private final int timeoutMillis;
-    private final byte @Nullable [] login;
+    private final Logins logins;
     private final ZooKeeperConnector connector;
     private final ServerResolver resolver;
     private final ZooKeeperSession session;
@@ -62,7 +63,7 @@ final class HandleFactory implements ZookeeperFactory {
     HandleFactory(
             MetadataUri uri,
             int timeoutMillis,
-            byte @Nullable [] login,
+            Logins logins,
             ZooKeeperConnector connector,
             ZooKeeperSession session,
             Loop loop) {
@@ -70,7 +71,7 @@ final class HandleFactory implements ZookeeperFactory {
         this.resolver = new ServerResolver(uri.servers(), InetAddress::getAllByName);
         this.uri = uri;
         this.timeoutMillis = timeoutMillis;
-        this.login = login;
+        this.logins = logins;
         this.session = session;
         this.loop = loop;
     }
@@ -97,6 +98,11 @@ final class HandleFactory implements ZookeeperFactory {
     ZxidClient client() {
         Handle handle = current;
         return handle == null ? null : handle.client;
+    }
+
+    /** Returns Curator's handle and the spares. */
+    List<ZxidClient> clients() {
+        return Stream.concat(Stream.ofNullable(current), spares.stream()).map(handle -> handle.client).toList();
     }
 
     ServerResolver resolver() {
@@ -137,11 +143,7 @@ final class HandleFactory implements ZookeeperFactory {
 
     private void openSpare(List<InetSocketAddress> addresses) {
         try {
-            Handle spare = new Handle(addresses);
-            if (login != null) {
-                spare.client.addAuthInfo("digest", login);
-            }
-            spares.add(spare);
+            spares.add(new Handle(addresses));
         } catch (IOException failure) {
             LOG.warn("cannot open a second connection to ZooKeeper: {}", failure.getMessage());
         }
@@ -189,6 +191,7 @@ final class HandleFactory implements ZookeeperFactory {
                     event -> ZooKeeperSession.post(loop, () -> onEvent(event)),
                     new ServerAddresses(resolver, addresses),
                     connector.clientConfig());
+            logins.logIn(client);
         }
 
         void onEvent(WatchedEvent event) {

@@ -49,6 +49,9 @@ final class ResultCodes {
             case AUTHFAILED, SESSIONCLOSEDREQUIRESASLAUTH ->
                 "ZooKeeper requires clients to log in, or the login has failed; check metadata.sasl.user and"
                         + " metadata.sasl.password-file, or metadata.sasl.jaas-section for Kerberos";
+            case INVALIDACL ->
+                "ZooKeeper knows no identity of this client that an ACL can list; for SASL, its servers need"
+                        + " SASLAuthenticationProvider as an authProvider";
             case QUOTAEXCEEDED -> "ZooKeeper's quota for this path is exceeded; raise the quota";
             case EPHEMERALONLOCALSESSION ->
                 "ZooKeeper uses local sessions, which cannot create ephemeral nodes; set"

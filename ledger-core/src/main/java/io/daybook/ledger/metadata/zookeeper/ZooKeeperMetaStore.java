@@ -1,14 +1,13 @@
 package io.daybook.ledger.metadata.zookeeper;
 
+import static io.daybook.ledger.metadata.zookeeper.IdempotentRequests.exists;
 import static io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.ANY_SESSION;
 
 import io.daybook.base.Internal;
-import io.daybook.base.config.Secret;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
-import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.Retry;
 import io.daybook.base.seam.MetaException;
@@ -21,21 +20,14 @@ import io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.Request;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.FileSystemException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.api.CuratorEvent;
 import org.apache.curator.framework.api.transaction.CuratorOp;
@@ -43,7 +35,6 @@ import org.apache.curator.framework.api.transaction.TransactionOp;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.KeeperException.Code;
-import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 import org.jspecify.annotations.Nullable;
@@ -68,9 +59,6 @@ public final class ZooKeeperMetaStore implements MetaStore {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
     private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(50));
-    private static final Duration ACL_REFRESH_INTERVAL = Duration.ofSeconds(2);
-    private static final Pattern LOGIN = Pattern.compile("[^:\\s]+:\\S+");
-    private static final int PROTECT_PARALLELISM = 100;
     private static final byte[] EMPTY = {};
 
     /** By default, a server closes a connection that sends a request of 1 MiB. */
@@ -83,7 +71,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
     private static final int OPERATION_OVERHEAD_BYTES = 80;
 
     private final MetadataUri uri;
-    private final NodeAccess access;
+    private final ClusterAcl acl;
     private final ZooKeeperSession session;
     private final ZooKeeperWatches watches;
     private final QuorumBarrier barrier;
@@ -92,10 +80,11 @@ public final class ZooKeeperMetaStore implements MetaStore {
     private final long requiredSession;
 
     private ZooKeeperMetaStore(
-            MetadataUri uri, Duration sessionTimeout, byte @Nullable [] login, ZooKeeperConnector connector) {
+            MetadataUri uri, Duration sessionTimeout, Logins logins, ZooKeeperConnector connector) {
         this.uri = uri;
-        this.access = new NodeAccess();
-        this.session = new ZooKeeperSession(uri, sessionTimeout, login, connector, access);
+        NodeAccess access = new NodeAccess();
+        this.session = new ZooKeeperSession(uri, sessionTimeout, logins, connector, access);
+        this.acl = new ClusterAcl(uri, session, requests(), access);
         this.watches = new ZooKeeperWatches(session);
         this.barrier = new QuorumBarrier(session);
         this.requiredSession = ANY_SESSION;
@@ -103,7 +92,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
 
     private ZooKeeperMetaStore(ZooKeeperMetaStore shared, long requiredSession) {
         this.uri = shared.uri;
-        this.access = shared.access;
+        this.acl = shared.acl;
         this.session = shared.session;
         this.watches = shared.watches;
         this.barrier = shared.barrier;
@@ -126,10 +115,10 @@ public final class ZooKeeperMetaStore implements MetaStore {
      */
     public static Promise<ZooKeeperMetaStore> open(
             MetadataUri uri, Duration sessionTimeout, Duration connectTimeout, Loop loop) {
-        byte[] login;
+        Logins logins;
         ZooKeeperConnector connector;
         try {
-            login = readLogin(uri.credentials());
+            logins = new Logins(uri.credentials());
             connector = ZooKeeperConnector.open(uri.security());
         } catch (IOException unreadable) {
             return loop.failed(new MetaException(
@@ -137,7 +126,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
         } catch (MetaException unusable) {
             return loop.failed(unusable);
         }
-        ZooKeeperMetaStore store = new ZooKeeperMetaStore(uri, sessionTimeout, login, connector);
+        ZooKeeperMetaStore store = new ZooKeeperMetaStore(uri, sessionTimeout, logins, connector);
         CompletableFuture<Void> ready = new CompletableFuture<>();
         store.whenReady().onComplete(ready::complete, ready::completeExceptionally);
         connector.failures().onRejection(() -> {
@@ -158,18 +147,6 @@ public final class ZooKeeperMetaStore implements MetaStore {
                 });
     }
 
-    private static byte @Nullable [] readLogin(@Nullable Path file) throws IOException {
-        if (file == null) {
-            return null;
-        }
-        String login = Secret.in(file).reveal();
-        if (!LOGIN.matcher(login).matches()) {
-            throw new FileSystemException(
-                    file.toString(), null, "it must contain one line with a user, a colon and a password");
-        }
-        return login.getBytes(StandardCharsets.UTF_8);
-    }
-
     /** Completes when the first session is connected and the ACL for new nodes is known. */
     private Promise<Void> whenReady() {
         Promise<Void> connected = session.loop().promise();
@@ -181,33 +158,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
                     }
                 },
                 session.loop());
-        return uri.credentials() == null ? connected : connected.thenCompose(done -> followRootAcl());
-    }
-
-    private Promise<Void> followRootAcl() {
-        // A failed refresh leaves the ACL of new nodes as it is. The session logs the loss of a connection.
-        Supplier<Promise<Void>> refresh = () -> readRootAcl()
-                .recoverWith(MetaException.class, failure -> session.loop().completed(null));
-        new PeriodicTask(session.loop(), "refresh of the ACL", ACL_REFRESH_INTERVAL, refresh)
-                .start(ACL_REFRESH_INTERVAL);
-        return readRootAcl()
-                .recoverWith(
-                        MetaException.class,
-                        failure -> failure.kind() == Kind.REFUSED
-                                ? session.loop().completed(null)
-                                : session.loop().failed(failure));
-    }
-
-    private Promise<Void> readRootAcl() {
-        return read(
-                        "reading the ACL of " + uri.root(),
-                        session.loop(),
-                        Request.of(uri.root(), CuratorFramework::getACL))
-                .thenAccept(response -> {
-                    if (exists(response)) {
-                        access.setRestricted(!response.getACLList().equals(Ids.OPEN_ACL_UNSAFE));
-                    }
-                });
+        return ClusterAcl.hasCredentials(uri) ? connected.thenCompose(done -> acl.follow()) : connected;
     }
 
     /** Finds the most specific reason why no session was opened within {@code connectTimeout}. */
@@ -324,38 +275,12 @@ public final class ZooKeeperMetaStore implements MetaStore {
     /** Several clients may call this concurrently. Nodes that are deleted meanwhile are skipped. */
     @Override
     public Promise<Void> protect(String path, Loop loop) {
-        if (uri.credentials() == null) {
-            return loop.failed(new MetaException(
-                    Kind.REFUSED,
-                    ("cannot protect the metadata without credentials, because no client could use it afterwards; add"
-                                    + " their file to the metadata URI, as in %s?credentials=FILE")
-                            .formatted(uri)));
-        }
-        access.setRestricted(true);
-        return protectAll(new ArrayDeque<>(List.of(path)), loop);
+        return acl.protect(path, loop);
     }
 
-    /**
-     * Protects the nodes in {@code pending} and their descendants. The traversal is depth first, so that
-     * {@code pending} never holds the paths of all ledgers.
-     */
-    private Promise<Void> protectAll(Deque<String> pending, Loop loop) {
-        List<String> batch = Stream.generate(pending::removeLast)
-                .limit(Math.min(pending.size(), PROTECT_PARALLELISM))
-                .toList();
-        return Async.forEach(loop, batch, PROTECT_PARALLELISM, path -> protectNode(path, pending, loop))
-                .thenCompose(done -> pending.isEmpty() ? loop.<Void>completed(null) : protectAll(pending, loop));
-    }
-
-    private Promise<Void> protectNode(String path, Deque<String> pending, Loop loop) {
-        Request request = Request.of(path, curator -> curator.setACL().withACL(Ids.CREATOR_ALL_ACL));
-        return read("protecting " + path, loop, request)
-                .thenCompose(response -> children(path, loop))
-                .thenAccept(names -> {
-                    if (names != null) {
-                        names.forEach(name -> pending.add(path + "/" + name));
-                    }
-                });
+    /** Returns whether the nodes that this client creates are restricted, because the ledgers root is. */
+    public boolean protectsNewNodes() {
+        return acl.restricted();
     }
 
     @Override
@@ -399,9 +324,25 @@ public final class ZooKeeperMetaStore implements MetaStore {
         return session.connection();
     }
 
+    MetadataUri uri() {
+        return uri;
+    }
+
+    ZooKeeperSession session() {
+        return session;
+    }
+
+    ClusterAcl acl() {
+        return acl;
+    }
+
+    IdempotentRequests requests() {
+        return this::read;
+    }
+
     // ---- executing one request
 
-    /** Executes an idempotent request. A missing node is not a failure; see {@link #exists}. */
+    /** Executes an idempotent request. A missing node is not a failure; see {@link IdempotentRequests#exists}. */
     private Promise<CuratorEvent> read(String operation, Loop loop, Request request) {
         return execute(operation, true, loop, () -> session.send(requiredSession, Code.NONODE, request));
     }
@@ -488,10 +429,6 @@ public final class ZooKeeperMetaStore implements MetaStore {
                 .withMode(toCreateMode(mode))
                 .inBackground(callback)
                 .forPath(path, data);
-    }
-
-    private static boolean exists(CuratorEvent response) {
-        return response.getResultCode() == Code.OK.intValue();
     }
 
     private static @Nullable Node toNode(CuratorEvent response) {

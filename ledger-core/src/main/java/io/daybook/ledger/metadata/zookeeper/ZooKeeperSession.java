@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata.zookeeper;
 
+import io.daybook.base.config.Secret;
 import io.daybook.base.config.Durations;
 import io.daybook.base.exec.FailureHandler;
 import io.daybook.base.exec.Loop;
@@ -23,7 +24,6 @@ import org.apache.curator.RetryPolicy;
 import org.apache.curator.RetrySleeper;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
-import org.apache.curator.framework.api.ACLProvider;
 import org.apache.curator.framework.api.BackgroundCallback;
 import org.apache.curator.framework.api.Backgroundable;
 import org.apache.curator.framework.api.CuratorEvent;
@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Owns the Curator client: sends requests through it, and reports its connection states as {@link Session} states.
  *
- * <p>Curator logs in, tracks the connection and opens a new session when the old one has expired. It also gives up a
+ * <p>Curator tracks the connection and opens a new session when the old one has expired. It also gives up a
  * session that has been suspended for the session timeout. A connection is used only after its server has caught up
  * with the leader, so a new session sees everything that an earlier one has seen.
  *
@@ -57,6 +57,9 @@ final class ZooKeeperSession {
     private static final long SYNC_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long CLOSE_TIMEOUT_MILLIS = 1000;
 
+    private final MetadataUri uri;
+    private final Logins logins;
+    private final NodeAccess access;
     private final Duration requestedTimeout;
     private final ThreadLoop loop = ThreadLoop.start("db-zookeeper", SystemClock.INSTANCE, this::onLoopFailed);
     private final ZooKeeperConnector connector;
@@ -107,18 +110,20 @@ final class ZooKeeperSession {
         }
     }
 
-    /** @param login the user and password for digest authentication, or null to connect anonymously */
     ZooKeeperSession(
             MetadataUri uri,
             Duration requestedTimeout,
-            byte @Nullable [] login,
+            Logins logins,
             ZooKeeperConnector connector,
-            ACLProvider acls) {
+            NodeAccess access) {
+        this.uri = uri;
+        this.logins = logins;
+        this.access = access;
         this.connector = connector;
         int timeoutMillis = Math.toIntExact(requestedTimeout.toMillis());
         this.requestedTimeout = requestedTimeout;
         this.timeout = requestedTimeout;
-        this.handles = new HandleFactory(uri, timeoutMillis, login, connector, this, loop);
+        this.handles = new HandleFactory(uri, timeoutMillis, logins, connector, this, loop);
         CuratorFrameworkFactory.Builder builder = CuratorFrameworkFactory.builder()
                 .connectString(uri.connectString())
                 // Do not track the ensemble: the addresses that the servers use among themselves may be unreachable
@@ -128,11 +133,11 @@ final class ZooKeeperSession {
                 // Curator would queue a request for this long while it is disconnected. Zero prevents the queuing.
                 .connectionTimeoutMs(0)
                 .retryPolicy(new NeverRetry())
-                .aclProvider(acls)
+                .aclProvider(access)
                 .zookeeperFactory(handles)
                 .threadFactory(Threads.factory("db-curator", FailureHandler.logging()))
                 .runSafeService(loop);
-        this.curator = (login == null ? builder : builder.authorization("digest", login)).build();
+        this.curator = builder.build();
         curator.getConnectionStateListenable().addListener((client, state) -> post(loop, () -> onStateChanged(state)));
     }
 
@@ -179,6 +184,39 @@ final class ZooKeeperSession {
         } catch (Exception failure) {
             response.completeExceptionally(failure);
         }
+    }
+
+    /** Reads the ACL of the ledgers root, which new nodes then follow. Only on the loop. */
+    CompletableFuture<Void> readRootAcl() {
+        CompletableFuture<CuratorEvent> response = new CompletableFuture<>();
+        sendNow(Request.of(uri.root(), CuratorFramework::getACL), Code.NONODE, response);
+        return response.thenAccept(found -> {
+            if (IdempotentRequests.exists(found)) {
+                access.follow(found.getACLList());
+            }
+        });
+    }
+
+    /** Returns the content of the credentials file, or null if there is none. */
+    @Nullable
+    Secret login() {
+        return logins.current();
+    }
+
+    /** Reads the credentials file again, and logs in with a new password. Only on the loop. */
+    void reloadLogin() {
+        logins.reload(handles.clients());
+    }
+
+    /** Logs in with another password as well, before the requests that are sent after this call. */
+    void addLogin(Secret login) {
+        post(loop, () -> logins.add(login, handles.clients()));
+    }
+
+    /** Returns the address from which this client connects, for messages. */
+    String localHost() {
+        ZxidClient client = handles.client();
+        return client == null ? "an unknown host" : client.localHost();
     }
 
     /** Returns the loop on which requests are sent. */
@@ -286,13 +324,25 @@ final class ZooKeeperSession {
         ZxidClient client = handles.client();
         CompletableFuture<CuratorEvent> synced = new CompletableFuture<>();
         sendNow(Request.of("/", CuratorFramework::sync), Code.OK, synced);
-        loop.adopt(synced).onComplete(response -> onCaughtUp(client), failure -> {
+        loop.adopt(synced).thenCompose(response -> catchUpWithAcl()).onComplete(response -> onCaughtUp(client), failure -> {
             Code code = ResultCodes.of(failure);
             if (code != null && !ResultCodes.isResponseLost(code)) {
                 onRefused(code);
                 loop.schedule(SYNC_BACKOFF_NANOS, this::catchUp);
             }
         });
+    }
+
+    /** The ACL may have changed while this client was away, so it is read before any node is created. */
+    private CompletableFuture<Void> catchUpWithAcl() {
+        if (!ClusterAcl.hasCredentials(uri)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        // A client with the wrong password learns that from its first request.
+        return readRootAcl()
+                .exceptionallyCompose(failure -> ResultCodes.of(failure) == Code.NOAUTH
+                        ? CompletableFuture.completedFuture(null)
+                        : CompletableFuture.failedFuture(failure));
     }
 
     private void onCaughtUp(@Nullable ZxidClient client) {

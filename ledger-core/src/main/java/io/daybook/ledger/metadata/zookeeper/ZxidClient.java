@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata.zookeeper;
 
+import java.net.InetSocketAddress;
 import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.time.SystemClock;
 import java.io.IOException;
@@ -24,6 +25,11 @@ final class ZxidClient extends ZooKeeper {
     ZxidClient(String servers, int sessionTimeoutMillis, Watcher watcher, HostProvider hosts, ZKClientConfig config)
             throws IOException {
         super(servers, sessionTimeoutMillis, watcher, false, hosts, config);
+    }
+
+    /** Returns the address of this machine in the current connection. */
+    String localHost() {
+        return testableLocalSocketAddress() instanceof InetSocketAddress local ? local.getHostString() : "an unknown host";
     }
 
     long lastZxid() {
