@@ -56,7 +56,8 @@ final class PasswordCommand extends CommandGroup {
         void execute(PasswordRotation step, boolean proceed) {
             PasswordRotation.Result result;
             try (Progress progress = new Progress("checking ACLs", "nodes", 0, SystemClock.INSTANCE)) {
-                result = proceed ? step.apply(MetaStore.PROTECTION_HEARD, progress::step) : step.preview(progress::step);
+                result =
+                        proceed ? step.apply(MetaStore.PROTECTION_HEARD, progress::step) : step.preview(progress::step);
             }
             output.print(
                     new PasswordsChanged(result.nodes(), result.changed(), result.passwords(), !proceed),
@@ -90,8 +91,8 @@ final class PasswordCommand extends CommandGroup {
 
         @Override
         protected int run(Connection connection) {
-            PasswordRotation step =
-                    PasswordRotation.adding((ZooKeeperMetaStore) connection.store(), file, streamRoots, connection.loop());
+            PasswordRotation step = PasswordRotation.adding(
+                    (ZooKeeperMetaStore) connection.store(), file, streamRoots, connection.loop());
             boolean proceed = dryRun.proceed("add the password in " + file);
             execute(step, proceed);
             List<String> leftOut = step.leftOut();
@@ -131,7 +132,8 @@ final class PasswordCommand extends CommandGroup {
                         .formatted(file, String.join(", ", lockedOut));
                 if (!force) {
                     throw new CommandFailure(
-                            ExitCode.REFUSED, problem + "; replace their credentials files, or lock them out with --force");
+                            ExitCode.REFUSED,
+                            problem + "; replace their credentials files, or lock them out with --force");
                 }
                 System.err.println("warning: " + problem);
             }

@@ -1,6 +1,5 @@
 package io.daybook.ledger.metadata.zookeeper;
 
-import org.apache.zookeeper.common.X509Exception.SSLContextException;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.tls.TestAuthority;
@@ -11,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.apache.curator.test.InstanceSpec;
 import org.apache.zookeeper.client.FourLetterWordMain;
+import org.apache.zookeeper.common.X509Exception.SSLContextException;
 import org.apache.zookeeper.server.ZooKeeperServerMain;
 
 /**
@@ -77,7 +77,8 @@ final class ExternalZooKeeper implements AutoCloseable {
     /** Returns the number of data watches and child watches that the server holds. */
     int watches() throws IOException, SSLContextException {
         String metrics = FourLetterWordMain.send4LetterWord(HOST, plaintext.port(), "mntr");
-        return Integer.parseInt(metrics.split("zk_watch_count\t", 2)[1].lines().findFirst().orElseThrow());
+        return Integer.parseInt(
+                metrics.split("zk_watch_count\t", 2)[1].lines().findFirst().orElseThrow());
     }
 
     static MetadataUri uri(HostPort server) {

@@ -149,7 +149,8 @@ class PasswordRotationTest {
         open(old);
 
         assertThat(removing().lockedOut())
-                .containsExactly("process %d at 127.0.0.1".formatted(ProcessHandle.current().pid()));
+                .containsExactly("process %d at 127.0.0.1"
+                        .formatted(ProcessHandle.current().pid()));
     }
 
     @Test
@@ -175,7 +176,9 @@ class PasswordRotationTest {
             PasswordRotation removal = removing();
             assertThat(removal.lockedOut()).hasSize(1);
             Files.move(credentials("renewed", "daybook:next"), file, StandardCopyOption.ATOMIC_MOVE);
-            Awaiting.until("the client has reloaded its file", () -> removal.lockedOut().isEmpty());
+            Awaiting.until(
+                    "the client has reloaded its file",
+                    () -> removal.lockedOut().isEmpty());
             removal.apply(MetaStore.PROTECTION_HEARD, SILENT);
         } finally {
             stop.set(true);

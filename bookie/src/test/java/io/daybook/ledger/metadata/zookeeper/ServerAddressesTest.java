@@ -28,7 +28,9 @@ class ServerAddressesTest {
 
             InetSocketAddress next = addresses.next(Long.MAX_VALUE);
 
-            assertThat(List.of(next, addresses.next(Long.MAX_VALUE))).doesNotContain(lost).doesNotHaveDuplicates();
+            assertThat(List.of(next, addresses.next(Long.MAX_VALUE)))
+                    .doesNotContain(lost)
+                    .doesNotHaveDuplicates();
             assertThat(addresses.next(Long.MAX_VALUE)).isEqualTo(lost);
         }
     }
@@ -48,7 +50,9 @@ class ServerAddressesTest {
                 1);
         ServerAddresses addresses = new ServerAddresses(resolver, resolver.resolve());
 
-        assertThat(List.of(addresses.next(0), addresses.next(0))).extracting(InetSocketAddress::getHostString).containsOnly("c");
+        assertThat(List.of(addresses.next(0), addresses.next(0)))
+                .extracting(InetSocketAddress::getHostString)
+                .containsOnly("c");
         assertThat(resolver.unresolved()).extracting(HostPort::host).containsExactly("a", "b");
         release.complete(null);
     }
@@ -71,7 +75,10 @@ class ServerAddressesTest {
 
         network.set(2);
         down.set(false);
-        Awaiting.until("all servers have moved", () -> resolver.resolve().stream().allMatch(server -> server.getAddress().getAddress()[2] == 2));
+        Awaiting.until(
+                "all servers have moved",
+                () -> resolver.resolve().stream()
+                        .allMatch(server -> server.getAddress().getAddress()[2] == 2));
     }
 
     @Test
@@ -82,7 +89,8 @@ class ServerAddressesTest {
                 },
                 0);
 
-        assertThat(new ServerAddresses(resolver, resolver.resolve()).next(0).isUnresolved()).isTrue();
+        assertThat(new ServerAddresses(resolver, resolver.resolve()).next(0).isUnresolved())
+                .isTrue();
     }
 
     private static ServerResolver resolved(ServerResolver.Lookup lookup, int expected) {
@@ -92,6 +100,8 @@ class ServerAddressesTest {
     }
 
     private static InetAddress[] address(String host, int network) throws UnknownHostException {
-        return new InetAddress[] {InetAddress.getByAddress(host, new byte[] {127, 0, (byte) network, (byte) host.charAt(0)})};
+        return new InetAddress[] {
+            InetAddress.getByAddress(host, new byte[] {127, 0, (byte) network, (byte) host.charAt(0)})
+        };
     }
 }

@@ -3,7 +3,6 @@ package io.daybook.ledger.metadata.zookeeper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.junit.jupiter.api.Tag;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.ThreadLoop;
@@ -44,6 +43,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -312,7 +312,9 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
             MetadataUri uri = new MetadataUri(List.of(first.address(), second.address()), null, "/ledgers");
             try (ZooKeeperMetaStore client = await(ZooKeeperMetaStore.open(uri, Duration.ofSeconds(10), loop))) {
                 long session = client.sessionId();
-                boolean onFirst = client.connection().toString().contains(":" + first.address().port() + " lastZxid");
+                boolean onFirst = client.connection()
+                        .toString()
+                        .contains(":" + first.address().port() + " lastZxid");
 
                 (onFirst ? first : second).beSilent();
 

@@ -86,7 +86,10 @@ final class ClusterAcl {
         boolean rotating = login != null && NodeAccess.passwords(access.getDefaultAcl()) > 1;
         String data = login != null && rotating
                 ? "%s\nprocess %d at %s"
-                        .formatted(Logins.identity(login).getId(), ProcessHandle.current().pid(), session.localHost())
+                        .formatted(
+                                Logins.identity(login).getId(),
+                                ProcessHandle.current().pid(),
+                                session.localHost())
                 : "";
         String report = rotating ? path + data : "";
         if (report.equals(reported)) {
@@ -151,14 +154,18 @@ final class ClusterAcl {
         }
         // Only the server knows the identities of this client, such as the short name of a Kerberos principal. They
         // include the subject of its TLS certificate, which must not have access without the password.
-        return set(path, Ids.CREATOR_ALL_ACL, loop).thenCompose(done -> read(path, loop)).thenCompose(identities -> {
-            List<ACL> shared =
-                    identities.stream().filter(NodeAccess::isShared).collect(Collectors.toCollection(ArrayList::new));
-            return shared.isEmpty()
-                    ? set(path, present, loop)
-                            .thenCompose(restored -> loop.failed(ResultCodes.failure(Code.INVALIDACL, "protecting " + path)))
-                    : set(path, shared, loop).thenApply(done -> shared);
-        });
+        return set(path, Ids.CREATOR_ALL_ACL, loop)
+                .thenCompose(done -> read(path, loop))
+                .thenCompose(identities -> {
+                    List<ACL> shared = identities.stream()
+                            .filter(NodeAccess::isShared)
+                            .collect(Collectors.toCollection(ArrayList::new));
+                    return shared.isEmpty()
+                            ? set(path, present, loop)
+                                    .thenCompose(restored ->
+                                            loop.failed(ResultCodes.failure(Code.INVALIDACL, "protecting " + path)))
+                            : set(path, shared, loop).thenApply(done -> shared);
+                });
     }
 
     /** Returns the ACL of a node, or an empty list if the node does not exist. */
@@ -168,7 +175,10 @@ final class ClusterAcl {
     }
 
     Promise<Void> set(String path, List<ACL> acl, Loop loop) {
-        return requests.execute("protecting " + path, loop, Request.of(path, curator -> curator.setACL().withACL(acl)))
+        return requests.execute(
+                        "protecting " + path,
+                        loop,
+                        Request.of(path, curator -> curator.setACL().withACL(acl)))
                 .thenAccept(response -> {});
     }
 }

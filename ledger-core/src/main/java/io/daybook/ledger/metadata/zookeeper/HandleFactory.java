@@ -1,6 +1,5 @@
 package io.daybook.ledger.metadata.zookeeper;
 
-import java.util.stream.Stream;
 import io.daybook.base.exec.Loop;
 import io.daybook.ledger.metadata.MetadataUri;
 import java.io.IOException;
@@ -10,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.curator.utils.ZookeeperFactory;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.WatchedEvent;
@@ -102,7 +102,9 @@ final class HandleFactory implements ZookeeperFactory {
 
     /** Returns Curator's handle and the spares. */
     List<ZxidClient> clients() {
-        return Stream.concat(Stream.ofNullable(current), spares.stream()).map(handle -> handle.client).toList();
+        return Stream.concat(Stream.ofNullable(current), spares.stream())
+                .map(handle -> handle.client)
+                .toList();
     }
 
     ServerResolver resolver() {

@@ -8,6 +8,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.security.NoSuchAlgorithmException;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import org.apache.zookeeper.ZooKeeper;
@@ -93,7 +94,7 @@ final class Logins {
         try {
             Secret login = read(file);
             unreadable = false;
-            if (!login.equals(current)) {
+            if (!Objects.equals(login, current)) {
                 add(login, handles);
                 current = login;
                 LOG.info("now using the new ZooKeeper password in {}", file);

@@ -41,7 +41,8 @@ final class NodeAccess implements ACLProvider {
 
     /** Returns whether {@code entry} gives all permissions to an identity that all processes of a cluster can have. */
     static boolean isShared(ACL entry) {
-        return entry.getPerms() == Perms.ALL && SHARED_SCHEMES.contains(entry.getId().getScheme());
+        return entry.getPerms() == Perms.ALL
+                && SHARED_SCHEMES.contains(entry.getId().getScheme());
     }
 
     /** Returns the number of passwords that {@code acl} lists. */

@@ -81,12 +81,14 @@ public final class PasswordRotation {
                     .formatted(uri.root()));
         }
         if (!present.contains(own)) {
-            throw refused("the ACL of %s does not list the password in %s; add it first with 'daybook cluster password add'"
-                    .formatted(uri.root(), uri.credentials()));
+            throw refused(
+                    "the ACL of %s does not list the password in %s; add it first with 'daybook cluster password add'"
+                            .formatted(uri.root(), uri.credentials()));
         }
         if (!NodeAccess.isInherited(present)) {
-            throw refused("the ACL of %s has entries other than passwords and SASL users with all permissions; replace it with 'daybook cluster init --acl' first"
-                    .formatted(uri.root()));
+            throw refused(
+                    "the ACL of %s has entries other than passwords and SASL users with all permissions; replace it with 'daybook cluster init --acl' first"
+                            .formatted(uri.root()));
         }
         target = new ArrayList<>(present);
     }
@@ -121,8 +123,9 @@ public final class PasswordRotation {
         PasswordRotation step = new PasswordRotation(store, file, streamRoots, loop);
         // If only one password is left, an interrupted step has already removed this one from the root.
         if (!step.target.remove(step.other) && NodeAccess.passwords(step.target) > 1) {
-            throw refused("%s holds none of the passwords that the metadata accepts; name the file with the old password"
-                    .formatted(file));
+            throw refused(
+                    "%s holds none of the passwords that the metadata accepts; name the file with the old password"
+                            .formatted(file));
         }
         return step;
     }
@@ -133,8 +136,10 @@ public final class PasswordRotation {
         String parent = ClusterAcl.loginsPath(uri);
         if (!target.contains(other)) {
             for (String name : children(parent)) {
-                MetaStore.Node node = store.getLinearizable(parent + "/" + name, loop).join();
-                String[] report = node == null ? new String[0] : new String(node.data(), StandardCharsets.UTF_8).split("\n", 2);
+                MetaStore.Node node =
+                        store.getLinearizable(parent + "/" + name, loop).join();
+                String[] report =
+                        node == null ? new String[0] : new String(node.data(), StandardCharsets.UTF_8).split("\n", 2);
                 if (report.length == 2 && report[0].equals(other.getId().getId())) {
                     processes.add(report[1]);
                 }
@@ -185,7 +190,8 @@ public final class PasswordRotation {
         Async.on(loop, () -> Async.delay(loop, noticeTime)).join();
         for (int passes = 1; passes < PASSES_MAX; passes++) {
             if (!store.acl().read(uri.root(), loop).join().equals(target)) {
-                throw refused("another command has changed the passwords meanwhile; wait for it, then run this one again");
+                throw refused(
+                        "another command has changed the passwords meanwhile; wait for it, then run this one again");
             }
             AclWalk.Counts counts = pass(false, progress);
             if (counts.changed() == 0) {
@@ -198,7 +204,9 @@ public final class PasswordRotation {
     }
 
     private AclWalk.Counts pass(boolean dryRun, LongConsumer progress) {
-        return new AclWalk(store.requests(), target, dryRun, progress, loop).run(roots).join();
+        return new AclWalk(store.requests(), target, dryRun, progress, loop)
+                .run(roots)
+                .join();
     }
 
     private List<String> children(String path) {

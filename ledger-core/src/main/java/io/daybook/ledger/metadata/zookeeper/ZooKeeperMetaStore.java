@@ -79,8 +79,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
     /** The session that all requests must reach, or {@link ZooKeeperSession#ANY_SESSION}. */
     private final long requiredSession;
 
-    private ZooKeeperMetaStore(
-            MetadataUri uri, Duration sessionTimeout, Logins logins, ZooKeeperConnector connector) {
+    private ZooKeeperMetaStore(MetadataUri uri, Duration sessionTimeout, Logins logins, ZooKeeperConnector connector) {
         this.uri = uri;
         NodeAccess access = new NodeAccess();
         this.session = new ZooKeeperSession(uri, sessionTimeout, logins, connector, access);

@@ -1,7 +1,7 @@
 package io.daybook.ledger.metadata.zookeeper;
 
-import io.daybook.base.config.Secret;
 import io.daybook.base.config.Durations;
+import io.daybook.base.config.Secret;
 import io.daybook.base.exec.FailureHandler;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.ThreadLoop;
@@ -324,13 +324,15 @@ final class ZooKeeperSession {
         ZxidClient client = handles.client();
         CompletableFuture<CuratorEvent> synced = new CompletableFuture<>();
         sendNow(Request.of("/", CuratorFramework::sync), Code.OK, synced);
-        loop.adopt(synced).thenCompose(response -> catchUpWithAcl()).onComplete(response -> onCaughtUp(client), failure -> {
-            Code code = ResultCodes.of(failure);
-            if (code != null && !ResultCodes.isResponseLost(code)) {
-                onRefused(code);
-                loop.schedule(SYNC_BACKOFF_NANOS, this::catchUp);
-            }
-        });
+        loop.adopt(synced)
+                .thenCompose(response -> catchUpWithAcl())
+                .onComplete(response -> onCaughtUp(client), failure -> {
+                    Code code = ResultCodes.of(failure);
+                    if (code != null && !ResultCodes.isResponseLost(code)) {
+                        onRefused(code);
+                        loop.schedule(SYNC_BACKOFF_NANOS, this::catchUp);
+                    }
+                });
     }
 
     /** The ACL may have changed while this client was away, so it is read before any node is created. */

@@ -1,9 +1,9 @@
 package io.daybook.ledger.metadata.zookeeper;
 
-import java.net.InetSocketAddress;
 import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.time.SystemClock;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +29,9 @@ final class ZxidClient extends ZooKeeper {
 
     /** Returns the address of this machine in the current connection. */
     String localHost() {
-        return testableLocalSocketAddress() instanceof InetSocketAddress local ? local.getHostString() : "an unknown host";
+        return testableLocalSocketAddress() instanceof InetSocketAddress local
+                ? local.getHostString()
+                : "an unknown host";
     }
 
     long lastZxid() {
