@@ -1,5 +1,7 @@
 package io.daybook.cli.cluster;
 
+import io.daybook.cli.backup.BackupCommand;
+import io.daybook.cli.backup.RestoreCommand;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.connection.NamespaceOptions;
@@ -26,6 +28,8 @@ import picocli.CommandLine.Option;
             AuditCommand.class,
             OperationsCommand.class,
             RepairCommand.class,
+            BackupCommand.class,
+            RestoreCommand.class,
             RestoreReportCommand.class,
             ResumeGcCommand.class
         })

@@ -2,6 +2,7 @@ package io.daybook.cli.cluster;
 
 import io.daybook.base.seam.MetaException;
 import io.daybook.bookie.repair.UnassignedCopies;
+import io.daybook.cli.backup.RestoreState;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.CommandFailure;
@@ -41,6 +42,12 @@ final class ResumeGcCommand extends ConnectedCommand {
         if (reports == null) {
             System.err.println("garbage collection is not stopped; nothing to do");
             return ExitCode.OK;
+        }
+        RestoreState restore = RestoreState.read(connection.store(), connection.layout(), connection.loop());
+        if (restore != null && !restore.reconciled()) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "streams are still held, and garbage collection would delete their newer records; finish the restore with 'daybook cluster restore FILE --yes' first");
         }
         reports.forEach(report -> requireComplete(connection, report.value()));
         verifyUnassigned(connection, reports);

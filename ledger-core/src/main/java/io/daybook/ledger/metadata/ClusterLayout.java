@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 @Internal
 public record ClusterLayout(
         String root, LedgerTree tree, @Nullable String instanceId, String ownRoot) {
+    /** The start of the ledgers root's data while {@code cluster restore} is loading the cluster's nodes. */
+    public static final String LOADING_MARKER = "daybook is loading backup ";
+
     private static final byte[] EMPTY = {};
     private static final Pattern INSTANCE_ID = Pattern.compile("[\\x21-\\x7e&&[^/]]{1,64}");
 
@@ -84,6 +87,21 @@ public record ClusterLayout(
         });
     }
 
+    /** Reads the layout of a cluster whose nodes a restore has loaded, except for its instance id. */
+    public static Promise<ClusterLayout> ofLoading(MetaStore store, MetadataUri uri, String instanceId, Loop loop) {
+        String root = uri.root();
+        return Async.on(loop, () -> store.getLinearizable(root + "/LAYOUT", loop))
+                .thenCompose(layout -> {
+                    if (layout == null) {
+                        throw new MalformedMetadataException("the backup lacks %s/LAYOUT".formatted(root), null);
+                    }
+                    return new ExtensionRoot(store, root, loop)
+                            .find(instanceId)
+                            .thenApply(own ->
+                                    new ClusterLayout(root, LayoutFormat.decode(layout.data()), instanceId, own));
+                });
+    }
+
     private static Promise<LedgerTree> readTree(MetaStore store, MetadataUri uri, Loop loop) {
         return store.getLinearizable(uri.root(), loop)
                 .thenCompose(node -> {
@@ -92,6 +110,12 @@ public record ClusterLayout(
                                 Kind.NO_NODE,
                                 "there is no cluster at %s; check the path in the URI, or create a new cluster with 'daybook cluster init --metadata %s'"
                                         .formatted(uri, uri));
+                    }
+                    if (new String(node.data(), StandardCharsets.US_ASCII).startsWith(LOADING_MARKER)) {
+                        throw new MetaException(
+                                Kind.UNAVAILABLE,
+                                "the cluster at %s is being restored from a backup; wait for 'daybook cluster restore', or run it again if it was interrupted"
+                                        .formatted(uri));
                     }
                     return store.get(uri.root() + "/LAYOUT", loop);
                 })

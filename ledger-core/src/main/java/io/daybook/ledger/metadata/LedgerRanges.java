@@ -3,7 +3,9 @@ package io.daybook.ledger.metadata;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.LongPredicate;
+import java.util.stream.LongStream;
 
 /**
  * A set of ledger ids in a human-readable form, such as {@code 3-7,12}.
@@ -30,6 +32,20 @@ public record LedgerRanges(long count, String text) {
             }
         }
         return new LedgerRanges(sorted.length, next < sorted.length ? text + ",..." : text.toString());
+    }
+
+    /** Returns the ids in the text, which are fewer than {@link #count} if the text is truncated. */
+    public SortedSet<Long> listed() {
+        SortedSet<Long> ids = new TreeSet<>();
+        for (String range : text.split(",", -1)) {
+            if (!range.isEmpty() && !range.equals("...")) {
+                int dash = range.indexOf('-');
+                long last = Long.parseLong(range.substring(dash + 1));
+                LongStream.rangeClosed(dash < 0 ? last : Long.parseLong(range.substring(0, dash)), last)
+                        .forEach(ids::add);
+            }
+        }
+        return ids;
     }
 
     /** Returns a predicate for the ids in this set. If the text is truncated, it also accepts all higher ids. */

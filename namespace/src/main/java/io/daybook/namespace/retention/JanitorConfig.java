@@ -39,7 +39,8 @@ public record JanitorConfig(
                 writer.ownerLease());
     }
 
-    UpkeepMutations mutations() {
+    /** Returns the maintenance changes of a stream, with these deletion delays. */
+    public UpkeepMutations mutations() {
         return new UpkeepMutations(fencedDeleteDelay.toMillis(), readGrace.toMillis());
     }
 }

@@ -8,6 +8,7 @@ import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.OpenOptions;
+import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.writer.SegmentLedgers;
@@ -89,7 +90,9 @@ final class OrphanAudit {
             }
             StreamMetadata stream = found.value();
             boolean creatorOwnsStream = stream.owner() != null && stream.epoch() == creator.epoch();
-            return !stream.references(ledger) && !creatorOwnsStream;
+
+            // The reconciliation of a held stream may still add the ledger to it.
+            return !stream.references(ledger) && !creatorOwnsStream && !RestoreMutations.isHeld(stream);
         });
     }
 

@@ -354,6 +354,7 @@ public final class StreamMetadataFormat {
     public static boolean writable(StreamMetadata metadata) {
         StreamSettings settings = metadata.stored().getConfig();
         return settings.getWriters() != AllowedWriters.PROXY_ONLY
+                && settings.getWriters() != AllowedWriters.NONE_UNTIL_RECONCILED
                 && settings.getWriters() != AllowedWriters.UNRECOGNIZED;
     }
 

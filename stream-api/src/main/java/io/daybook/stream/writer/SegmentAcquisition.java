@@ -15,6 +15,7 @@ import io.daybook.stream.StreamOwner;
 import io.daybook.stream.WriterOptions;
 import io.daybook.stream.metadata.OwnerMutations;
 import io.daybook.stream.metadata.Ownership;
+import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -183,6 +184,13 @@ final class SegmentAcquisition {
 
     private static @Nullable StreamException refusal(StreamMetadata metadata) {
         StreamException ended = OwnerMutations.endedRefusal(metadata);
+        if (ended == null && RestoreMutations.isHeld(metadata)) {
+            return new StreamException.Unavailable(
+                    StreamException.Outcome.NOT_APPLIED,
+                    "stream %s was restored from a backup, and rejects writers until 'daybook cluster restore' has reconciled it with the bookies"
+                            .formatted(metadata.name()),
+                    null);
+        }
         if (ended == null && !StreamMetadataFormat.writable(metadata)) {
             return new StreamException.Unsupported(
                     "stream %s requires a writer feature that this version does not support; upgrade the client"

@@ -181,7 +181,7 @@ public final class SegmentLedgers {
     }
 
     /** Returns the options of a segment's ledger, with the custom metadata that names the segment. */
-    static LedgerOptions options(String namespace, StreamId stream, StreamConfig config, long seq, long epoch) {
+    public static LedgerOptions options(String namespace, StreamId stream, StreamConfig config, long seq, long epoch) {
         return LedgerOptions.DEFAULT
                 .withReplication(config.replication())
                 .withDigestType(config.digestType())
@@ -346,6 +346,12 @@ public final class SegmentLedgers {
                     }
                     return null;
                 });
+    }
+
+    /** Returns the path of the namespace of a segment's ledger, or null if the ledger does not record one. */
+    public static @Nullable String namespace(LedgerMetadata metadata) {
+        byte[] namespace = metadata.custom().get(LedgerMetadata.NAMESPACE);
+        return namespace != null && metadata.custom().containsKey(STREAM) ? new String(namespace, UTF_8) : null;
     }
 
     /** The stream for which a ledger was created, and the ownership epoch of the writer that created it. */

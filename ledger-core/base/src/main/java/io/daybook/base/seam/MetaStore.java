@@ -78,6 +78,11 @@ public interface MetaStore extends AutoCloseable {
         return refused;
     }
 
+    /** Returns whether the cluster's root is protected, so that this client protects the nodes that it creates. */
+    default boolean protectsNewNodes() {
+        return false;
+    }
+
     /**
      * Calls {@code changed} on {@code loop} soon after the node at {@code path} is created, changed or deleted, after
      * its set of children changes, and after a lost session is re-established. Notifications may be coalesced or

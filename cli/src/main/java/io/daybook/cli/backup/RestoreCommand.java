@@ -1,0 +1,195 @@
+package io.daybook.cli.backup;
+
+import io.daybook.base.error.FileReason;
+import io.daybook.base.exec.Loop;
+import io.daybook.cli.backup.BackupLoader.Target;
+import io.daybook.cli.connection.ConnectedCommand;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.output.Table;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ConfirmOptions;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.ConditionalWrites;
+import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.namespace.retention.JanitorConfig;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code daybook cluster restore}: loads a backup into an empty ZooKeeper, and reconciles it with the bookies. */
+@Command(
+        name = "restore",
+        description = {
+            "Loads a backup of the metadata into an empty ZooKeeper, and adds the newer records that the bookies hold to their streams. Prints what has become of each newer ledger.",
+            "Exits with 7 while streams are held, which means that they reject writers. Run the command again to continue."
+        },
+        footer = {"", "Example: daybook cluster restore metadata.backup --dry-run"})
+public final class RestoreCommand extends ConnectedCommand {
+    private static final Duration DEFAULT_WAIT = Duration.ofMinutes(2);
+
+    @Parameters(paramLabel = "FILE", description = "the file from 'cluster backup', or - for standard input")
+    private Path file = Path.of("-");
+
+    @Mixin
+    private final ConfirmOptions confirm = new ConfirmOptions();
+
+    @Option(names = "--load-only", description = "stop before the reconciliation, so that --dry-run can preview it")
+    private boolean loadOnly;
+
+    @Option(names = "--wait", paramLabel = "DURATION", description = "how long to wait for the bookies (default: 2m)")
+    private @Nullable Duration wait;
+
+    @Option(
+            names = "--bookie",
+            paramLabel = "ID",
+            description = "also wait for this bookie, which has joined after the backup; may be repeated")
+    private List<String> bookies = new ArrayList<>();
+
+    @Option(
+            names = "--accept-data-loss",
+            description =
+                    "open all streams to writers, even if bookies are missing or records cannot be restored; the offsets of such records are used again")
+    private boolean acceptDataLoss;
+
+    @Override
+    protected void check() {
+        bookies.forEach(bookie -> CommandFailure.checkUsage(() -> new BookieId(bookie)));
+        if (loadOnly && (wait != null || !bookies.isEmpty() || acceptDataLoss)) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--wait, --bookie and --accept-data-loss apply to the reconciliation, which --load-only skips");
+        }
+    }
+
+    @Override
+    protected int run(Connection connection) {
+        try (FileChannel channel = open()) {
+            BackupSummary backup = BackupFormat.read(fromStart(channel), item -> {});
+            System.err.println("verified the backup of " + backup.describe());
+            BackupLoader loader = new BackupLoader(connection.store(), connection.uri(), backup, connection.loop());
+            Target target = loader.inspect();
+            if (target != Target.LOADED) {
+                String action = target == Target.EMPTY ? "load the backup into" : "resume loading the backup into";
+                if (!confirm.proceed("%s the ZooKeeper at %s"
+                        .formatted(action, connection.uri().connectString()))) {
+                    return ExitCode.OK;
+                }
+                loader.load(target, fromStart(channel));
+            }
+            System.err.println("the backup is loaded");
+            if (loadOnly) {
+                System.err.println("streams reject writers until you run the command without --load-only");
+                return ExitCode.OK;
+            }
+            return reconcile(connection, backup, target != Target.LOADED);
+        } catch (IOException failure) {
+            throw new CommandFailure(
+                    failure instanceof NoSuchFileException ? ExitCode.NOT_FOUND : ExitCode.FAILED,
+                    "cannot restore from %s: %s"
+                            .formatted(fromStandardInput() ? "standard input" : file, FileReason.of(failure)),
+                    failure);
+        }
+    }
+
+    private boolean fromStandardInput() {
+        return file.toString().equals("-");
+    }
+
+    /** Opens the backup. It is read twice, so standard input is copied to a temporary file, which has mode 600. */
+    private FileChannel open() throws IOException {
+        if (!fromStandardInput()) {
+            return FileChannel.open(file);
+        }
+        FileChannel copy = FileChannel.open(
+                Files.createTempFile("daybook-restore-", ".backup"),
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE,
+                StandardOpenOption.DELETE_ON_CLOSE);
+        try {
+            System.in.transferTo(Channels.newOutputStream(copy));
+            return copy;
+        } catch (IOException | RuntimeException failure) {
+            copy.close();
+            throw failure;
+        }
+    }
+
+    private static InputStream fromStart(FileChannel channel) throws IOException {
+        return Channels.newInputStream(channel.position(0));
+    }
+
+    private int reconcile(Connection connection, BackupSummary backup, boolean justLoaded) {
+        Loop loop = connection.loop();
+        ClusterLayout cluster = connection.layout();
+        if (!new RestoreReports(connection.store(), cluster)
+                .collectionStopped(loop)
+                .join()) {
+            System.err.println("the restore is finished, and garbage collection has been resumed; nothing to do");
+            return ExitCode.OK;
+        }
+        boolean dryRun = !confirm.proceed("fence the newer ledgers and add them to their streams");
+        List<LedgerOutcome> outcomes;
+        try (RepairAccess access = connection.repairs()) {
+            BookieReports reports = new BookieReports(access);
+            BookieProbe probe = reports.await(
+                    bookies.stream().map(BookieId::new).toList(),
+                    Objects.requireNonNullElse(wait, DEFAULT_WAIT),
+                    justLoaded);
+            ReconciliationContext context = new ReconciliationContext(
+                    access.store(),
+                    probe,
+                    connection.ledgers(),
+                    JanitorConfig.of(client.read().streams()).mutations(),
+                    connection.checkedClock(),
+                    loop,
+                    dryRun,
+                    acceptDataLoss);
+            outcomes = new Reconciliation(context, access.clientLoop().metadata(), reports, backup.namespaces()).run();
+        }
+        output.print(new Table<>(LedgerOutcome.class, outcomes));
+        long held = count(outcomes, LedgerOutcome.HELD);
+        System.err.printf(
+                "%s %d ledgers with %d records; ledgers kept: %d, ledgers gone: %d, streams held: %d%n",
+                dryRun ? "would restore" : "restored",
+                count(outcomes, LedgerOutcome.RESTORED),
+                outcomes.stream().mapToLong(LedgerOutcome::records).sum(),
+                count(outcomes, LedgerOutcome.KEPT),
+                count(outcomes, LedgerOutcome.GONE),
+                held);
+        if (held > 0) {
+            System.err.println(
+                    "held streams reject writers; start all bookies and run the command again, or add --accept-data-loss");
+            return ExitCode.PROBLEMS;
+        }
+        if (!dryRun) {
+            byte[] reconciled = new RestoreState(backup.checksum(), true).encode();
+            new ConditionalWrites(connection.store())
+                    .update(RestoreState.path(cluster), node -> reconciled, loop)
+                    .join();
+            System.err.println(
+                    "streams accept writers; garbage collection is stopped until you run 'daybook cluster resume-gc'");
+        }
+        return ExitCode.OK;
+    }
+
+    private static long count(List<LedgerOutcome> outcomes, String outcome) {
+        return outcomes.stream().filter(row -> row.outcome().equals(outcome)).count();
+    }
+}

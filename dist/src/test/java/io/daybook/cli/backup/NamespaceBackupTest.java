@@ -1,0 +1,159 @@
+package io.daybook.cli.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.SecureEntropy;
+import io.daybook.bookie.embedded.EmbeddedZooKeeper;
+import io.daybook.cli.connection.Connection;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.namespace.StreamName;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.StreamDirectory;
+import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamOwner;
+import io.daybook.stream.metadata.Mutation;
+import io.daybook.stream.metadata.OwnerMutations;
+import io.daybook.stream.metadata.SegmentEnding;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.UpkeepMutations;
+import io.daybook.stream.metadata.proto.NameRecord;
+import io.daybook.stream.record.TailState;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Changes a namespace between two reads of its backup, once for each read. */
+@SuppressWarnings("NullAway.Init") // The test sets the fields
+class NamespaceBackupTest {
+    private static final OwnerMutations OWNER = new OwnerMutations(new StreamOwner("i", "a", 0), 1, 0, 0);
+    private static final int SEGMENTS_PER_NODE = 2;
+
+    private MetaStore store;
+    private Loop loop;
+    private ClusterLayout cluster;
+    private NamespaceLayout layout;
+    private StreamNodes nodes;
+    private StreamDirectory directory;
+    private long nextLedger;
+
+    @Test
+    void savesAConsistentStateWheneverTheStreamsChange(@TempDir Path data) throws Exception {
+        try (EmbeddedZooKeeper zooKeeper = EmbeddedZooKeeper.start(data, 0);
+                Connection connection = Connection.open(zooKeeper.uri().toString(), ClientConfig.DEFAULT)) {
+            store = connection.store();
+            loop = connection.loop();
+            cluster = connection.init();
+            int read = 0;
+            while (backUpWithChangesBefore(read)) {
+                read++;
+            }
+            assertThat(read).isGreaterThan(10);
+        }
+    }
+
+    /** Returns false if the backup needed fewer reads. */
+    private boolean backUpWithChangesBefore(int read) throws Exception {
+        layout = NamespaceLayout.of("/daybook", "n" + read);
+        nodes = new StreamNodes(store, layout, SEGMENTS_PER_NODE);
+        directory = new StreamDirectory(store, layout, nodes, new SecureEntropy(), loop);
+        StreamId rolled = call(() -> directory.create(new StreamName("a"), StreamConfig.DEFAULT, OptionalLong.empty()));
+        StreamId deleted =
+                call(() -> directory.create(new StreamName("b"), StreamConfig.DEFAULT, OptionalLong.empty()));
+        change(rolled, OWNER.claim());
+        long firstLedger = nextLedger;
+        change(rolled, OWNER.openSegment(1, newLedger(), 0, 0));
+        roll(rolled, 1);
+        roll(rolled, 2);
+
+        // Reads that are sent from the loop cannot wait for the changes, so only the other reads count.
+        int[] reads = {0};
+        MetaStore changing = (MetaStore) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {MetaStore.class}, (proxy, method, arguments) -> {
+                    if (!loop.inLoop() && reads[0]++ == read) {
+                        roll(rolled, 3);
+                        change(rolled, new UpkeepMutations(0, 0).truncate(2, 0));
+                        call(() -> store.delete(ledgerPath(new LedgerId(firstLedger)), 0, loop));
+                        call(() -> directory.delete(new StreamName("b"), deleted));
+                        call(() -> directory.rename(
+                                new StreamName("a"), rolled, new StreamName("b"), OptionalLong.empty()));
+                    }
+                    return method.invoke(store, arguments);
+                });
+        Map<String, byte[]> saved = new HashMap<>();
+        new NamespaceBackup(
+                        new TreeReader(changing, loop),
+                        cluster,
+                        layout,
+                        item -> assertThat(saved.put(item.path(), item.data())).isNull())
+                .save();
+
+        List<StreamId> named = new ArrayList<>();
+        for (Map.Entry<String, byte[]> node : saved.entrySet()) {
+            if (node.getKey().startsWith(layout.names())) {
+                StreamId id = new StreamId(NameRecord.parseFrom(node.getValue()).getStreamId());
+                assertThat(node.getKey()).endsWith("/" + decode(saved, id).name());
+                assertThat(decode(saved, id).state()).isEqualTo(StreamMetadata.LifeState.ACTIVE);
+                named.add(id);
+            }
+        }
+        assertThat(named).contains(rolled).doesNotHaveDuplicates();
+        assertThat(named.contains(deleted)).isNotEqualTo(saved.containsKey(layout.trash(deleted)));
+        decode(saved, rolled)
+                .segments()
+                .forEach(segment -> assertThat(saved).containsKey(ledgerPath(segment.ledger())));
+        return reads[0] > read;
+    }
+
+    private StreamMetadata decode(Map<String, byte[]> saved, StreamId id) {
+        byte[] node = Objects.requireNonNull(saved.get(layout.stream(id)));
+        return StreamMetadataFormat.decode(
+                node,
+                StreamMetadataFormat.pages(node).stream()
+                        .map(n -> StreamMetadataFormat.page(
+                                Objects.requireNonNull(saved.get(layout.stream(id) + "/p" + n))))
+                        .toList());
+    }
+
+    /** Ends segment {@code seq} with one record, and opens the next one. */
+    private void roll(StreamId id, long seq) {
+        SegmentEnding ending = new SegmentEnding(seq, seq - 1, seq, 1, 1, 0, 0, 0, false);
+        change(id, OWNER.replaceSegment(ending, seq + 1, newLedger(), TailState.initial(seq), 0));
+    }
+
+    private LedgerId newLedger() {
+        LedgerId ledger = new LedgerId(nextLedger++);
+        call(() -> store.ensure(ledgerPath(ledger), loop));
+        return ledger;
+    }
+
+    private String ledgerPath(LedgerId ledger) {
+        return cluster.root() + cluster.tree().path(ledger);
+    }
+
+    private void change(StreamId id, Mutation mutation) {
+        call(() -> nodes.read(id, loop)
+                .thenApply(Objects::requireNonNull)
+                .thenCompose(found -> nodes.replace(mutation.apply(found.value()), found.version(), loop)));
+    }
+
+    private <T> T call(Supplier<Promise<T>> step) {
+        return Async.on(loop, step).join();
+    }
+}
