@@ -4,21 +4,24 @@ import io.daybook.base.seam.HostPort;
 import io.daybook.base.time.SystemClock;
 import io.daybook.base.tls.TlsContexts;
 import io.daybook.bookie.BookieException;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.NotSslRecordException;
-import io.netty.handler.ssl.OptionalSslHandler;
-import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
+import java.util.List;
 import javax.net.ssl.SSLException;
 import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.apache.zookeeper.server.NettyServerCnxnFactory;
-import org.apache.zookeeper.server.ServerCnxn;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,10 +40,10 @@ final class ClientPort {
     private static final int FILES_RESERVED = 30;
     private static final int CONNECTIONS_MIN = 10;
     private static final int CONNECTIONS_MAX = 100_000;
+    private static final byte TLS_HANDSHAKE_RECORD = 22;
     private static final long WARNING_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final ServerCnxnFactory factory;
-    private final @Nullable TlsContexts tls;
     private final boolean plaintextToo;
     private final int connectionsMax;
     private volatile long nextWarningNanos = SystemClock.INSTANCE.nanos();
@@ -51,26 +54,28 @@ final class ClientPort {
      * @param files the number of file descriptors that the server may use, including its connections
      */
     ClientPort(HostPort bind, @Nullable TlsContexts tls, boolean plaintextToo, long files) throws IOException {
-        this.tls = tls;
         this.plaintextToo = plaintextToo;
         // The server would fail if its connections left no file descriptor for its log and snapshots.
         this.connectionsMax = (int) Math.min(CONNECTIONS_MAX, Math.max(CONNECTIONS_MIN, files - FILES_RESERVED));
-        this.factory = tls == null ? new NIOServerCnxnFactory() : createNettyFactory();
+        this.factory = tls == null ? new NIOServerCnxnFactory() : createNettyFactory(tls);
         factory.configure(new InetSocketAddress(bind.host(), bind.port()), connectionsMax);
     }
 
-    /** The constructor of the Netty factory is not public, so a system property must select it. */
-    private static synchronized ServerCnxnFactory createNettyFactory() throws IOException {
-        String property = ServerCnxnFactory.ZOOKEEPER_SERVER_CNXN_FACTORY;
-        String before = System.setProperty(property, NettyServerCnxnFactory.class.getName());
+    /**
+     * Returns a Netty factory that adds TLS to each connection. ZooKeeper exposes the listening channel only after it
+     * has been bound, when plaintext connections may already have been accepted, so this needs reflection.
+     */
+    private ServerCnxnFactory createNettyFactory(TlsContexts tls) throws IOException {
         try {
-            return ServerCnxnFactory.createFactory();
-        } finally {
-            if (before == null) {
-                System.clearProperty(property);
-            } else {
-                System.setProperty(property, before);
-            }
+            Constructor<NettyServerCnxnFactory> constructor = NettyServerCnxnFactory.class.getDeclaredConstructor();
+            Field bootstrap = NettyServerCnxnFactory.class.getDeclaredField("bootstrap");
+            constructor.setAccessible(true);
+            bootstrap.setAccessible(true);
+            NettyServerCnxnFactory netty = constructor.newInstance();
+            ((ServerBootstrap) bootstrap.get(netty)).handler(new TlsAcceptor(tls));
+            return netty;
+        } catch (ReflectiveOperationException failure) {
+            throw new IOException("cannot add TLS to the client port of this version of ZooKeeper", failure);
         }
     }
 
@@ -89,19 +94,6 @@ final class ClientPort {
 
     ServerCnxnFactory factory() {
         return factory;
-    }
-
-    /** Starts to listen. This must happen before the factory is given a server, so that no request bypasses TLS. */
-    void listen() {
-        factory.start();
-        if (tls != null && factory instanceof NettyServerCnxnFactory netty) {
-            Channel listener = netty.getParentChannel();
-            listener.eventLoop()
-                    .submit(() -> listener.pipeline().addFirst(new TlsAcceptor(tls)))
-                    .syncUninterruptibly();
-            // Connections that were accepted in the meantime have no TLS handler.
-            factory.closeAll(ServerCnxn.DisconnectReason.SERVER_SHUTDOWN);
-        }
     }
 
     /** Closes all connections, and blocks until the port is free. */
@@ -128,17 +120,23 @@ final class ClientPort {
                 connection.unsafe().closeForcibly();
                 return;
             }
-            if (plaintextToo) {
-                connection.pipeline().addFirst(new OptionalSslHandler(contexts.server()) {
-                    @Override
-                    protected SslHandler newSslHandler(ChannelHandlerContext unused, SslContext same) {
-                        return mutualTls(connection);
-                    }
-                });
-            } else {
-                connection.pipeline().addFirst(mutualTls(connection));
-            }
+            connection.pipeline().addFirst(plaintextToo ? new TlsDetector() : mutualTls(connection));
             context.fireChannelRead(connection);
+        }
+
+        /**
+         * Recognizes TLS by the first byte of a connection. Netty's OptionalSslHandler waits for five bytes, which a
+         * four-letter command never sends.
+         */
+        private final class TlsDetector extends ByteToMessageDecoder {
+            @Override
+            protected void decode(ChannelHandlerContext context, ByteBuf received, List<Object> decoded) {
+                if (received.getByte(received.readerIndex()) == TLS_HANDSHAKE_RECORD) {
+                    context.pipeline().replace(this, "tls", mutualTls(context.channel()));
+                } else {
+                    context.pipeline().remove(this);
+                }
+            }
         }
 
         private SslHandler mutualTls(Channel connection) {

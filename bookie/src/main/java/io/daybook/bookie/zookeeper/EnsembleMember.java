@@ -95,8 +95,8 @@ final class EnsembleMember implements MetadataServer {
             throw fatal;
         });
         try {
-            clients.listen();
-            peer.start(clients.factory());
+            peer.setCnxnFactory(clients.factory());
+            peer.start();
         } catch (Exception failure) {
             // Netty throws a checked exception without declaring it.
             stopComponents();

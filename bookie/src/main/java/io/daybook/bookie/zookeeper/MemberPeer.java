@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
-import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZKDatabase;
 import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.server.quorum.Election;
@@ -86,13 +85,6 @@ final class MemberPeer extends QuorumPeer {
 
     private static int ticks(Duration timeout) {
         return (int) ((timeout.toMillis() + MetadataServer.TICK_MILLIS - 1) / MetadataServer.TICK_MILLIS);
-    }
-
-    /** Loads the data and joins the election. The client port must already listen. */
-    synchronized void start(ServerCnxnFactory clients) {
-        start();
-        // start() would make the factory listen again. The peer's thread waits for this object's monitor until then.
-        setCnxnFactory(clients);
     }
 
     // ---- addresses

@@ -97,10 +97,7 @@ public final class StandaloneServer implements MetadataServer {
     }
 
     private void run() throws IOException, InterruptedException {
-        clients.listen();
-        clients.factory().setZooKeeperServer(server);
-        server.startdata();
-        server.startup();
+        clients.factory().startup(server);
         server.startContainers();
         purger.start();
         ThreadLoop monitor = ThreadLoop.start("db-zookeeper-end", SystemClock.INSTANCE);

@@ -1,5 +1,6 @@
 package io.daybook.bookie.zookeeper;
 
+import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.JvmHost;
 import io.daybook.base.tls.TlsContexts;
@@ -18,8 +19,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: all methods may be called from any thread. Futures complete on the server's threads.
  */
 public final class ZooKeeperNode implements AutoCloseable {
-    private static final long MICROS_PER_MILLI = 1000;
-
     private final ZooKeeperConfig config;
     private final Path directory;
     private final MetadataServer server;
@@ -84,6 +83,15 @@ public final class ZooKeeperNode implements AutoCloseable {
     /** Returns a future that completes after {@link #close}, or fails with a {@link BookieException}. */
     public CompletableFuture<Void> ended() {
         return server.ended();
+    }
+
+    /**
+     * Registers the server's metrics.
+     *
+     * @param metrics the registry
+     */
+    public void register(Metrics metrics) {
+        ZooKeeperMetrics.register(metrics, server, Math.max(1, config.servers().size()), directory);
     }
 
     /** Stops the server, and blocks until it has released its ports and files. */

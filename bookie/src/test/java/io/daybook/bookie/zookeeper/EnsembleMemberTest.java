@@ -41,6 +41,7 @@ final class EnsembleMemberTest {
     }
 
     @Test
+    @Tag("long")
     void survivesTheLossOfItsLeader() {
         startThree();
         int leader = ensemble.leader();

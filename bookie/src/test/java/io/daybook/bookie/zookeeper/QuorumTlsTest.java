@@ -193,9 +193,33 @@ final class QuorumTlsTest {
     }
 
     @Test
-    void servesTlsAsAStandaloneServer() throws IOException {
-        ensemble.start(1, 1, tls(certificate("zookeeper/z1")));
+    void acceptsTlsAndPlaintextDuringAMigration() throws IOException {
+        Map<String, String> settings = tls(certificate("zookeeper/z1"));
+        settings.put("tls.migration", "accept");
+        int port = ensemble.start(1, 1, settings).address().port();
 
         assertThat(serverReport(1, certificate("client/app"))).contains("Mode: standalone");
+        assertThatThrownBy(() -> serverReport(1, null)).isInstanceOf(IOException.class);
+        try (Socket report = new Socket("127.0.0.1", port);
+                Socket dump = new Socket("127.0.0.1", port)) {
+            assertThat(send(report, "srvr")).contains("Mode: standalone");
+            assertThat(send(dump, "dump")).contains("not in the whitelist");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void growsAPlaintextServerIntoAnEnsembleWithTls() {
+        ensemble.start(1, 1);
+        ensemble.create(1, "/old");
+
+        for (int id = 3; id >= 1; id--) {
+            Map<String, String> settings = tls(certificate("zookeeper/z" + id));
+            settings.put("tls.migration", "connect");
+            ensemble.start(id, 3, settings);
+        }
+
+        ensemble.awaitServing();
+        ensemble.awaitNode(3, "/old");
     }
 }

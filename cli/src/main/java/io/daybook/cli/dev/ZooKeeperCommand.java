@@ -117,6 +117,7 @@ public final class ZooKeeperCommand implements Callable<Integer> {
             return null;
         }
         Metrics metrics = new Metrics();
+        server.register(metrics);
         AdminServer.Builder builder = AdminServer.builder()
                 .bind(port.bind())
                 .name(settings.advertisedHost())
