@@ -102,22 +102,11 @@ public final class AdminServer implements AutoCloseable {
                 .service("/livez", (context, request) -> AdminJson.response(Map.of("alive", true)))
                 .service("/readyz", new ReadinessService(builder.checks))
                 .service("/metrics", metricsPage)
-                .service(
-                        "/",
-                        (context, request) -> HttpResponse.of(ResponseHeaders.of(
-                                HttpStatus.TEMPORARY_REDIRECT, HttpHeaderNames.LOCATION, "/console/")))
-                .serviceUnder(
-                        "/console/",
-                        FileService.builder(AdminServer.class.getClassLoader(), "console")
-                                .cacheControl(ServerCacheControl.REVALIDATED)
-                                .build()
-                                .orElse(AdminServer::notFound))
-                .service(
-                        "/api/v2/openapi.json",
-                        HttpFile.of(AdminServer.class.getClassLoader(), "io/daybook/admin/openapi.json")
-                                .asService())
                 .serviceUnder("/", AdminServer::notFound)
                 .decorator(guard);
+        if (builder.console) {
+            serveConsole(serverBuilder);
+        }
         HeaderTimeout.install(serverBuilder, HEADER_TIMEOUT);
         if (tls != null) {
             tls.install(serverBuilder);
@@ -148,6 +137,23 @@ public final class AdminServer implements AutoCloseable {
                         SAMPLE_INTERVAL_SECONDS,
                         SAMPLE_INTERVAL_SECONDS,
                         TimeUnit.SECONDS);
+    }
+
+    private static void serveConsole(ServerBuilder server) {
+        server.service(
+                        "/",
+                        (context, request) -> HttpResponse.of(ResponseHeaders.of(
+                                HttpStatus.TEMPORARY_REDIRECT, HttpHeaderNames.LOCATION, "/console/")))
+                .serviceUnder(
+                        "/console/",
+                        FileService.builder(AdminServer.class.getClassLoader(), "console")
+                                .cacheControl(ServerCacheControl.REVALIDATED)
+                                .build()
+                                .orElse(AdminServer::notFound))
+                .service(
+                        "/api/v2/openapi.json",
+                        HttpFile.of(AdminServer.class.getClassLoader(), "io/daybook/admin/openapi.json")
+                                .asService());
     }
 
     private static HttpResponse notFound(ServiceRequestContext context, HttpRequest request) {
@@ -235,8 +241,15 @@ public final class AdminServer implements AutoCloseable {
         private final List<Supplier<String>> texts = new ArrayList<>();
         private final List<String> protectedPrefixes = new ArrayList<>();
         private final Map<String, HttpService> services = new LinkedHashMap<>();
+        private boolean console = true;
 
         private Builder() {}
+
+        /** Leaves out the console and the description of its API, for a process that does not serve that API. */
+        public Builder withoutConsole() {
+            console = false;
+            return this;
+        }
 
         /**
          * Sets the address to listen on.

@@ -55,6 +55,15 @@ final class TlsCommandTest {
         assertThat(modes()).containsExactly("rwx------", "rw-------", "rw-------", "rw-------", "rw-------");
     }
 
+    @Test
+    void issuesACertificateWithWhichAZooKeeperServerAcceptsAndOpensConnections() throws Exception {
+        init("zookeeper/z1@zk1").assertSucceeded(0);
+
+        TlsCredentials server = load("zookeeper-z1.pem");
+        assertThat(server.name()).isEqualTo(new PeerName("daybook", "zookeeper", "z1"));
+        assertThat(server.chain().get(0).getExtendedKeyUsage()).hasSize(2);
+    }
+
     private List<String> modes() throws IOException {
         try (Stream<Path> all = Files.walk(directory.resolve("c"))) {
             return all.map(file -> {

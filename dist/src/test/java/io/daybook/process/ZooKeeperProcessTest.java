@@ -1,8 +1,10 @@
 package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.namespace.client.Namespaces;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -29,9 +31,9 @@ class ZooKeeperProcessTest {
         try (DaybookProcess zooKeeper =
                 DaybookProcess.start(directory.resolve("errors"), List.of("zookeeper", "--config", file.toString()))) {
             zooKeeper.awaitReady();
-            String admin = "http://"
-                    + zooKeeper.errors().split("the admin port is at ")[1].split("\\s")[0];
+            String admin = zooKeeper.errors().split("the admin port is at ")[1].split("\\s")[0];
 
+            assertThatThrownBy(() -> get(admin + "/console/")).isInstanceOf(FileNotFoundException.class);
             assertThat(get(admin + "/readyz")).contains("\"ready\" : true");
             assertThat(get(admin + "/metrics")).contains("daybook_zookeeper_serving 1", "daybook_zookeeper_members 1");
         }

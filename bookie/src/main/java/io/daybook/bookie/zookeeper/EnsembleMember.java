@@ -147,8 +147,9 @@ final class EnsembleMember implements MetadataServer {
                                 .count()
                         - leader.getNonVotingFollowers().size();
         boolean elected = !active.equals(status.active());
-        if (elected && loggedProblem != null) {
-            LOG.warn("ZooKeeper member {} serves clients as {}", config.id(), role);
+        if (elected && loggedProblem != null && serving.isDone()) {
+            // INFO is hidden by default, and an operator who has seen the warning about an outage must see its end.
+            LOG.warn("ZooKeeper member {} serves clients again, as {}", config.id(), role);
         } else if (elected) {
             LOG.info("ZooKeeper member {} serves clients as {}", config.id(), role);
         }

@@ -10,6 +10,8 @@ import io.daybook.base.tls.TlsContexts;
 import io.daybook.base.tls.TlsCredentials;
 import io.netty.handler.ssl.JdkSslContext;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -117,6 +119,20 @@ final class QuorumTlsTest {
                 assertThatThrownBy(() -> trust.checkClientTrusted(chain(file), "EC"), "%s", file)
                         .isInstanceOf(CertificateException.class);
             }
+        }
+    }
+
+    @Test
+    void verifiesTheHostOfAnOutgoingConnection() throws IOException, CertificateException {
+        try (TlsContexts own = TlsContexts.open(authority.peer("zookeeper/z1"), "db-test");
+                ServerSocket listener = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
+                Socket socket = new Socket("127.0.0.1", listener.getLocalPort())) {
+            MemberTrust trust = new MemberTrust(own, List.of());
+            X509Certificate[] elsewhere = chain(authority.issueForHost("elsewhere", "zookeeper/z2"));
+
+            trust.checkServerTrusted(chain(certificate("zookeeper/z2")), "UNKNOWN", socket);
+            assertThatThrownBy(() -> trust.checkServerTrusted(elsewhere, "UNKNOWN", socket))
+                    .hasMessageContaining("not valid for the host 127.0.0.1");
         }
     }
 

@@ -77,7 +77,8 @@ public final class ZooKeeperCommand implements Callable<Integer> {
                 ZooKeeperNode server = ZooKeeperNode.start(settings);
                 AdminServer admin = openAdminPort(settings, server)) {
             if (admin != null && !output.json()) {
-                System.err.println("the admin port is at " + admin.address());
+                boolean https = Objects.requireNonNull(settings.admin()).tls();
+                System.err.printf("the admin port is at %s://%s%n", https ? "https" : "http", admin.address());
             }
             shutdown.await(CompletableFuture.anyOf(server.serving(), server.ended()));
             if (server.serving().isDone()) {
@@ -120,6 +121,7 @@ public final class ZooKeeperCommand implements Callable<Integer> {
         server.register(metrics);
         AdminServer.Builder builder = AdminServer.builder()
                 .bind(port.bind())
+                .withoutConsole()
                 .name(settings.advertisedHost())
                 .check("zookeeper", server::problem)
                 .metrics(metrics);
