@@ -47,8 +47,8 @@ final class EnsembleMember implements MetadataServer {
 
     private volatile ServerStatus status = ServerStatus.unavailable("the server is starting", 0);
     // The fields below belong to the monitor loop.
-    private long lastServedNanos = SystemClock.INSTANCE.nanos();
-    private long lastProgressNanos = lastServedNanos;
+    private long problemSinceNanos = SystemClock.INSTANCE.nanos();
+    private long lastProgressNanos = problemSinceNanos;
     private @Nullable String loggedProblem;
 
     private EnsembleMember(ZooKeeperConfig config, MemberFiles directory, DirectoryLock lock, @Nullable TlsContexts tls)
@@ -122,7 +122,6 @@ final class EnsembleMember implements MetadataServer {
         long now = SystemClock.INSTANCE.nanos();
         ZooKeeperServer active = peer.getActiveServer();
         if (active != null && active.isRunning() && peer.getZabState() == QuorumPeer.ZabState.BROADCAST) {
-            lastServedNanos = now;
             onServing(active);
         } else {
             onUnavailable(now);
@@ -168,9 +167,12 @@ final class EnsembleMember implements MetadataServer {
 
     private void onUnavailable(long now) {
         String problem = describeProblem();
+        if (!problem.equals(status.problem())) {
+            problemSinceNanos = now;
+        }
         status = ServerStatus.unavailable(problem, status.elections());
-        // Directly after a reconnect, all members appear to be unreachable.
-        if (now - Math.max(lastServedNanos, lastProgressNanos) > WARN_AFTER_NANOS && !problem.equals(loggedProblem)) {
+        // Only a lasting problem is logged, because a member appears to be unreachable whenever it reconnects.
+        if (now - problemSinceNanos > WARN_AFTER_NANOS && !problem.equals(loggedProblem)) {
             loggedProblem = problem;
             LOG.warn("ZooKeeper member {} does not serve clients: {}", config.id(), problem);
         }
