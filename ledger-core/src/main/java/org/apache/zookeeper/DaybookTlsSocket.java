@@ -2,15 +2,19 @@ package org.apache.zookeeper;
 
 import io.daybook.base.Internal;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.net.InetSocketAddress;
 import java.nio.channels.ClosedChannelException;
+import java.util.ArrayDeque;
 import java.util.Objects;
+import java.util.Queue;
 import javax.net.ssl.SSLEngine;
 import org.apache.zookeeper.client.ZKClientConfig;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +33,8 @@ public final class DaybookTlsSocket extends ClientCnxnSocketNetty {
     private final Engines engines;
     private final Field channelField;
     private volatile @Nullable InetSocketAddress server;
+    /** The channel that the client uses, or null once the client has abandoned it. */
+    private volatile @Nullable Channel active;
 
     /** Supplies the TLS engines of a client, and receives the outcome of its connections. Thread-safe. */
     public interface Engines {
@@ -63,14 +69,21 @@ public final class DaybookTlsSocket extends ClientCnxnSocketNetty {
     @Override
     void connectionPrimed() {
         Channel connected = connectedChannel();
+        active = connected;
         InetSocketAddress address = Objects.requireNonNull(server);
         try {
-            connected.pipeline().addFirst(new SslHandler(engines.newEngine(address)), new Outcome(address));
+            connected.pipeline().addFirst(new SslHandler(engines.newEngine(address)), new SessionStart(address));
         } catch (RuntimeException | Error failure) {
             // The queued requests must not be sent in plaintext.
             connected.close();
             throw failure;
         }
+    }
+
+    @Override
+    void cleanup() {
+        active = null;
+        super.cleanup();
     }
 
     private Channel connectedChannel() {
@@ -81,13 +94,21 @@ public final class DaybookTlsSocket extends ClientCnxnSocketNetty {
         }
     }
 
-    /** Reports once whether the server has accepted the connection. */
-    private final class Outcome extends ChannelInboundHandlerAdapter {
+    /**
+     * Reports once whether the server has accepted the connection, and holds back everything after the connect request
+     * until then. ZooKeeper's default transport waits as well, but its Netty transport does not. A server can then answer
+     * a password before the connect request, and the client takes that answer for the connect response.
+     *
+     * <p>The events of an abandoned channel are dropped, because ZooKeeper would apply them to its next connection.
+     */
+    private final class SessionStart extends ChannelDuplexHandler {
+        private final Queue<Runnable> heldWrites = new ArrayDeque<>();
         private final InetSocketAddress address;
         private boolean handshakeDone;
+        private boolean connectRequestSent;
         private boolean reported;
 
-        Outcome(InetSocketAddress address) {
+        SessionStart(InetSocketAddress address) {
             this.address = address;
         }
 
@@ -96,16 +117,31 @@ public final class DaybookTlsSocket extends ClientCnxnSocketNetty {
             if (event instanceof SslHandshakeCompletionEvent handshake) {
                 handshakeDone = handshake.isSuccess();
                 if (!handshakeDone) {
-                    fail(handshake.cause());
+                    fail(context, handshake.cause());
                 }
             }
         }
 
         @Override
+        public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+            if (connectRequestSent && !reported) {
+                heldWrites.add(() -> context.write(message, promise));
+            } else {
+                connectRequestSent = true;
+                context.write(message, promise);
+            }
+        }
+
+        @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
+            if (context.channel() != active) {
+                ReferenceCountUtil.release(message);
+                return;
+            }
             if (!reported) {
                 reported = true;
                 engines.onAccepted(address);
+                releaseWrites(context);
             }
             context.fireChannelRead(message);
         }
@@ -113,21 +149,32 @@ public final class DaybookTlsSocket extends ClientCnxnSocketNetty {
         /** Closes the channel, which ZooKeeper handles as a lost connection without logging a stack trace. */
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            fail(cause);
+            fail(context, cause);
             context.close();
         }
 
         @Override
         public void channelInactive(ChannelHandlerContext context) {
-            fail(new ClosedChannelException());
-            context.fireChannelInactive();
+            fail(context, new ClosedChannelException());
+            // The writes fail now, which frees their buffers.
+            releaseWrites(context);
+            if (context.channel() == active) {
+                context.fireChannelInactive();
+            }
         }
 
-        private void fail(Throwable cause) {
-            if (!reported) {
-                reported = true;
+        private void releaseWrites(ChannelHandlerContext context) {
+            while (!heldWrites.isEmpty()) {
+                heldWrites.remove().run();
+            }
+            context.flush();
+        }
+
+        private void fail(ChannelHandlerContext context, Throwable cause) {
+            if (!reported && context.channel() == active) {
                 engines.onFailed(address, handshakeDone, cause);
             }
+            reported = true;
         }
     }
 }

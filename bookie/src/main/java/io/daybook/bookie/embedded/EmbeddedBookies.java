@@ -1,5 +1,6 @@
 package io.daybook.bookie.embedded;
 
+import io.daybook.base.Internal;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
 import io.daybook.base.error.DaybookException;
@@ -10,12 +11,14 @@ import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.JvmHost;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.base.time.SystemClock;
+import io.daybook.base.tls.TlsConfig;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.server.BookieConfig;
 import io.daybook.bookie.server.BookieProcess;
 import io.daybook.bookie.server.BookieSeams;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.MetadataSecurity;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.zookeeper.ZooKeeperMetaStore;
 import java.io.IOException;
@@ -52,12 +55,15 @@ public final class EmbeddedBookies implements AutoCloseable {
     private final Options options;
     private final Path folder;
     private final EmbeddedZooKeeper zooKeeper;
+    private final MetadataUri uri;
     // The number of files that each bookie may have open.
     private final long filesPerServer;
     private final List<Member> members = new ArrayList<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-    private EmbeddedBookies(Options options, Path folder, EmbeddedZooKeeper zooKeeper, long filesPerServer) {
+    private EmbeddedBookies(
+            Options options, Path folder, EmbeddedZooKeeper zooKeeper, MetadataSecurity security, long filesPerServer) {
+        this.uri = zooKeeper.uri().withSecurity(security);
         this.options = options;
         this.folder = folder;
         this.zooKeeper = zooKeeper;
@@ -175,6 +181,18 @@ public final class EmbeddedBookies implements AutoCloseable {
      * @throws BookieException.Refused if a server cannot start; nothing is left running then
      */
     public static EmbeddedBookies start(Options options) {
+        return start(options, null);
+    }
+
+    /**
+     * Starts a cluster like {@link #start(Options)}.
+     *
+     * @param zooKeeperTls the files with which ZooKeeper requires mutual TLS, or null for plaintext; unless they are
+     *     tuned otherwise, the bookies connect with the same files
+     * @hidden
+     */
+    @Internal
+    public static EmbeddedBookies start(Options options, @Nullable TlsConfig zooKeeperTls) {
         Path folder = options.folder() == null ? createTemporaryDirectory() : options.folder();
         for (int k = 0; k < options.bookies() && options.bookiePort() != 0; k++) {
             // Check all ports before any bookie starts, because a bookie's port must not change after its first start.
@@ -182,9 +200,13 @@ public final class EmbeddedBookies implements AutoCloseable {
         }
         // ZooKeeper gets the same share of file descriptors as each bookie.
         long filesPerServer = JvmHost.filesLeft() / (options.bookies() + 1);
-        EmbeddedZooKeeper zooKeeper =
-                EmbeddedZooKeeper.start(folder.resolve("zookeeper"), zooKeeperPort(options, folder), filesPerServer);
-        EmbeddedBookies cluster = new EmbeddedBookies(options, folder, zooKeeper, filesPerServer);
+        Path metadata = folder.resolve("zookeeper");
+        int port = zooKeeperPort(options, folder);
+        EmbeddedZooKeeper zooKeeper = zooKeeperTls == null
+                ? EmbeddedZooKeeper.start(metadata, port, filesPerServer)
+                : EmbeddedZooKeeper.startEncrypted(metadata, port, zooKeeperTls, filesPerServer);
+        MetadataSecurity security = zooKeeperTls == null ? MetadataSecurity.NONE : MetadataSecurity.of(zooKeeperTls);
+        EmbeddedBookies cluster = new EmbeddedBookies(options, folder, zooKeeper, security, filesPerServer);
         try {
             lastZooKeeperAddress(folder).save(zooKeeper.address());
             cluster.initialise();
@@ -218,7 +240,7 @@ public final class EmbeddedBookies implements AutoCloseable {
 
     /** Returns the metadata URI with which clients connect to this cluster. */
     public MetadataUri uri() {
-        return zooKeeper.uri();
+        return uri;
     }
 
     /**
@@ -351,8 +373,7 @@ public final class EmbeddedBookies implements AutoCloseable {
 
     private CompletableFuture<BookieProcess> startBookie(int k, int port) {
         BookieConfig config = options.tune()
-                .apply(BookieConfig.in(bookieDirectory(k), zooKeeper.uri(), port)
-                        .withMemory(MEMORY));
+                .apply(BookieConfig.in(bookieDirectory(k), uri, port).withMemory(MEMORY));
         Entropy entropy = new SecureEntropy();
         JvmHost host = JvmHost.calling(entropy, filesPerServer, status -> onFatalError(k, status));
         return BookieProcess.start(config, host, "b" + k, options.standing().apply(k));
@@ -404,11 +425,9 @@ public final class EmbeddedBookies implements AutoCloseable {
     private void initialise() {
         try (ThreadLoop loop = ThreadLoop.start("init", SystemClock.INSTANCE);
                 ZooKeeperMetaStore store = await(
-                        ZooKeeperMetaStore.open(zooKeeper.uri(), Duration.ofSeconds(10), loop),
+                        ZooKeeperMetaStore.open(uri, Duration.ofSeconds(10), loop),
                         "connecting to the metadata store")) {
-            await(
-                    ClusterLayout.openOrInit(store, zooKeeper.uri(), new SecureEntropy(), loop),
-                    "initialising the cluster");
+            await(ClusterLayout.openOrInit(store, uri, new SecureEntropy(), loop), "initialising the cluster");
         }
     }
 

@@ -64,11 +64,16 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
      * @throws io.daybook.base.tls.TlsException if a TLS file is unreadable or invalid
      */
     public static EmbeddedZooKeeper start(Path directory, int port, TlsConfig tls) {
+        return startEncrypted(directory, port, tls, JvmHost.filesLeft());
+    }
+
+    /** Starts a server with mutual TLS that may use at most {@code files} file descriptors. */
+    static EmbeddedZooKeeper startEncrypted(Path directory, int port, TlsConfig tls, long files) {
         TlsContexts contexts = TlsContexts.open(tls, "db-zookeeper");
         try {
             // This throws if there is no certificate.
             contexts.server();
-            return start(directory, port, contexts, JvmHost.filesLeft());
+            return start(directory, port, contexts, files);
         } catch (RuntimeException failure) {
             contexts.close();
             throw failure;

@@ -67,14 +67,24 @@ public final class DevCertificates {
         PeerName peer = new PeerName(CLUSTER, PeerName.BOOKIE, id);
         issueIfMissing(peer, TlsCommand.LOOPBACK);
         Map<String, String> settings = new LinkedHashMap<>();
-        settings.put("bookie.tls.mode", TlsMode.REQUIRED.toString());
-        settings.put(
-                "bookie.tls.certificate",
-                CertificateAuthority.fileOf(directory, peer).toString());
-        settings.put(
-                "bookie.tls.authorities",
-                CertificateAuthority.certificateOf(directory).toString());
+        for (String section : List.of("bookie.tls.")) {
+            settings.put(section + "mode", TlsMode.REQUIRED.toString());
+            settings.put(
+                    section + "certificate",
+                    CertificateAuthority.fileOf(directory, peer).toString());
+            settings.put(
+                    section + "authorities",
+                    CertificateAuthority.certificateOf(directory).toString());
+        }
         return settings;
+    }
+
+    /** Returns the TLS files of ZooKeeper, and creates its certificate if necessary. */
+    public TlsConfig zooKeeperFiles() {
+        PeerName peer = new PeerName(CLUSTER, PeerName.ZOOKEEPER, "z1");
+        issueIfMissing(peer, TlsCommand.LOOPBACK);
+        return TlsConfig.of(
+                CertificateAuthority.fileOf(directory, peer), CertificateAuthority.certificateOf(directory));
     }
 
     private static String readBookieId(Path identity, String defaultId) {

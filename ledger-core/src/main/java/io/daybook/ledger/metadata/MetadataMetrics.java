@@ -32,7 +32,9 @@ final class MetadataMetrics {
                         .map(call -> metrics.timer("daybook.metadata.seconds", "kind", call.label()))
                         .toList(),
                 metrics.counter("daybook.metadata.failures"),
-                new SlowCalls(metrics.gauge("daybook.metadata.slow"), "calls to the metadata store at " + uri)));
+                new SlowCalls(
+                        metrics.gauge("daybook.metadata.slow"),
+                        "calls to the metadata store at " + uri.connectString())));
     }
 
     /** The type of a request. */

@@ -23,6 +23,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongConsumer;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
+import org.apache.zookeeper.ZooDefs.Perms;
+import org.apache.zookeeper.data.ACL;
+import org.apache.zookeeper.data.Id;
+import org.apache.zookeeper.server.auth.DigestAuthenticationProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -119,6 +123,24 @@ class PasswordRotationTest {
     }
 
     @Test
+    void opensAndRotatesAnAclWhoseUserNameHasAByteOrderMark() throws Exception {
+        String marked = "\uFEFFdaybook:old";
+        List<ACL> acl = new ArrayList<>();
+        acl.add(new ACL(Perms.ALL, new Id("digest", DigestAuthenticationProvider.generateDigest(marked))));
+        try (ZooKeeperMetaStore store = open(old)) {
+            store.connection().setACL("/ledgers", acl, -1);
+            store.connection().setACL("/ledgers/a", acl, -1);
+        }
+        old = credentials("marked", marked);
+
+        assertThat(real(open(old).get("/ledgers/a", loop))).isNotNull();
+        adding().apply(Duration.ZERO, SILENT);
+        assertThat(removing().apply(Duration.ZERO, SILENT).passwords()).isEqualTo(1);
+
+        assertOnlyTheNewPasswordReads(List.of("/ledgers", "/ledgers/a"));
+    }
+
+    @Test
     void rejectsStepsInTheWrongOrderOrWithTheWrongFile() throws IOException {
         assertThatThrownBy(this::removing).hasMessageContaining("add it first");
         assertThatThrownBy(() -> PasswordRotation.removing(open(old), old, STREAMS, loop))
@@ -184,7 +206,10 @@ class PasswordRotationTest {
             stop.set(true);
         }
 
-        assertOnlyTheNewPasswordReads(real(load));
+        List<String> created = real(load);
+        assertThat(removing().preview(SILENT).changed()).isZero();
+        assertOnlyTheNewPasswordReads(
+                List.of(created.get(0), created.get(created.size() / 2), created.get(created.size() - 1)));
     }
 
     private void assertOnlyTheNewPasswordReads(List<String> paths) {

@@ -158,7 +158,7 @@ final class ClusterAcl {
                 .thenCompose(done -> read(path, loop))
                 .thenCompose(identities -> {
                     List<ACL> shared = identities.stream()
-                            .filter(NodeAccess::isShared)
+                            .filter(entry -> NodeAccess.isShared(entry) && !Logins.hasByteOrderMark(entry))
                             .collect(Collectors.toCollection(ArrayList::new));
                     return shared.isEmpty()
                             ? set(path, present, loop)

@@ -5,13 +5,16 @@ import io.daybook.base.error.FileReason;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
+import org.apache.zookeeper.ZooDefs.Perms;
 import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Id;
 import org.apache.zookeeper.server.auth.DigestAuthenticationProvider;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +32,7 @@ final class Logins {
 
     private static final Logger LOG = LoggerFactory.getLogger(Logins.class);
     private static final Pattern LOGIN = Pattern.compile("[^:\\s]+:\\S+");
+    private static final String BYTE_ORDER_MARK = "\uFEFF";
     private static final int KEPT_MAX = 4;
 
     private final @Nullable Path file;
@@ -46,19 +50,48 @@ final class Logins {
         }
     }
 
+    /**
+     * Reads a credentials file. The result keeps a UTF-8 byte-order mark, because earlier versions took it for a part of
+     * the user name, and the ACLs that they have set list that name.
+     */
     static Secret read(Path file) throws IOException {
         Secret login = Secret.in(file);
         if (!LOGIN.matcher(login.reveal()).matches()) {
             throw new FileSystemException(
                     file.toString(), null, "it must contain one line with a user, a colon and a password");
         }
-        return login;
+        boolean marked = new String(Files.readAllBytes(file), StandardCharsets.UTF_8).startsWith(BYTE_ORDER_MARK);
+        return marked ? Secret.of(BYTE_ORDER_MARK + login.reveal()) : login;
+    }
+
+    /** Returns the texts that {@code login} stands for: without a byte-order mark, and with it if it has one. */
+    private static List<String> spellings(Secret login) {
+        String text = login.reveal();
+        return text.startsWith(BYTE_ORDER_MARK) ? List.of(text.substring(1), text) : List.of(text);
+    }
+
+    /** Returns whether the user name in {@code entry} starts with a byte-order mark. New ACLs omit such entries. */
+    static boolean hasByteOrderMark(ACL entry) {
+        return entry.getId().getId().startsWith(BYTE_ORDER_MARK);
+    }
+
+    /** Returns the entry of {@code acl} that gives {@code login} all permissions, or a new entry if there is none. */
+    static ACL entryIn(List<ACL> acl, Secret login) {
+        return spellings(login).stream()
+                .map(text -> new ACL(Perms.ALL, identity(text)))
+                .filter(acl::contains)
+                .findFirst()
+                .orElseGet(() -> new ACL(Perms.ALL, identity(login)));
     }
 
     /** Returns the identity under which ACLs list {@code login}: the user, and a hash of the password. */
     static Id identity(Secret login) {
+        return identity(spellings(login).get(0));
+    }
+
+    private static Id identity(String login) {
         try {
-            return new Id(SCHEME, DigestAuthenticationProvider.generateDigest(login.reveal()));
+            return new Id(SCHEME, DigestAuthenticationProvider.generateDigest(login));
         } catch (NoSuchAlgorithmException missing) {
             throw new IllegalStateException("this JVM lacks the hash algorithm of ZooKeeper's passwords", missing);
         }
@@ -108,6 +141,6 @@ final class Logins {
     }
 
     private static void logIn(ZooKeeper handle, Secret login) {
-        handle.addAuthInfo(SCHEME, login.reveal().getBytes(StandardCharsets.UTF_8));
+        spellings(login).forEach(text -> handle.addAuthInfo(SCHEME, text.getBytes(StandardCharsets.UTF_8)));
     }
 }

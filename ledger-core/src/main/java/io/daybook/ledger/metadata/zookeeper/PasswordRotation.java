@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.function.LongConsumer;
-import org.apache.zookeeper.ZooDefs.Perms;
 import org.apache.zookeeper.data.ACL;
+import org.apache.zookeeper.data.Id;
 
 /**
  * One step of a password rotation: adds a password to the ACLs of a cluster's metadata, or removes one from them.
@@ -44,6 +44,7 @@ public final class PasswordRotation {
     private final Loop loop;
     private final ACL own;
     private final ACL other;
+    private final Id otherIdentity;
     private final List<ACL> target;
 
     /**
@@ -66,9 +67,8 @@ public final class PasswordRotation {
             throw refused("the metadata URI has no password; add its file, as in %s?credentials=FILE".formatted(uri));
         }
         Secret otherLogin = read(file);
-        own = new ACL(Perms.ALL, Logins.identity(login));
-        other = new ACL(Perms.ALL, Logins.identity(otherLogin));
-        if (own.equals(other)) {
+        otherIdentity = Logins.identity(otherLogin);
+        if (Logins.identity(login).equals(otherIdentity)) {
             throw refused(
                     "%s and %s have the same password; the metadata URI must name a file with the cluster's other password"
                             .formatted(file, uri.credentials()));
@@ -76,6 +76,8 @@ public final class PasswordRotation {
         // A node that was created during the rotation may accept only one of the two passwords.
         store.session().addLogin(otherLogin);
         List<ACL> present = store.acl().read(uri.root(), loop).join();
+        own = Logins.entryIn(present, login);
+        other = Logins.entryIn(present, otherLogin);
         if (NodeAccess.passwords(present) == 0) {
             throw refused("the metadata at %s has no password; set one with 'daybook cluster init --acl'"
                     .formatted(uri.root()));
@@ -140,7 +142,7 @@ public final class PasswordRotation {
                         store.getLinearizable(parent + "/" + name, loop).join();
                 String[] report =
                         node == null ? new String[0] : new String(node.data(), StandardCharsets.UTF_8).split("\n", 2);
-                if (report.length == 2 && report[0].equals(other.getId().getId())) {
+                if (report.length == 2 && report[0].equals(otherIdentity.getId())) {
                     processes.add(report[1]);
                 }
             }

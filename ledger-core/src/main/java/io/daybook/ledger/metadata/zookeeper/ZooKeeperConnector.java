@@ -3,6 +3,7 @@ package io.daybook.ledger.metadata.zookeeper;
 import io.daybook.base.Internal;
 import io.daybook.base.config.Secret;
 import io.daybook.base.error.FileReason;
+import io.daybook.base.exec.Threads;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
@@ -17,9 +18,12 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocket;
 import javax.security.auth.login.Configuration;
+import javax.security.auth.login.LoginContext;
+import javax.security.auth.login.LoginException;
 import org.apache.zookeeper.DaybookTlsSocket;
 import org.apache.zookeeper.client.ZKClientConfig;
 import org.apache.zookeeper.common.X509Util;
@@ -166,6 +170,33 @@ public final class ZooKeeperConnector implements AutoCloseable {
             socket.close();
             throw failure;
         }
+    }
+
+    /**
+     * Tries the login of the configured JAAS section, because ZooKeeper's client only logs why that has failed.
+     *
+     * @return a future that completes on another thread with the reason, or with null if there is no such failure
+     */
+    static CompletableFuture<@Nullable String> findJaasFailure(SaslSettings sasl) {
+        String section = sasl.jaasSection();
+        if (section == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        LoginContext login = new LoginContext(section);
+                        login.login();
+                        login.logout();
+                        return null;
+                    } catch (LoginException failure) {
+                        return "the login with the JAAS section '%s' has failed (%s); check its principal and keytab"
+                                .formatted(
+                                        section,
+                                        String.valueOf(failure.getMessage()).strip());
+                    }
+                },
+                Threads.threadPerTask("db-zookeeper-probe"));
     }
 
     /** Returns whether the settings name a SASL login, without which no connection may be used. */

@@ -164,7 +164,11 @@ public final class ZooKeeperMetaStore implements MetaStore {
     private Promise<MetaException> connectFailure(Duration connectTimeout, Loop loop) {
         Code refusal = session.refusal();
         if (refusal != null) {
-            return loop.completed(ResultCodes.failure(refusal, "connecting to ZooKeeper at " + uri.connectString()));
+            String operation = "connecting to ZooKeeper at " + uri.connectString();
+            return loop.adopt(ZooKeeperConnector.findJaasFailure(uri.security().sasl()))
+                    .thenApply(reason -> reason == null
+                            ? ResultCodes.failure(refusal, operation)
+                            : new MetaException(Kind.REFUSED, operation + ": " + reason));
         }
         List<InetSocketAddress> plaintext = uri.security().tls().on() ? List.of() : session.addresses();
         return loop.adopt(TlsPortProbe.anyUsesTls(plaintext)).thenApply(usesTls -> {
@@ -277,7 +281,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
         return acl.protect(path, loop);
     }
 
-    /** Returns whether the nodes that this client creates are restricted, because the ledgers root is. */
+    @Override
     public boolean protectsNewNodes() {
         return acl.restricted();
     }
