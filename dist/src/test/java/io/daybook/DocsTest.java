@@ -7,6 +7,7 @@ import io.daybook.base.config.ConfigTree;
 import io.daybook.base.config.DataSize;
 import io.daybook.bookie.server.BookieConfig;
 import io.daybook.bookie.zookeeper.ZooKeeperConfig;
+import io.daybook.cli.config.JanitorSettings;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.proxy.client.ProxyClientConfig;
 import io.daybook.proxy.server.ProxyConfig;
@@ -118,6 +119,7 @@ final class DocsTest {
         ProxyClientConfig.from(tree.section("client"));
         ProxyConfig.from(tree.section("proxy"));
         ZooKeeperConfig.from(tree.section("zookeeper"));
+        JanitorSettings.from(tree.section("janitor"));
         return tree;
     }
 

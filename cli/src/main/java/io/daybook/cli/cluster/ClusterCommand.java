@@ -8,10 +8,8 @@ import io.daybook.cli.connection.NamespaceOptions;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.CommandGroup;
 import io.daybook.cli.support.ExitCode;
-import io.daybook.cli.support.ShutdownSignal;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.namespace.metadata.NamespaceLayout;
-import io.daybook.namespace.retention.Janitor;
 import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,7 +22,7 @@ import picocli.CommandLine.Option;
         subcommands = {
             ClusterCommand.Init.class,
             ClusterCommand.Bind.class,
-            ClusterCommand.RunJanitor.class,
+            JanitorCommand.class,
             AuditCommand.class,
             OperationsCommand.class,
             RepairCommand.class,
@@ -101,37 +99,6 @@ public final class ClusterCommand extends CommandGroup {
             NamespaceLayout bound =
                     connection.binding(namespace.root, namespace.name).adopt().join();
             output.printFields(new Binding(bound.root(), connection.layout().root()));
-            return ExitCode.OK;
-        }
-    }
-
-    @Command(
-            name = "janitor",
-            description =
-                    "Runs a janitor for a namespace until it is interrupted. The janitor applies retention, and deletes the ledgers of truncated and deleted streams. If several janitors run, one is elected to do the work.",
-            footer = {"", "Example: daybook cluster janitor --metadata zk+hierarchical://127.0.0.1:2181/ledgers"})
-    static final class RunJanitor extends ConnectedCommand {
-        @Mixin
-        private final NamespaceOptions namespace = new NamespaceOptions();
-
-        @Override
-        protected void check() {
-            namespace.check();
-        }
-
-        @Override
-        protected int run(Connection connection) throws Exception {
-            try (ShutdownSignal shutdown = new ShutdownSignal();
-                    Janitor janitor = connection.janitor(namespace.root, namespace.name)) {
-                janitor.start();
-                System.err.println("running a janitor for the streams of "
-                        + connection
-                                .binding(namespace.root, namespace.name)
-                                .resolve()
-                                .join()
-                                .root());
-                shutdown.await();
-            }
             return ExitCode.OK;
         }
     }

@@ -77,6 +77,7 @@ public final class ClientOptions {
             BookieConfig.from(tree);
             ProxyConfig.from(tree.section("proxy"));
             ZooKeeperConfig.from(tree.section("zookeeper"));
+            JanitorSettings.from(tree.section("janitor"));
         }
         tree.check();
         return new Settings(client, streams, proxies, cluster(tree.settings()));

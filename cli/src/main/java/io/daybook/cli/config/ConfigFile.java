@@ -95,6 +95,7 @@ public record ConfigFile(ConfigTree tree, boolean stock, List<String> notes) {
         ProxyClientConfig.from(tree.section("client"));
         ProxyConfig.from(tree.section("proxy"));
         ZooKeeperConfig.from(tree.section("zookeeper"));
+        JanitorSettings.from(tree.section("janitor"));
         return tree.settings();
     }
 }

@@ -26,8 +26,10 @@ import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.namespace.metadata.ClusterBinding;
 import io.daybook.namespace.retention.Janitor;
+import io.daybook.namespace.summary.ScanConfig;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.stream.reader.ReaderConfig;
 import io.daybook.stream.writer.WriterConfig;
 import java.net.ConnectException;
 import java.util.List;
@@ -92,9 +94,16 @@ public final class Connection implements AutoCloseable {
     /** Starts a proxy, which has its own connection, and reports failures as {@link #open} does. */
     public static ProxyProcess startProxy(
             String uri, ClientConfig client, NamespaceConfig namespace, ProxyConfig proxy) {
+        return startProxy(uri, client, namespace, proxy, ScanConfig.DEFAULT);
+    }
+
+    /** Starts a proxy whose janitor exports the metrics of streams and cursors with the settings {@code scan}. */
+    public static ProxyProcess startProxy(
+            String uri, ClientConfig client, NamespaceConfig namespace, ProxyConfig proxy, ScanConfig scan) {
         MetadataUri parsed = parse(uri);
         try {
-            return ProxyProcess.start(new ProxyProcess.Config(parsed, withDevTls(parsed, client), namespace, proxy));
+            return ProxyProcess.start(
+                    new ProxyProcess.Config(parsed, withDevTls(parsed, client), namespace, proxy, scan));
         } catch (CompletionException e) {
             boolean unavailable =
                     Futures.cause(e) instanceof MetaException meta && meta.kind() == MetaException.Kind.UNAVAILABLE;
@@ -222,7 +231,13 @@ public final class Connection implements AutoCloseable {
 
     /** Opens a namespace under {@code root}. The caller must close it before this connection. */
     public Namespace namespace(String root, String name) {
-        return Namespaces.open(config(root, name), cluster, ledgers()).join();
+        return namespace(root, name, ReaderConfig.DEFAULT);
+    }
+
+    /** Opens a namespace whose readers use {@code reader}. The caller must close it before this connection. */
+    public Namespace namespace(String root, String name, ReaderConfig reader) {
+        return Namespaces.open(config(root, name).withReader(reader), cluster, ledgers())
+                .join();
     }
 
     /** Returns the store of a namespace's access rules. */

@@ -7,6 +7,7 @@ import io.daybook.bookie.server.BookieConfig;
 import io.daybook.bookie.zookeeper.ZooKeeperConfig;
 import io.daybook.cli.config.ClientOptions;
 import io.daybook.cli.config.ConfigOptions;
+import io.daybook.cli.config.JanitorSettings;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.connection.MetadataOption;
@@ -22,6 +23,7 @@ import io.daybook.cli.support.ShutdownSignal;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.client.NamespaceConfig;
+import io.daybook.namespace.summary.ScanConfig;
 import io.daybook.proxy.client.ProxyClientConfig;
 import io.daybook.proxy.peer.ProxyCalls;
 import io.daybook.proxy.server.ProxyConfig;
@@ -101,6 +103,7 @@ public final class ProxyCommand extends CommandGroup {
             }
             ProxyClientConfig.from(tree.section("client"));
             ZooKeeperConfig.from(tree.section("zookeeper"));
+            ScanConfig scan = JanitorSettings.from(tree.section("janitor")).scan();
             tree.check();
             String configured = ClientOptions.cluster(tree.settings());
             String cluster = configured != null && config.sets("metadata.uri") && !metadata.onCommandLine()
@@ -111,7 +114,7 @@ public final class ProxyCommand extends CommandGroup {
                     .withNamespace(namespace.name)
                     .withWriter(streams);
             try (ShutdownSignal shutdown = new ShutdownSignal();
-                    ProxyProcess proxy = Connection.startProxy(cluster, client, served, settings)) {
+                    ProxyProcess proxy = Connection.startProxy(cluster, client, served, settings, scan)) {
                 if (output.json()) {
                     JsonOutput.print(new Ready(
                             true,

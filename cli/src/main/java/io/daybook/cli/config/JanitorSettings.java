@@ -1,0 +1,48 @@
+package io.daybook.cli.config;
+
+import io.daybook.base.config.ConfigSection;
+import io.daybook.base.seam.HostPort;
+import io.daybook.base.tls.TlsConfig;
+import io.daybook.namespace.summary.ScanConfig;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of the section {@code janitor}. The janitor of a proxy uses only {@code scan}.
+ *
+ * @param bind the address of the admin port of {@code cluster janitor}; port 0 selects a free port
+ * @param names additional host names that requests to the admin port may use
+ * @param tls the certificate of the admin port, or null for plaintext
+ * @param scan the settings of the metrics of streams and cursors
+ */
+public record JanitorSettings(
+        HostPort bind, List<String> names, @Nullable TlsConfig tls, ScanConfig scan) {
+    private static final String LOOPBACK = "127.0.0.1";
+
+    /**
+     * Parses the settings.
+     *
+     * @param section the section {@code janitor}, to which invalid values are reported
+     */
+    public static JanitorSettings from(ConfigSection section) {
+        ConfigSection admin = section.section("admin");
+        int port = admin.integer("port", 0, 0, 65_535);
+        String host = admin.text("bind", LOOPBACK);
+        HostPort bind = new HostPort(host.isEmpty() ? LOOPBACK : host, port);
+        List<String> names = admin.texts("names");
+        boolean https = admin.bool("tls", false);
+        TlsConfig files = TlsConfig.from(section.section("tls"));
+        boolean plaintextAllowed = section.bool("unsafe-plaintext", false);
+        if (https && files.certificate() == null) {
+            admin.problem("tls", "is true, but the janitor has no certificate; set janitor.tls.certificate");
+        } else if (!https && files.certificate() != null) {
+            section.problem("tls.certificate", "is used only for HTTPS on the admin port; set janitor.admin.tls");
+        } else if (!https && !plaintextAllowed && !bind.isLoopback()) {
+            admin.problem(
+                    "bind",
+                    "is %s, but the admin port is plaintext; leave it at 127.0.0.1, set janitor.admin.tls, or allow it with janitor.unsafe-plaintext"
+                            .formatted(bind.host()));
+        }
+        return new JanitorSettings(bind, names, https ? files : null, ScanConfig.from(section));
+    }
+}
