@@ -1,27 +1,57 @@
 // The console's entry point. Renders the page that the URL fragment selects, and keeps it up to date.
+//
+// A page is a module with title(path) and view(state, path, changed), where path is the array of the fragment's
+// segments after the page's name. A page that loads data itself also has open(changed, path, state) and close().
 
+import { forgetToken, hasToken } from "./api.js";
 import { h, show } from "./dom.js";
+import { capitalize, plural } from "./format.js";
 import { follow, state } from "./live.js";
+import { emptyState, pageHeader, proxyConsole } from "./parts.js";
 import * as bookies from "./bookies.js";
+import * as consumers from "./consumers.js";
 import * as ledgers from "./ledgers.js";
+import * as nodes from "./nodes.js";
 import * as operations from "./operations.js";
 import * as overview from "./overview.js";
 import * as repair from "./repair.js";
+import * as stream from "./stream.js";
 import * as streams from "./streams.js";
 
-const PAGES = { "": overview, bookies, ledgers, repair, operations, streams };
-const LINKS = [["", "Overview"], ["bookies", "Bookies"], ["ledgers", "Ledgers"], ["repair", "Repair"], ["operations", "Operations"], ["streams", "Streams"]];
+// Only a proxy serves the data pages.
+const DATA_PAGES = new Map(Object.entries({ streams, consumers }));
+const CLUSTER_PAGES = new Map(Object.entries({ overview, nodes, bookies, ledgers, repair, operations }));
+
+const loading = { title: () => "Loading", view: () => emptyState("Loading…") };
+const notFound = {
+  title: () => "Page not found",
+  view: () => [pageHeader("Page not found"), h("p", null, "This page does not exist. ", h("a", { href: "#/" }, "Go to the start page"))],
+};
+const needsProxy = {
+  title: () => "Streams",
+  view() {
+    const proxy = proxyConsole(state.nodes);
+    const advice = proxy ? h("a", { href: proxy + location.hash }, "Open this page on a proxy") : "No proxy is running. Start one with: daybook proxy start";
+    return [pageHeader("Streams"), emptyState(["This is the console of a bookie. Only the console of a proxy shows streams. ", advice])];
+  },
+};
 
 const top = document.getElementById("top");
+const banner = document.getElementById("banner");
 const main = document.getElementById("main");
-let current = { name: "", page: overview, detail: undefined };
+let current = { name: "", page: loading, path: [] };
 // The id of the requested animation frame, or 0 if none is pending.
 let pendingFrame = 0;
 
-/** Parses the URL fragment, which has the form #/page/detail. */
+/** Parses the URL fragment, which has the form #/page/segment/…. */
 function target() {
-  const [name = "", detail] = location.hash.replace(/^#\/?/, "").split("/").map(decode);
-  return { name, detail: detail || undefined, page: PAGES[name] };
+  // The first overview event says whether this server is a proxy, which determines the pages.
+  if (!state.overview) return { name: "", page: loading, path: [] };
+  const [first, ...rest] = location.hash.replace(/^#\/?/, "").split("/").map(decode);
+  const name = first || (state.overview.streams ? "streams" : "overview");
+  const path = rest.filter(Boolean);
+  if (!DATA_PAGES.has(name)) return { name, path, page: CLUSTER_PAGES.get(name) ?? notFound };
+  return { name, path, page: !state.overview.streams ? needsProxy : name === "streams" && path.length > 0 ? stream : DATA_PAGES.get(name) };
 }
 
 function decode(segment) {
@@ -39,17 +69,20 @@ function changed() {
 
 function draw() {
   pendingFrame = 0;
-  const { name, page, detail } = current;
-  const problems = (state.overview?.findings ?? []).filter((finding) => finding.severity !== "NOTE").length;
+  const { name, page, path } = current;
+  const problems = (state.overview?.findings ?? []).filter((finding) => finding.severity !== "NOTE");
   // The browser tab shows the number of problems.
-  document.title = `${problems > 0 ? `(${problems}) ` : ""}${page ? page.title(detail) : "Page not found"} – Daybook`;
-  show(top, h("a.brand", { href: "#/" }, "Daybook"), navigation(name), connection());
-  show(main, page ? page.view(state, detail, changed) : [h("h1", null, "Page not found"), h("p", null, "This page does not exist. ", h("a", { href: "#/" }, "Go to the overview"))]);
+  document.title = `${problems.length > 0 ? `(${problems.length}) ` : ""}${page.title(path)} – Daybook`;
+  show(top, h("a.brand", { href: "#/" }, "Daybook"), navigation(name), h("div.session", null, connection(), hasToken() && h("button", { onclick: signOut }, "Forget token")));
+  show(banner, !state.connected && state.overview ? outageBanner() : problems.length > 0 && name !== "overview" && problemBanner(problems));
+  // The key prevents one page from inheriting the text that was typed into another.
+  show(main, h("div.page", { "data-key": `${name}/${path[0]}` }, page.view(state, path, changed)));
 }
 
 function navigation(name) {
-  const links = LINKS.filter(([each]) => each !== "streams" || state.overview?.streams || name === "streams");
-  return h("nav", { "aria-label": "Pages" }, links.map(([each, label]) => h("a", { href: `#/${each}`, "aria-current": each === name && "page" }, label)));
+  const links = (pages, base) => [...pages.keys()].map((each) => h("a", { href: `${base}#/${each}`, "aria-current": each === name && "page" }, capitalize(each)));
+  const dataBase = state.overview?.streams ? "" : (proxyConsole(state.nodes) ?? "");
+  return h("nav", { "aria-label": "Pages" }, h("p", null, "Data"), links(DATA_PAGES, dataBase), h("p", null, "Cluster"), links(CLUSTER_PAGES, ""));
 }
 
 function connection() {
@@ -57,11 +90,24 @@ function connection() {
   return h(`p.connection${!state.connected ? ".away" : state.overview ? "" : ".waiting"}`, { role: "status" }, label);
 }
 
+const outageBanner = () => h("p.banner.critical", { role: "alert" }, "This server is not responding. The page shows the last known state.");
+
+/** Renders the most severe problem. */
+const problemBanner = (problems) =>
+  h(`p.banner.${problems[0].severity.toLowerCase()}`, { role: "alert" }, h("strong", null, `${capitalize(plural(problems.length, "problem"))}. `), problems[0].sentence, " ", h("a", { href: "#/overview" }, "Show details"));
+
+/** Reloads the page, so that no data that needed the token stays on the screen. */
+function signOut() {
+  forgetToken();
+  location.reload();
+}
+
 function navigate() {
-  current.page?.close?.();
-  current = target();
+  const next = target();
+  if (next.page !== current.page) current.page.close?.();
+  current = next;
+  current.page.open?.(changed, current.path, state);
   draw();
-  current.page?.open?.(changed, current.detail);
 }
 
 addEventListener("hashchange", () => {
@@ -70,5 +116,10 @@ addEventListener("hashchange", () => {
   main.focus({ preventScroll: true });
   scrollTo(0, 0);
 });
+// Following the link would replace the URL fragment, which selects the page.
+document.querySelector(".skip").onclick = (event) => {
+  event.preventDefault();
+  main.focus();
+};
 navigate();
-follow(changed);
+follow(() => (current.page === loading && state.overview ? navigate() : changed()));

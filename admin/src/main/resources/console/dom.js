@@ -4,7 +4,10 @@ const HANDLERS = ["onclick", "oninput", "onsubmit", "onchange", "onkeydown"];
 // Updates skip these attributes: an expanded details element stays open, and styles are copied separately.
 const SKIPPED_ATTRIBUTES = new Set(["open", "style"]);
 
-/** Creates an element, as in h("td.number", {title: "…"}, "text", child). Null, undefined and false are skipped. */
+/**
+ * Creates an element, as in h("td.number", {title: "…"}, "text", child). Null, undefined and false are skipped. The
+ * property "paint" is a function that manages the element's content itself; show() calls it with the displayed element.
+ */
 export function h(name, properties, ...children) {
   const element = document.createElement(name.split(".")[0]);
   const classes = name.split(".").slice(1).join(" ");
@@ -12,6 +15,7 @@ export function h(name, properties, ...children) {
   for (const [key, value] of Object.entries(properties ?? {})) {
     if (value === null || value === undefined || value === false) continue;
     if (HANDLERS.includes(key)) element[key] = value;
+    else if (key === "paint") Object.assign(element, { paint: value }).dataset.painted = "";
     else if (key === "style") for (const [property, text] of Object.entries(value)) element.style.setProperty(property, text);
     else element.setAttribute(key, value === true ? "" : value);
   }
@@ -22,6 +26,7 @@ export function h(name, properties, ...children) {
 /** Updates the content of parent to match children. Reuses existing elements, to keep focus, selection and typed text. */
 export function show(parent, ...children) {
   update(parent, h("div", null, ...children));
+  for (const element of parent.querySelectorAll("[data-painted]")) element.paint(element);
 }
 
 function update(parent, template) {
@@ -73,5 +78,6 @@ function morph(existing, desired) {
   }
   if (existing.style.cssText !== desired.style.cssText) existing.style.cssText = desired.style.cssText;
   for (const handler of HANDLERS) existing[handler] = desired[handler];
-  update(existing, desired);
+  existing.paint = desired.paint;
+  if (!desired.paint) update(existing, desired);
 }

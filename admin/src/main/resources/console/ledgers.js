@@ -3,15 +3,18 @@
 import { request } from "./api.js";
 import { h } from "./dom.js";
 import { bytes, count, time } from "./format.js";
-import { bookieLink, properties, errorMessage, ledgerLink, emptyState, stateBadge, table } from "./parts.js";
+import { bookieLink, properties, errorMessage, ledgerLink, emptyState, pageHeader, proxyConsole, stateBadge, streamLink, table } from "./parts.js";
 
 const page = { previousPages: [], before: undefined, response: undefined, failure: undefined };
 const selected = { id: undefined, response: undefined, failure: undefined };
 
-export const title = (id) => (id === undefined ? "Ledgers" : `Ledger ${id}`);
+// The names of the streams that the displayed ledgers belong to, by stream id.
+let streamNames = new Map();
+
+export const title = ([id]) => (id === undefined ? "Ledgers" : `Ledger ${id}`);
 
 /** Loads the data from the server each time the page is opened. */
-export async function open(changed, id) {
+export async function open(changed, [id], state) {
   const shown = id === undefined ? page : selected;
   if (id !== undefined && selected.id !== id) Object.assign(selected, { id, response: undefined });
   try {
@@ -21,42 +24,64 @@ export async function open(changed, id) {
     Object.assign(shown, { response: undefined, failure });
   }
   changed();
+  if (state.overview.streams && shown.response) {
+    streamNames = await readStreamNames(shown.response.ledgers ?? [shown.response]);
+    changed();
+  }
 }
 
-export function view(state, id, changed) {
-  return id === undefined ? list(changed) : details(id, state);
+/** Without a name, a ledger shows the id of its stream: the stream may be deleted, or need a token to be read. */
+async function readStreamNames(ledgers) {
+  const ids = [...new Set(ledgers.map((ledger) => ledger.streamId).filter(Boolean))];
+  if (ids.length === 0) return new Map();
+  const found = ids.length === 1 ? request(`/api/v2/streams/${ids[0]}`).then(({ stream }) => [stream]) : request(`/api/v2/streams?ids=${ids}`).then(({ streams }) => streams);
+  return new Map((await found.catch(() => [])).map((stream) => [stream.status.id, stream.name]));
 }
 
-function list(changed) {
+/** Renders the stream of a ledger. A bookie cannot resolve names, so its console links to the console of a proxy. */
+function streamOf(ledger, state) {
+  if (!ledger.streamId) return h("span.quiet", null, "none");
+  if (streamNames.has(ledger.streamId)) return streamLink(streamNames.get(ledger.streamId), "segments");
+  const proxy = !state.overview.streams && proxyConsole(state.nodes);
+  const id = h("code", { title: `The id of a stream in the namespace ${ledger.namespace}` }, ledger.streamId);
+  return proxy ? h("a", { href: `${proxy}#/ledgers/${ledger.ledger}` }, id) : id;
+}
+
+export function view(state, [id], changed) {
+  return id === undefined ? list(state, changed) : details(id, state);
+}
+
+function list(state, changed) {
   return [
-    h("h1", null, "Ledgers"),
-    h("form.line", { onsubmit: find }, h("label", { for: "ledger" }, "Ledger id"), h("input", { id: "ledger", name: "ledger", inputmode: "numeric", pattern: "[0-9]+", required: true, autocomplete: "off", size: 12 }), h("button", null, "Open")),
-    page.failure ? errorMessage(page.failure) : !page.response ? emptyState("Loading…") : rows(changed),
+    pageHeader("Ledgers", {
+      actions: h("form.line", { onsubmit: find }, h("label", { for: "ledger" }, "Ledger id"), h("input", { id: "ledger", name: "ledger", inputmode: "numeric", pattern: "[0-9]+", required: true, autocomplete: "off", size: 12 }), h("button", null, "Open")),
+    }),
+    page.failure ? errorMessage(page.failure) : !page.response ? emptyState("Loading…") : rows(state, changed),
   ];
 }
 
 function find(event) {
   event.preventDefault();
-  location.hash = `#/ledgers/${Number(new FormData(event.target).get("ledger"))}`;
+  location.hash = `#/ledgers/${BigInt(new FormData(event.target).get("ledger"))}`;
 }
 
-function rows(changed) {
+function rows(state, changed) {
   const { ledgers, total, next } = page.response;
   if (total === 0) return emptyState("There are no ledgers yet. The first append to a stream creates one.");
   const goToPage = (before, previousPages) => () => {
     Object.assign(page, { before, previousPages });
-    open(changed);
+    open(changed, [], state);
   };
   return [
     h("p.quiet", null, `${count(total)} in total, newest first.`),
     table(
       "Ledgers",
-      [{ title: "Ledger", number: true }, { title: "State" }, { title: "Entries", number: true }, { title: "Size", number: true }, { title: "Created" }, { title: "Replication" }, { title: "Last ensemble" }],
+      [{ title: "Ledger", number: true }, { title: "Stream" }, { title: "State" }, { title: "Entries", number: true }, { title: "Size", number: true }, { title: "Created" }, { title: "Replication" }, { title: "Last ensemble" }],
       ledgers.map((ledger) => ({
         key: String(ledger.ledger),
         cells: ledger.state === "UNREADABLE"
-          ? [ledgerLink(ledger.ledger), stateBadge(ledger.state), "–", "–", "–", "–", "–"]
-          : [ledgerLink(ledger.ledger), stateBadge(ledger.state), ledger.state === "CLOSED" ? count(ledger.lastEntry + 1) : "–", ledger.state === "CLOSED" ? bytes(ledger.length) : "–", time(ledger.created), ledger.replication, ledger.bookies.flatMap((id, i) => [i > 0 && ", ", bookieLink(id)])],
+          ? [ledgerLink(ledger.ledger), "–", stateBadge(ledger.state), "–", "–", "–", "–", "–"]
+          : [ledgerLink(ledger.ledger), streamOf(ledger, state), stateBadge(ledger.state), ledger.state === "CLOSED" ? count(ledger.lastEntry + 1) : "–", ledger.state === "CLOSED" ? bytes(ledger.length) : "–", time(ledger.created), ledger.replication, ledger.bookies.flatMap((id, i) => [i > 0 && ", ", bookieLink(id)])],
       })),
     ),
     (next !== undefined || page.previousPages.length > 0) && h(
@@ -71,10 +96,10 @@ function rows(changed) {
 function details(id, state) {
   const ledger = selected.id === id ? selected.response : undefined;
   return [
-    h("p", null, h("a", { href: "#/ledgers" }, "All ledgers")),
-    h("h1", null, `Ledger ${id}`),
+    pageHeader(`Ledger ${id}`, { parent: ["#/ledgers", "Ledgers"] }),
     selected.failure ? errorMessage(selected.failure) : !ledger ? emptyState("Loading…") : [
       properties(
+        ["Stream", streamOf(ledger, state)],
         ["State", stateBadge(ledger.state)],
         ledger.close && ["Closed by", ledger.close === "clean" ? "its writer" : "ledger recovery"],
         ["Entries", ledger.state === "CLOSED" ? count(ledger.lastEntry + 1) : "unknown until the ledger is closed"],

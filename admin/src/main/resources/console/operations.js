@@ -2,13 +2,14 @@
 
 import { h } from "./dom.js";
 import { time } from "./format.js";
-import { bookieLink, emptyState, progress, table } from "./parts.js";
+import { bookieLink, emptyState, pageHeader, progress, table } from "./parts.js";
 
 export const title = () => "Operations";
 
 export function view({ operations }) {
   return [
-    h("h1", null, "Operations"),
+    pageHeader("Operations"),
+    h("p.quiet", null, "Operator commands that are in effect on bookies."),
     !operations
       ? emptyState("Loading…")
       : operations.operations.length === 0

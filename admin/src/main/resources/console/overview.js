@@ -1,18 +1,42 @@
-// The start page: the cluster's health, its current problems, journal sync latency, load and disk space.
+// The cluster's health, its current problems, its key figures and, on a proxy, the charts of the last hour.
 
+import { poll, request } from "./api.js";
+import { chart, charts } from "./charts.js";
 import { h } from "./dom.js";
-import { bytes, count, millis, percent, plural } from "./format.js";
-import { bookieLink, properties, findings, fullestDisk, emptyState } from "./parts.js";
+import { bytes, capitalize, count, percent, plural } from "./format.js";
+import { emptyState, figures, findings, fullestDisk, ledgersToRepair, proxyConsole } from "./parts.js";
+import { whenLoaded } from "./token.js";
+
+const CHARTS = [
+  chart("Append rate", "records per second, all streams", "number", ["recordsPerSecond", "Records/s"]),
+  chart("Consumer lag", "unread records, all consumers", "number", ["lag", "Records"]),
+  chart("Append latency", "ledger writes of this proxy", "millis", ["appendP50Millis", "p50"], ["appendP99Millis", "p99"]),
+  chart("Journal sync latency", "slowest bookie", "millis", ["syncP50Millis", "p50"], ["syncP99Millis", "p99"]),
+  chart("Size of all streams", "one replica", "bytes", ["bytes", "Size"]),
+  chart("Disk used", "fullest disk", "percent", ["diskUsedPercent", "Used"]),
+];
+
+// The source of the history from poll(). It is undefined on a bookie, which keeps no history.
+let history;
 
 export const title = () => "Overview";
 
-export function view({ overview, bookies }) {
-  if (!overview) return emptyState("Loading…");
+export function open(changed, path, { overview }) {
+  close();
+  history = overview.streams ? poll((signal) => request("/api/v2/history", { signal }), changed) : undefined;
+}
+
+export const close = () => history?.stop();
+
+export function view({ overview, bookies, nodes }) {
+  const proxy = proxyConsole(nodes);
   return [
     health(overview, bookies),
     overview.findings.length > 0 && findings(overview.findings),
-    bookies && syncs(bookies.bookies, overview.findings),
-    bookies && [h("h2", null, "Load and disk space"), h("p.quiet", null, "Write rates count every copy. One ledger entry holds a batch of records."), load(overview, bookies.bookies)],
+    load(overview, bookies?.bookies ?? [], nodes?.nodes ?? []),
+    history
+      ? whenLoaded(history, (data) => charts(data, ...CHARTS))
+      : emptyState(["This is the console of a bookie. The console of a proxy also shows streams, consumers and charts. ", proxy ? h("a", { href: proxy }, "Open the console of a proxy") : "No proxy is running."]),
   ];
 }
 
@@ -33,52 +57,16 @@ function health(overview, bookies) {
   );
 }
 
-const capitalize = (text) => text.charAt(0).toUpperCase() + text.slice(1);
-
-/** Renders the sync latency of all journals with bars on one scale, so that a slow disk stands out. */
-function syncs(bookies, allFindings) {
-  const slow = new Set(allFindings.filter((each) => each.kind === "slow-disk").map((each) => `${each.bookie} ${each.directory}`));
-  // Slow journals come first. The sort is stable, so the other rows do not move between updates.
-  const journals = bookies
-    .flatMap((bookie) => (bookie.report?.journals ?? []).map((journal) => ({ id: bookie.id, slow: slow.has(`${bookie.id} ${journal.directory}`), ...journal })))
-    .sort((a, b) => b.slow - a.slow);
-  const longest = Math.max(0.01, ...journals.map((journal) => journal.syncP99Millis ?? 0));
-  return [
-    h("h2", null, "Journal sync latency"),
-    h("p.quiet", null, "Median (p50) and 99th percentile (p99) of the last minute. Every write waits for a journal sync."),
-    journals.length === 0
-      ? emptyState("No bookie has reported its journals yet.")
-      : h(
-          "table.syncs",
-          { "aria-label": "Journal sync latency in the last minute" },
-          h("thead", null, h("tr", null, ["Bookie", "Journal directory", "p50", "p99", "p50 (solid) and p99 (faint)"].map((name, i) => h(i === 2 || i === 3 ? "th.number" : "th", { scope: "col" }, name)))),
-          h("tbody", null, journals.map((journal) => sync(journal, longest))),
-        ),
-  ];
-}
-
-function sync(journal, longest) {
-  const width = (time) => ({ width: `${Math.max(0.5, (100 * (time ?? 0)) / longest)}%` });
-  return h(
-    journal.slow ? "tr.marked" : "tr",
-    { "data-key": `${journal.id} ${journal.directory}` },
-    h("th", { scope: "row" }, bookieLink(journal.id)),
-    h("td.path", null, journal.directory, journal.slow && h("strong.word.warning", null, "slow disk")),
-    h("td.number", { "data-title": "p50" }, !journal.syncsPerSecond ? "–" : millis(journal.syncP50Millis)),
-    h("td.number", { "data-title": "p99" }, !journal.syncsPerSecond ? "–" : millis(journal.syncP99Millis)),
-    h("td.bars", { "aria-hidden": "true" }, h("div.bar.tail", { style: width(journal.syncP99Millis) }), h("div.bar", { style: width(journal.syncP50Millis) })),
-  );
-}
-
-function load(overview, bookies) {
+function load(overview, bookies, nodes) {
   const reports = bookies.map((bookie) => bookie.report).filter(Boolean);
-  const sum = (of) => reports.reduce((total, report) => total + (of(report) ?? 0), 0);
+  const written = reports.reduce((total, report) => total + (report.received?.bytesPerSecond ?? 0), 0);
   const fullest = fullestDisk(reports.flatMap((report) => report.directories ?? []));
-  return properties(
-    ["Ledger entries written", `${count(sum((report) => report.received?.entriesPerSecond))}/s`],
-    ["Bytes written", `${bytes(sum((report) => report.received?.bytesPerSecond))}/s`],
-    ["Fullest disk", fullest ? `${percent(fullest.freeBytes, fullest.totalBytes)} free` : "–"],
-    ["Ledgers to repair", h("a", { href: "#/repair" }, count(overview.ledgersToRepair), overview.bookiesAtRisk > 0 && ` (${plural(overview.bookiesAtRisk, "bookie")} at risk)`)],
+  const running = nodes.filter((node) => !["DOWN", "UNKNOWN"].includes(node.state)).length;
+  return figures(
+    ["Nodes running", h("a", { href: "#/nodes" }, `${running} of ${nodes.length}`), "bookies, proxies, ZooKeeper"],
+    ["Written to bookies", reports.length > 0 ? `${bytes(written)}/s` : "–", "all replicas"],
+    ["Disk used", fullest ? percent(fullest.totalBytes - fullest.freeBytes, fullest.totalBytes) : "–", fullest && `${bytes(fullest.freeBytes)} free on the fullest disk`],
+    ["Ledgers to repair", h("a", { href: "#/repair" }, ledgersToRepair(overview.ledgersToRepair, overview.bookiesAtRisk)), overview.bookiesAtRisk > 0 && `${plural(overview.bookiesAtRisk, "bookie")} at risk`],
     ["Running operations", h("a", { href: "#/operations" }, count(overview.operations))],
   );
 }

@@ -2,21 +2,25 @@
 
 import { h } from "./dom.js";
 import { count, time } from "./format.js";
-import { bookieLink, properties, ledgerLink, emptyState, progress, table } from "./parts.js";
+import { bookieLink, figures, findings, ledgerLink, ledgersToRepair, emptyState, pageHeader, progress, table } from "./parts.js";
 
 export const title = () => "Repair";
 
-export function view({ repair }) {
-  return [h("h1", null, "Repair"), repair?.on === undefined ? emptyState("Loading…") : page(repair)];
+export function view({ overview, repair }) {
+  return [pageHeader("Repair"), h("p.quiet", null, "The auditor marks ledgers that have lost a replica, and the bookies copy their entries again."), repair?.on === undefined ? emptyState("Loading…") : page(repair, overview)];
 }
 
-function page(repair) {
+function page(repair, overview) {
+  // The finding of a bookie that is down says how many ledgers it affects, and when their repair starts.
+  const outages = overview.findings.filter((finding) => finding.kind === "down" || finding.kind === "maintenance");
   return [
-    properties(
+    figures(
       ["Automatic repair", repair.on ? "on" : h("strong.word.warning", null, "off")],
       ["Auditor", repair.auditor ? bookieLink(repair.auditor) : "none elected"],
-      ["Ledgers to repair", count(repair.ledgers)],
+      ["Ledgers to repair", ledgersToRepair(repair.ledgers, repair.risks.length)],
+      ["Bookies at risk", count(new Set(repair.risks.map((risk) => risk.bookie)).size)],
     ),
+    outages.length > 0 && findings(outages),
     repair.risks.length > 0 &&
       table(
         "Bookies whose copies are at risk",

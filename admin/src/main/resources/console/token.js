@@ -1,33 +1,36 @@
-// The dialog that prompts for the admin token.
+// The forms that prompt for the admin token.
 
+import { setToken } from "./api.js";
 import { h } from "./dom.js";
+import { emptyState, errorMessage } from "./parts.js";
 
-/** Shows the dialog with the server's error message. Resolves to the entered token, or to null if the user cancels. */
-export function askForToken(reason) {
-  return new Promise((resolve) => {
-    const field = h("input", { id: "token", type: "password", required: true, autocomplete: "off", "aria-describedby": "token-why" });
-    const onSubmit = (event) => {
-      event.preventDefault();
-      dialog.close(field.value.trim());
-    };
-    const dialog = h(
-      "dialog",
-      { "aria-labelledby": "token-title" },
-      h(
-        "form",
-        { onsubmit: onSubmit },
-        h("h2", { id: "token-title" }, "Admin token required"),
-        h("p", { id: "token-why" }, reason),
-        h("label", { for: "token" }, "Token"),
-        field,
-        h("p.pages", null, h("button", null, "Continue"), h("button", { type: "button", onclick: () => dialog.close("") }, "Cancel")),
-      ),
-    );
-    dialog.addEventListener("close", () => {
-      dialog.remove();
-      resolve(dialog.returnValue || null);
-    });
-    document.body.append(dialog);
-    dialog.showModal();
-  });
+/** Renders the input for the token. The failure is that of the request that needed the token, if one was sent. */
+export const tokenField = (failure) =>
+  h(
+    "div.field",
+    { "data-key": "token" },
+    h("label", { for: "token" }, "Admin token"),
+    h("input", { id: "token", name: "token", type: "password", required: true, pattern: "\\s*[ -~]+\\s*", autocomplete: "off", "aria-describedby": "token-help" }),
+    h("p.help", { id: "token-help" }, "The token is in the file ", h("code", null, "admin-token"), " in this proxy's ", h("code", null, "proxy.admin.folder"), " (with ", h("code", null, "daybook dev"), ", in the data directory). This tab keeps the token until it is closed."),
+    failure?.tokenRejected && h("p.failed", { role: "alert" }, "This is not the admin token of this proxy."),
+  );
+
+/** Renders render(data) for a source from poll(), or else the loading state, the failure or the prompt for the token. */
+export function whenLoaded(source, render) {
+  const { data, failure } = source;
+  if (failure?.status !== 401) return [failure && errorMessage(failure), data ? render(data) : !failure && emptyState("Loading…")];
+  const onSubmit = (event) => {
+    event.preventDefault();
+    setToken(new FormData(event.target).get("token").trim());
+    event.target.reset();
+    source.refresh();
+  };
+  return h(
+    "form.card.sign-in",
+    { onsubmit: onSubmit },
+    h("h2", null, "Admin token required"),
+    h("p", null, "Authentication is on, so streams, records and consumers are shown only with the admin token."),
+    tokenField(failure),
+    h("button.primary", null, "Continue"),
+  );
 }

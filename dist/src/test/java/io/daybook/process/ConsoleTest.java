@@ -2,7 +2,9 @@ package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.linecorp.armeria.client.BlockingWebClient;
 import com.linecorp.armeria.client.WebClient;
+import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpMethod;
@@ -13,36 +15,53 @@ import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.HttpService;
+import io.daybook.admin.AdminJson;
 import io.daybook.admin.AdminServer;
+import io.daybook.admin.Problem;
+import io.daybook.base.exec.Awaiting;
+import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.proxy.access.AccessConfig;
+import io.daybook.proxy.server.AdminSettings;
+import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.proxy.server.ProxyProcess;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
-import java.util.LinkedHashSet;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
+import org.openqa.selenium.StaleElementReferenceException;
+import org.openqa.selenium.TimeoutException;
+import org.openqa.selenium.WebElement;
+import org.openqa.selenium.WindowType;
 import org.openqa.selenium.chrome.ChromeDriver;
+import org.openqa.selenium.interactions.Actions;
 import org.openqa.selenium.logging.LogEntry;
 import org.openqa.selenium.logging.LogType;
 import org.openqa.selenium.support.ui.ExpectedConditions;
@@ -53,7 +72,26 @@ import org.openqa.selenium.support.ui.WebDriverWait;
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class ConsoleTest {
     private static final String EVIL = "<img src=x onerror=document.title='owned'>";
-    private static final List<String> PAGES = List.of("Overview", "Bookies", "Ledgers", "Repair", "Operations");
+    private static final String VALUES = ".record .value";
+    private static final String STREAM_NAMES = "main tbody .name";
+
+    /** The path of every page, each with an element that appears when the page is complete. */
+    private static final List<Page> PAGES = List.of(
+            new Page("streams", STREAM_NAMES),
+            new Page("streams/orders/records/0", ".record"),
+            new Page("streams/orders/consumers", ".row-actions"),
+            new Page("streams/orders/charts", "figure:last-child canvas"),
+            new Page("streams/orders/segments", "table[aria-label=Segments]"),
+            new Page("streams/orders/settings", "table[aria-label=Settings]"),
+            new Page("consumers", "table[aria-label=Consumers]"),
+            new Page("overview", "figure:last-child canvas"),
+            new Page("nodes", "table[aria-label=Proxies]"),
+            new Page("bookies", ".syncs"),
+            new Page("ledgers", "table[aria-label=Ledgers] .name"),
+            new Page("repair", ".figures"),
+            new Page("operations", ".nothing"));
+
+    private record Page(String path, String complete) {}
 
     @TempDir
     static Path directory;
@@ -61,30 +99,33 @@ class ConsoleTest {
     private static DaybookProcess dev;
     private static ChromeDriver browser;
     private static WebDriverWait browserWait;
-    // The URL of a bookie's console.
+    private static BlockingWebClient streams;
+    private static String endpoints;
+    // The URL that the dev command prints, and the admin token of that proxy.
     private static String console;
-    private static AdminServer withStreams;
+    private static String token;
 
     @BeforeAll
     static void start() throws Exception {
         browser = Browsers.chromium(directory.resolve("browser"));
+        browser.executeCdpCommand("Emulation.setTimezoneOverride", Map.of("timezoneId", "Asia/Kolkata"));
+        browserWait = new WebDriverWait(browser, Duration.ofSeconds(40), Duration.ofMillis(50));
+        browserWait.ignoring(StaleElementReferenceException.class);
+        Path log = directory.resolve("dev.log");
+        Path data = directory.resolve("data");
         dev = DaybookProcess.start(
-                directory.resolve("dev.log"),
+                log,
                 Map.of("XDG_RUNTIME_DIR", directory.toString()),
-                DaybookProcess.devOnFreePorts(
-                        "--data", directory.resolve("data").toString()));
-        Matcher proxy = Pattern.compile("http=(\\S+)").matcher(dev.awaitReady());
-        assertThat(proxy.find()).isTrue();
-        append(proxy.group(1), EVIL, "<b>bold</b>");
-        Matcher admin = Pattern.compile("\"admin\":\\[\"([^\"]+)")
-                .matcher(Files.readString(directory.resolve("data").resolve("endpoints.json")));
-        assertThat(admin.find()).isTrue();
-        console = "http://" + admin.group(1) + "/console/";
-        withStreams = AdminServer.builder()
-                .serviceUnder("/v1/", forwardTo(proxy.group(1)))
-                .serviceUnder("/api/v2/", forwardTo(admin.group(1)))
-                .open();
-        browserWait = new WebDriverWait(browser, Duration.ofSeconds(20), Duration.ofMillis(20));
+                DaybookProcess.devOnFreePorts("--data", data.toString()));
+        streams = BlockingWebClient.of("http://" + find("http=(\\S+)", dev.awaitReady()) + "/v1/streams");
+        Awaiting.until("dev prints the console", () -> Files.readString(log).contains("the console is at"));
+        console = find("the console is at (\\S+)", Files.readString(log));
+        token = Files.readString(data.resolve("admin-token")).strip();
+        endpoints = Files.readString(data.resolve("endpoints.json"));
+
+        send(HttpMethod.PUT, "orders", "", Map.of("retentionAge", "7d"));
+        append("orders", IntStream.range(0, 120).mapToObj(i -> "order " + i).toArray(String[]::new));
+        send(HttpMethod.PUT, "orders", "/cursors/billing", Map.of("offset", 100));
     }
 
     @AfterAll
@@ -93,38 +134,41 @@ class ConsoleTest {
             browser.quit();
         }
         if (dev != null) {
-            withStreams.close();
             dev.close();
         }
     }
 
-    /** Returns a service that forwards GET requests to the server at {@code address}. */
-    private static HttpService forwardTo(String address) {
-        WebClient server = WebClient.of("http://" + address);
-        return (context, request) -> server.execute(RequestHeaders.builder(HttpMethod.GET, request.path())
-                .add("accept", request.headers().get("accept", "*/*"))
-                .build());
+    /** Gives each test a tab without a token, and a log without the errors that earlier tests have provoked. */
+    @BeforeEach
+    void resetBrowser() {
+        resize(1280);
+        browser.get(console + "livez");
+        browser.executeScript("sessionStorage.clear()");
+        errors();
     }
 
+    // ---- all pages
+
     @Test
-    void everyPageIsReadableInBothThemesAndOnPhone() throws IOException {
-        for (String scheme : List.of("light", "dark")) {
-            browser.executeCdpCommand(
-                    "Emulation.setEmulatedMedia",
-                    Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
-            for (int width : List.of(1280, 400)) {
+    void showsEveryPageReadablyInBothThemesAndOnAPhone() throws IOException {
+        for (Page page : PAGES) {
+            open(page);
+            if (page.complete().equals(".record")) {
+                await(".expand").click();
+                await(".details pre");
+            }
+            for (String scheme : List.of("light", "dark")) {
                 browser.executeCdpCommand(
-                        "Emulation.setDeviceMetricsOverride",
-                        Map.of("width", width, "height", 800, "deviceScaleFactor", 1, "mobile", false));
-                browser.get(console);
-                for (String page : PAGES) {
-                    open(page);
+                        "Emulation.setEmulatedMedia",
+                        Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
+                for (int width : List.of(400, 1280)) {
+                    resize(width);
 
                     assertThat(list(script("contrast.js")))
-                            .as("contrast on %s, %s", page, scheme)
+                            .as("contrast on %s, %s", page.path(), scheme)
                             .isEmpty();
                     assertThat(browser.executeScript("return document.documentElement.scrollWidth <= innerWidth"))
-                            .as("%s fits into %d pixels", page, width)
+                            .as("%s fits into %d pixels", page.path(), width)
                             .isEqualTo(true);
                 }
             }
@@ -133,40 +177,409 @@ class ConsoleTest {
     }
 
     @Test
-    void everyControlIsReachableByKeyboardWithAVisibleFocus() {
-        browser.get(console);
-        browserWait.until(ExpectedConditions.presenceOfElementLocated(By.className("syncs")));
-        for (String page : PAGES) {
+    void reachesEveryControlByKeyboardWithAVisibleFocus() {
+        for (Page page : PAGES) {
             open(page);
+            // The time input is removed, because the browser gives it several tab stops. Redraws would restore it.
+            browser.executeScript("document.querySelector('[type=datetime-local]')?.closest('form').remove();"
+                    + "window.requestAnimationFrame = () => 1");
             long controls = (long)
                     browser.executeScript(
                             "return document.querySelectorAll('a[href], button:enabled, input, summary, [tabindex=\"0\"]').length");
-            Set<Object> reached = new LinkedHashSet<>();
-            for (int i = 0; i <= controls; i++) {
-                // One of these key presses moves the focus to the browser's own controls.
-                browser.switchTo().activeElement().sendKeys(Keys.TAB);
-                reached.add(browser.executeScript("const on = document.activeElement, style = getComputedStyle(on);"
-                        + "return on === document.body ? 'browser'"
-                        + " : style.outlineStyle === 'solid' && parseFloat(style.outlineWidth) >= 2 ? on : null"));
-            }
+            browser.executeScript("window.reached = new Set(); addEventListener('keyup', () => {"
+                    + "const on = document.activeElement, style = getComputedStyle(on);"
+                    + "if (style.outlineStyle === 'solid' && parseFloat(style.outlineWidth) >= 2) reached.add(on); })");
 
-            assertThat(reached).as(page).doesNotContainNull().hasSize((int) controls + 1);
+            // One of these key presses moves the focus to the browser's own controls.
+            new Actions(browser)
+                    .sendKeys(Keys.TAB.toString().repeat((int) controls + 1))
+                    .perform();
+
+            assertThat(browser.executeScript("return reached.size"))
+                    .as(page.path())
+                    .isEqualTo(controls);
+            browser.get("about:blank");
         }
     }
 
     @Test
-    void htmlInNamesAndRecordsIsShownAsText() throws IOException {
-        browser.get("http://" + withStreams.address() + "/console/#/streams");
+    void showsMarkupInNamesKeysHeadersAndValuesAsText() {
+        String json = "{\"%s\":\"%s\"}".formatted(EVIL, EVIL);
+        send(HttpMethod.PUT, EVIL, "", Map.of());
+        appendRecords(EVIL, List.of(Map.of("text", json, "key", EVIL, "headers", Map.of(EVIL, EVIL))));
+        send(HttpMethod.PUT, EVIL, "/cursors/" + encode(EVIL), Map.of("offset", 0));
 
-        browserWait
-                .until(ExpectedConditions.elementToBeClickable(By.linkText(EVIL)))
-                .click();
+        open("streams");
+        click(By.linkText(EVIL));
+        awaitTexts("h1", EVIL);
+        awaitTexts(".record .key, " + VALUES, EVIL, json);
+        await(".expand").click();
+        awaitTexts(".headers code", EVIL, EVIL);
+        awaitTexts(".json-key, .json-string", '"' + EVIL + '"', '"' + EVIL + '"');
+        assertNoMarkup();
+        clickButton("Text");
+        awaitTexts(".details pre", json);
+        assertNoMarkup();
 
-        browserWait.until(ExpectedConditions.textToBe(By.tagName("h1"), "Stream " + EVIL));
-        browserWait.until(ExpectedConditions.textToBe(By.cssSelector(".tail .value"), "<b>bold</b>"));
-        assertThat(browser.findElements(By.cssSelector("img, .value b"))).isEmpty();
-        assertThat(browser.getTitle()).endsWith("– Daybook");
+        click(By.cssSelector(".tabs a[href$=consumers]"));
+        clickButton("Delete");
+        awaitTexts("dialog h2", "Delete consumer " + EVIL);
+        assertNoMarkup();
+        clickButton("Cancel");
+        for (String page : List.of("consumers", "ledgers")) {
+            open(page);
+            browserWait.until(ExpectedConditions.presenceOfElementLocated(By.linkText(EVIL)));
+            assertNoMarkup();
+        }
         assertThat(errors()).isEmpty();
+    }
+
+    private static void assertNoMarkup() {
+        assertThat(browser.findElements(By.tagName("img"))).isEmpty();
+        assertThat(browser.getTitle()).endsWith("– Daybook");
+    }
+
+    @Test
+    void refusesToParseHtml() {
+        open("streams");
+
+        assertThat(browser.executeScript("try { document.body.innerHTML = '<b>'; } catch (e) { return e.message; }"))
+                .asString()
+                .contains("TrustedHTML");
+    }
+
+    @Test
+    void worksInMoreTabsThanTheBrowserHasConnections() {
+        String first = browser.getWindowHandle();
+        try {
+            for (int i = 0; i < 7; i++) {
+                browser.switchTo().newWindow(WindowType.TAB);
+                open("streams");
+                await(STREAM_NAMES);
+            }
+        } finally {
+            browser.getWindowHandles().stream()
+                    .filter(tab -> !tab.equals(first))
+                    .forEach(tab -> browser.switchTo().window(tab).close());
+            browser.switchTo().window(first);
+        }
+    }
+
+    // ---- streams
+
+    @Test
+    void opensOnStreamsWithTheirRetentionAndLag() {
+        browser.get(console);
+
+        awaitTexts("h1", "Streams");
+        awaitTexts(
+                "tr[data-key=orders] td:is([data-title=Records], [data-title=Retention], :last-child)",
+                "120",
+                "7 d",
+                "20");
+        assertThat(texts("tr[data-key=orders] td[data-title=Size]").get(0)).matches("[1-9].* (B|KiB)");
+    }
+
+    @Test
+    void filtersSortsAndPagesStreams() {
+        List<String> names =
+                IntStream.range(10, 62).mapToObj(i -> "tenant/" + i).toList();
+        names.forEach(name -> send(HttpMethod.PUT, name, "", Map.of()));
+        try {
+            open("streams");
+
+            await(".filter").sendKeys("TENANT");
+            awaitTexts(".range", "1–50 of 52");
+            clickButton("Next");
+            awaitTexts(STREAM_NAMES, "tenant/60", "tenant/61");
+            clickButton("Name");
+            awaitTexts(STREAM_NAMES, shown -> shown.size() == 50 && shown.get(0).equals("tenant/61"));
+        } finally {
+            // These streams would push those of other tests off the first page.
+            names.forEach(name -> streams.delete("/" + encode(name)));
+        }
+    }
+
+    @Test
+    void createsChangesAndDeletesAStreamWithTheAdminToken() {
+        open("streams");
+        clickButton("Create stream");
+        await("#field-name").sendKeys("eu/invoices");
+        await("#token").sendKeys("not the token of this proxy", Keys.ENTER);
+        awaitTexts("dialog .failed", "This is not the admin token of this proxy.");
+        replace("#token", token + Keys.ENTER);
+        awaitTexts("h1", "eu/invoices");
+
+        clickButton("Append record");
+        await("#field-text").sendKeys("first");
+        clickButton("Append");
+        awaitTexts(VALUES, "first");
+
+        click(By.linkText("Settings"));
+        clickButton("Edit settings");
+        replace("#field-retentionAge", "soon" + Keys.ENTER);
+        awaitTexts("dialog .failed", shown -> shown.toString().contains("soon"));
+        replace("#field-retentionAge", "36h" + Keys.ENTER);
+        awaitTexts(".figures > div:last-child dd:not(.note)", "36 h");
+
+        clickButton("Delete stream");
+        await("#field-confirmation").sendKeys("invoices", Keys.ENTER);
+        awaitTexts("dialog .failed", "The name does not match. Type “eu/invoices”.");
+        assertThat(streams.get("/eu%2Finvoices").status()).isEqualTo(HttpStatus.OK);
+        replace("#field-confirmation", "eu/invoices" + Keys.ENTER);
+        awaitTexts("h1", "Streams");
+        assertThat(streams.get("/eu%2Finvoices").status()).isEqualTo(HttpStatus.NOT_FOUND);
+    }
+
+    @Test
+    void showsRewindsAndDeletesAConsumer() {
+        send(HttpMethod.PUT, "jobs", "", Map.of());
+        append("jobs", "a", "b", "c");
+        send(HttpMethod.PUT, "jobs", "/cursors/worker", Map.of("offset", 2));
+        open("streams/jobs/consumers");
+        awaitTexts("td[data-title=Lag]", "1");
+        awaitTexts("td[data-title='Next record']", shown -> shown.get(0).endsWith(" old"));
+
+        clickButton("Set offset");
+        await("#token").sendKeys(token);
+        replace("#field-offset", "0" + Keys.ENTER);
+        awaitTexts("td[data-title=Lag]", "3");
+
+        clickButton("Delete");
+        await("#field-confirmation").sendKeys("worker", Keys.ENTER);
+        awaitTexts(".nothing", shown -> shown.toString().contains("No consumers"));
+    }
+
+    @Test
+    void linksSegmentsAndLedgersInBothDirections() {
+        open("streams/orders/segments");
+
+        click(By.cssSelector("td[data-title=Ledger] a"));
+        await(".grid");
+        click(By.linkText("orders"));
+
+        await("table[aria-label=Segments]");
+    }
+
+    @Test
+    void asksForTheTokenIfAuthenticationIsOn(@TempDir Path folder) throws IOException {
+        Path key = Files.createFile(
+                folder.resolve("key"),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        Files.writeString(
+                key,
+                Base64.getEncoder().encodeToString("0123456789abcdef".repeat(2).getBytes(StandardCharsets.UTF_8)));
+        ProxyConfig config = ProxyConfig.DEFAULT
+                .withAccess(new AccessConfig(List.of(key), AccessConfig.NONE.audience(), AccessConfig.NONE.lifeMax()))
+                .withAdmin(AdminSettings.DEFAULT.in(folder));
+        MetadataUri metadata = MetadataUri.parse(find("\"(zk[^\"]+)", endpoints));
+        try (ProxyProcess proxy = ProxyProcess.start(ProxyProcess.Config.of(metadata, config))) {
+            browser.get("http://" + proxy.adminAddress() + "/");
+
+            awaitTexts("main h2", "Admin token required");
+            assertThat(browser.getPageSource()).doesNotContain("orders");
+            await("#token").sendKeys(token, Keys.ENTER);
+            awaitTexts(".sign-in .failed", "This is not the admin token of this proxy.");
+            await("#token")
+                    .sendKeys(Files.readString(folder.resolve("admin-token")).strip(), Keys.ENTER);
+            click(By.linkText("orders"));
+            awaitTexts(VALUES, shown -> shown.contains("order 119"));
+
+            clickButton("Forget token");
+            awaitTexts("main h2", "Admin token required");
+            assertThat(browser.getPageSource()).doesNotContain("order 119");
+            browser.get("about:blank");
+        }
+    }
+
+    // ---- records
+
+    @Test
+    void seeksPagesAndFiltersRecords() {
+        open("streams/orders");
+        awaitOrders(119, 70);
+        clickButton("Older");
+        awaitOrders(69, 20);
+        clickButton("Older");
+        awaitOrders(19, 0);
+        clickButton("Newer");
+        awaitOrders(69, 20);
+
+        await("input[aria-label=Offset]").sendKeys("101", Keys.ENTER);
+        awaitOrders(101, 119);
+        replace("input[aria-label=Offset]", "500" + Keys.ENTER);
+        awaitTexts(".failed", shown -> shown.toString().contains("500"));
+
+        clickButton("Oldest");
+        awaitOrders(0, 49);
+        await(".filter").sendKeys("ORDER 11");
+        awaitTexts(VALUES, shown -> shown.size() == 11 && shown.get(10).equals("order 119"));
+    }
+
+    private static void awaitOrders(int first, int last) {
+        awaitTexts(
+                VALUES,
+                IntStream.rangeClosed(0, Math.abs(last - first))
+                        .mapToObj(i -> "order " + (first < last ? first + i : first - i))
+                        .toArray(String[]::new));
+    }
+
+    @Test
+    void seeksByTimeInTheTimeZoneOfTheBrowser() {
+        send(HttpMethod.PUT, "clock", "", Map.of());
+        append("clock", "before");
+        long second = Instant.now().getEpochSecond() + 1;
+        Awaiting.until("the next second begins", () -> Instant.now().getEpochSecond() >= second);
+        append("clock", "after");
+        open("streams/clock");
+        awaitTexts(VALUES, "after", "before");
+
+        String local =
+                LocalDateTime.ofEpochSecond(second, 0, ZoneOffset.of("+05:30")).toString();
+        browser.executeScript("arguments[0].value = arguments[1]", await("input[aria-label=Time]"), local);
+        click(By.cssSelector("button[aria-label='Go to time']"));
+
+        awaitTexts(VALUES, "after");
+    }
+
+    @Test
+    void followsPausesAndResumesTheLiveTail() {
+        send(HttpMethod.PUT, "live", "", Map.of());
+        open("streams/live");
+        awaitTexts(".nothing", shown -> shown.toString().contains("No records yet"));
+        append("live", "one");
+        awaitTexts(VALUES, "one");
+
+        clickButton("Pause");
+        append("live", "two");
+        awaitTexts(".figures > div:first-child dd:not(.note)", "2");
+        assertThat(texts(VALUES)).containsExactly("one");
+
+        clickButton("Live tail");
+        awaitTexts(VALUES, "two", "one");
+        append("live", IntStream.range(0, 5000).mapToObj(i -> "burst " + i).toArray(String[]::new));
+        awaitTexts(VALUES, shown -> shown.size() == 50 && shown.get(0).equals("burst 4999"));
+        assertThat(texts(".position").get(0)).contains("Skipped");
+    }
+
+    @Test
+    void resumesTheLiveTailAfterAnOutageAndATruncation() {
+        send(HttpMethod.PUT, "outage", "", Map.of());
+        append("outage", "0");
+        AtomicBoolean down = new AtomicBoolean();
+        WebClient proxy = WebClient.of(console);
+        HttpService relay = (context, request) -> down.get()
+                ? Problem.of(HttpStatus.SERVICE_UNAVAILABLE, "the proxy is down")
+                : proxy.get(request.path());
+        try (AdminServer server = AdminServer.builder()
+                .serviceUnder("/v1/", relay)
+                .serviceUnder("/api/v2/", relay)
+                .open()) {
+            browser.get("http://" + server.address() + "/console/#/streams/outage");
+            awaitTexts(VALUES, "0");
+
+            down.set(true);
+            append("outage", "1");
+            awaitTexts(".page .page .failed", "The proxy is down.");
+            append("outage", "2", "3", "4");
+            send(HttpMethod.POST, "outage", ":truncate", Map.of("before", 4));
+            down.set(false);
+
+            awaitTexts(VALUES, shown -> shown.get(0).equals("4"));
+            awaitTexts(".failed");
+            browser.get("about:blank");
+        }
+    }
+
+    @Test
+    void keepsLargeIntegersExactAndShowsBinaryValues() {
+        send(HttpMethod.PUT, "exact", "", Map.of("initialOffset", "9007199254740993"));
+        appendRecords(
+                "exact",
+                List.of(
+                        Map.of("text", "{\"id\":9223372036854775807,\"id\":[1.10,{}],\"s\":\"a,\\\"b\"}"),
+                        Map.of("value", "AP9B", "keyBase64", "/g==")));
+        open("streams/exact/records/9007199254740993");
+        awaitTexts(".expand", "9007199254740993", "9007199254740994");
+
+        click(By.cssSelector(".expand"));
+        awaitTexts(".details pre", """
+                {
+                  "id": 9223372036854775807,
+                  "id": [
+                    1.10,
+                    {}
+                  ],
+                  "s": "a,\\"b"
+                }""");
+        click(By.cssSelector(".expand"));
+        awaitTexts(".details");
+
+        clickButton("9007199254740994");
+        awaitTexts(".details pre", shown -> shown.get(0).matches("00000000 +00 ff 41 +\\.\\.A"));
+        assertThat(texts(".record .key")).containsExactly("", "hex fe");
+        clickButton("Base64");
+        awaitTexts(".details pre", "AP9B");
+    }
+
+    @Test
+    void cutsLargeRecordsAndPagesPastTheSizeLimitOfAResponse() {
+        send(HttpMethod.PUT, "large", "", Map.of());
+        for (int i = 0; i < 6; i++) {
+            append("large", "word ".repeat(180_000) + "end " + i);
+        }
+        open("streams/large");
+        awaitTexts(".expand", "5", "4", "3", "2", "1", "0");
+
+        click(By.cssSelector(".expand"));
+        awaitTexts(".details pre", shown -> shown.get(0).length() == 16_384);
+        clickButton("Show all");
+        awaitTexts(".details pre", shown -> shown.get(0).endsWith("end 5"));
+    }
+
+    // ---- the cluster
+
+    @Test
+    void fillsChartsFromTheHistoryOfTheServer() {
+        BlockingWebClient admin = BlockingWebClient.of(console);
+        browserWait.until(ignored -> admin.get("/api/v2/history").contentUtf8().contains("recordsPerSecond"));
+
+        open("overview");
+
+        awaitTexts(
+                "figure:last-child .u-series:last-child .u-value",
+                shown -> shown.get(0).matches("\\d+%"));
+        await("figure:first-child canvas");
+        assertThat(errors()).isEmpty();
+    }
+
+    @Test
+    void listsAllNodesWithTheirVersions() {
+        open("nodes");
+
+        awaitTexts("table[aria-label=Bookies] td[data-title=State]", "writable", "writable", "writable");
+        awaitTexts("table[aria-label=ZooKeeper] td[data-title=Role]", "standalone");
+        awaitTexts(
+                "td[data-title=Version]",
+                shown -> shown.size() == 5 && shown.stream().allMatch(version -> version.matches("\\d+\\..*")));
+    }
+
+    @Test
+    void showsProblemsInABannerOnOtherPages() {
+        HttpResponseWriter events = HttpResponse.streaming();
+        events.write(ResponseHeaders.of(HttpStatus.OK, HttpHeaderNames.CONTENT_TYPE, MediaType.EVENT_STREAM));
+        events.write(HttpData.ofUtf8(
+                "event: overview\ndata: {\"findings\":[{\"severity\":\"CRITICAL\",\"sentence\":\"%s is down.\"}]}\n\n"
+                        .formatted(EVIL)));
+        try (AdminServer server = AdminServer.builder()
+                .serviceUnder("/api/v2/events", (context, request) -> events)
+                .open()) {
+            browser.get("http://" + server.address() + "/console/#/ledgers");
+
+            awaitTexts(".banner", "One problem. " + EVIL + " is down. Show details");
+            assertNoMarkup();
+            browser.get("about:blank");
+        }
     }
 
     @Test
@@ -189,48 +602,74 @@ class ConsoleTest {
         }
     }
 
-    @Test
-    void theLiveTailResumesAfterAProxyFailure() {
-        AtomicInteger asked = new AtomicInteger();
-        String record = "data: {\"offset\":%d,\"timestamp\":0,\"value\":\"\",\"text\":\"record %d\"}\n\n";
-        try (AdminServer failing = AdminServer.builder()
-                .serviceUnder("/api/v2/", (context, request) -> HttpResponse.streaming())
-                .serviceUnder("/v1/streams/", (context, request) -> {
-                    if (!context.path().endsWith("/records")) {
-                        // The stream is truncated to offset 7 after the first request for records.
-                        int head = asked.get() == 0 ? 0 : 7;
-                        return HttpResponse.of(
-                                HttpStatus.OK,
-                                MediaType.JSON,
-                                "{\"head\":%d,\"tail\":8,\"created\":0,\"sealed\":false}".formatted(head));
-                    }
-                    int time = asked.getAndIncrement();
-                    return HttpResponse.of(
-                            HttpStatus.OK,
-                            MediaType.EVENT_STREAM,
-                            time == 0
-                                    ? record.formatted(3, 3) + "event: error\ndata: {\"detail\":\"the proxy ends\"}\n\n"
-                                    : "7".equals(context.queryParam("from"))
-                                            ? record.formatted(7, 7) + "event: end\ndata: {}\n\n"
-                                            : "event: error\ndata: {\"detail\":\"the records were truncated\"}\n\n");
-                })
-                .open()) {
-            browser.get("http://" + failing.address() + "/console/#/streams/orders");
+    // ---- the browser
 
-            browserWait.until(ExpectedConditions.textToBe(By.cssSelector(".tail .value"), "record 7"));
-            assertThat(browser.findElements(By.cssSelector(".tail .value"))).hasSize(2);
-            browser.get("about:blank");
+    private static void open(String path) {
+        browser.get(console + "console/#/" + path);
+        await(".page[data-key^='%s/']".formatted(path.split("/", -1)[0]));
+    }
+
+    private static void open(Page page) {
+        open(page.path());
+        await(page.complete());
+    }
+
+    private static void resize(int width) {
+        browser.executeCdpCommand(
+                "Emulation.setDeviceMetricsOverride",
+                Map.of("width", width, "height", 800, "deviceScaleFactor", 1, "mobile", false));
+    }
+
+    private static WebElement await(String selector) {
+        return browserWait.until(ExpectedConditions.presenceOfElementLocated(By.cssSelector(selector)));
+    }
+
+    private static void click(By target) {
+        browserWait.until(page -> {
+            WebElement element = page.findElement(target);
+            boolean enabled = element.isEnabled();
+            if (enabled) {
+                element.click();
+            }
+            return enabled;
+        });
+    }
+
+    private static void clickButton(String label) {
+        click(By.xpath("(//button[.='%s'])[last()]".formatted(label)));
+    }
+
+    private static void replace(String selector, String keys) {
+        WebElement input = await(selector);
+        input.clear();
+        input.sendKeys(keys);
+    }
+
+    /** Reads the texts in one step, so that a redraw cannot come between two of them. */
+    private static List<String> texts(String selector) {
+        Object found = browser.executeScript(
+                "return [...document.querySelectorAll(arguments[0])].map((each) => each.textContent)", selector);
+        return list(found).stream().map(String::valueOf).toList();
+    }
+
+    /** Waits until the selector matches elements with exactly these texts. */
+    private static void awaitTexts(String selector, String... expected) {
+        try {
+            browserWait.until(page -> texts(selector).equals(List.of(expected)));
+        } catch (TimeoutException timeout) {
+            assertThat(texts(selector)).as(selector).containsExactly(expected);
         }
     }
 
-    private static void open(String page) {
-        browser.findElement(By.linkText(page)).click();
-        browserWait.until(ExpectedConditions.attributeToBe(By.linkText(page), "aria-current", "page"));
-        browserWait.until(ExpectedConditions.numberOfElementsToBeMoreThan(By.cssSelector("main h1"), 0));
-        browserWait.until(ExpectedConditions.invisibilityOfElementWithText(By.cssSelector(".nothing"), "Loading…"));
+    /** Waits until the selector matches elements, and their texts are accepted. */
+    private static void awaitTexts(String selector, Predicate<List<String>> accepted) {
+        Predicate<List<String>> condition = shown -> !shown.isEmpty() && accepted.test(shown);
+        try {
+            browserWait.until(page -> condition.test(texts(selector)));
+        } catch (TimeoutException timeout) {
+            assertThat(texts(selector)).as(selector).matches(shown -> condition.test(List.copyOf(shown)));
+        }
     }
-
-    // ---- helpers
 
     private static List<?> list(Object found) {
         return (List<?>) Objects.requireNonNull(found);
@@ -248,18 +687,32 @@ class ConsoleTest {
                 .toList();
     }
 
-    private static void append(String proxy, String stream, String record) throws IOException, InterruptedException {
-        URI records = URI.create("http://" + proxy + "/v1/streams/"
-                + URLEncoder.encode(stream, StandardCharsets.UTF_8).replace("+", "%20"));
-        HttpClient client = HttpClient.newHttpClient();
-        HttpRequest create = HttpRequest.newBuilder(records)
-                .PUT(HttpRequest.BodyPublishers.noBody())
+    // ---- the cluster's data
+
+    private static String find(String pattern, String text) {
+        Matcher matcher = Pattern.compile(pattern).matcher(text);
+        assertThat(matcher.find()).as("%s in %s", pattern, text).isTrue();
+        return matcher.group(1);
+    }
+
+    private static String encode(String name) {
+        return URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
+    }
+
+    private static void append(String stream, String... values) {
+        appendRecords(
+                stream, Stream.of(values).map(text -> Map.of("text", text)).toList());
+    }
+
+    private static void appendRecords(String stream, List<?> records) {
+        send(HttpMethod.POST, stream, "/records", Map.of("records", records));
+    }
+
+    private static void send(HttpMethod method, String stream, String suffix, Map<String, ?> body) {
+        RequestHeaders headers = RequestHeaders.builder(method, "/" + encode(stream) + suffix)
+                .contentType(MediaType.JSON)
                 .build();
-        assertThat(client.send(create, BodyHandlers.discarding()).statusCode()).isEqualTo(201);
-        HttpRequest append = HttpRequest.newBuilder(URI.create(records + "/records"))
-                .header("Content-Type", "text/plain")
-                .POST(HttpRequest.BodyPublishers.ofString(record))
-                .build();
-        assertThat(client.send(append, BodyHandlers.discarding()).statusCode()).isEqualTo(200);
+        AggregatedHttpResponse response = streams.execute(headers, AdminJson.compact(body));
+        assertThat(response.status().isSuccess()).as(response.contentUtf8()).isTrue();
     }
 }

@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -110,6 +111,11 @@ public final class ClusterApi implements HttpService, AutoCloseable {
             thread.close();
             client.close();
         });
+    }
+
+    /** Polls the bookies for their load. Completes on this API's thread, and omits bookies that do not respond. */
+    public CompletableFuture<BookieLoad> load() {
+        return Async.on(loop, view::load);
     }
 
     @Override

@@ -105,6 +105,25 @@ final class ClusterView implements AutoCloseable {
         return snapshot.get();
     }
 
+    /** Polls only the bookies, which costs much less than a snapshot. */
+    Promise<BookieLoad> load() {
+        Promise<Void> polled = followRegistry().thenCompose(followed -> poller.poll(adminPorts(registry.members())));
+        return Async.withTimeout(loop, Timeouts.ONCE.nodes(), "polling the bookies", polled)
+                .recover(TimeoutException.class, timeout -> null)
+                .thenApply(done -> BookieLoad.of(bookies(registry.members())));
+    }
+
+    /**
+     * Starts to follow the registry if necessary, and completes after its first read. A failure of that read is
+     * ignored: the registry retries by itself, but the promise of the read stays failed.
+     */
+    private Promise<Boolean> followRegistry() {
+        if (firstMembership == null) {
+            firstMembership = registry.follow(loop);
+        }
+        return firstMembership.handle((members, failure) -> true);
+    }
+
     private Promise<ClusterState> takeSnapshot() {
         // These requests overlap with the read of the metadata, because both hang if ZooKeeper does.
         Promise<Void> probes = zooKeeper.poll(zooKeeperServers);
@@ -153,9 +172,7 @@ final class ClusterView implements AutoCloseable {
 
     /** Updates {@link #lastMetadata} and {@link #lastNamespaces}, and completes with whether that succeeded in time. */
     private Promise<Boolean> refreshMetadata() {
-        if (firstMembership == null) {
-            firstMembership = registry.follow(loop);
-        }
+        Promise<Boolean> followed = followRegistry();
         // The stream root can have other ACLs than the ledgers, so a failure to read it is not an outage.
         Promise<Boolean> namespacesRead = namespaces.get().handle((latest, failure) -> {
             lastNamespaces = failure == null ? latest : lastNamespaces;
@@ -164,11 +181,7 @@ final class ClusterView implements AutoCloseable {
                     : String.valueOf(Futures.cause(failure).getMessage());
             return true;
         });
-        // Ignore a failure of the first read: the registry retries by itself, but the promise of that read stays
-        // failed.
-        Promise<ClusterMetadata> read = firstMembership
-                .handle((members, failure) -> true)
-                .thenCompose(done -> metadata.get())
+        Promise<ClusterMetadata> read = followed.thenCompose(done -> metadata.get())
                 .thenCompose(latest -> namespacesRead.thenApply(done -> latest));
         return Async.withTimeout(loop, timeouts.metadata(), "reading the cluster's metadata", read)
                 .thenAccept(latest -> lastMetadata = latest)

@@ -19,10 +19,12 @@ import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.MalformedMetadataException;
 import io.daybook.ledger.metadata.repair.RepairMark;
 import io.daybook.ledger.metadata.repair.RepairMarks;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 final class LedgerPages {
     /** How long the list of all ledger ids is cached, because listing them is slow in a large cluster. */
     private static final Duration IDS_TTL = Duration.ofSeconds(5);
+
+    /** The key of the custom metadata in which a segment's ledger has the id of its stream. */
+    private static final String STREAM_KEY = "daybook.stream";
 
     private final LedgerMetadataStore ledgers;
     private final RepairMarks marks;
@@ -80,7 +85,9 @@ final class LedgerPages {
             DigestType digest,
             long lastEntry,
             long length,
-            String created) {}
+            String created,
+            @Nullable String namespace,
+            @Nullable String streamId) {}
 
     /** Returns at most {@code limit} ledgers with ids below {@code before}, in descending order. */
     Promise<Page> page(long before, int limit) {
@@ -146,6 +153,8 @@ final class LedgerPages {
     }
 
     private static Summary summary(LedgerId id, LedgerMetadata metadata) {
+        byte[] namespace = metadata.custom().get(LedgerMetadata.NAMESPACE);
+        byte[] stream = metadata.custom().get(STREAM_KEY);
         return new Summary(
                 id.value(),
                 metadata.state(),
@@ -154,7 +163,11 @@ final class LedgerPages {
                 metadata.digestType(),
                 metadata.lastEntry(),
                 metadata.length(),
-                Instant.ofEpochMilli(metadata.createdMillis()).toString());
+                Instant.ofEpochMilli(metadata.createdMillis()).toString(),
+                namespace == null ? null : new String(namespace, StandardCharsets.UTF_8),
+                stream == null || stream.length != Long.BYTES
+                        ? null
+                        : HexFormat.of().formatHex(stream));
     }
 
     private static List<String> ensemble(Fragment fragment) {

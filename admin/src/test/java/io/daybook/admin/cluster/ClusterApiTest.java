@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class ClusterApiTest {
@@ -34,11 +35,12 @@ final class ClusterApiTest {
             description = AdminJson.parse(Objects.requireNonNull(file).readAllBytes(), Map.class);
         }
 
-        // BookieAdmin serves this path, not the cluster API.
+        // BookieAdmin and the proxy's ConsoleApi serve these paths, not the cluster API.
+        List<String> others = List.of("bookie", "streams", "streams/{id}", "consumers", "history");
         assertThat(((Map<?, ?>) description.get("paths")).keySet())
                 .map(Object::toString)
-                .filteredOn(path -> !path.equals("/api/v2/bookie"))
-                .containsExactlyInAnyOrderElementsOf(
-                        api.paths().stream().map(path -> "/api/v2/" + path).toList());
+                .containsExactlyInAnyOrderElementsOf(Stream.concat(api.paths().stream(), others.stream())
+                        .map(path -> "/api/v2/" + path)
+                        .toList());
     }
 }

@@ -6,6 +6,7 @@ import io.daybook.base.exec.Awaiting;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.HostPort;
 import io.daybook.proxy.RunningProxies;
+import io.daybook.proxy.access.AccessConfig;
 import io.daybook.proxy.peer.ProxyCalls;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
@@ -25,6 +26,8 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -100,6 +103,34 @@ class ProxyAdminTest {
                     .getStatus();
         } finally {
             channel.shutdownNow();
+        }
+    }
+
+    @Test
+    void revealsStreamsOnlyWithTheAdminTokenIfAuthenticationIsOn(@TempDir Path directory) throws Exception {
+        Path key = Files.createFile(
+                directory.resolve("key"),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        Files.writeString(
+                key,
+                Base64.getEncoder().encodeToString("0123456789abcdef".repeat(2).getBytes(StandardCharsets.UTF_8)));
+        ProxyConfig config = ProxyConfig.DEFAULT.withAccess(
+                new AccessConfig(List.of(key), AccessConfig.NONE.audience(), AccessConfig.NONE.lifeMax()));
+        try (RunningProxies proxies = new RunningProxies()) {
+            String admin = proxies.admin(proxies.start(config.withAdmin(AdminSettings.DEFAULT.in(directory))));
+            String withoutToken = proxies.admin(proxies.start(config));
+            String token = Files.readString(directory.resolve("admin-token")).strip();
+
+            for (String path : List.of("/v1/streams", "/api/v2/streams", "/api/v2/consumers")) {
+                assertThat(send("GET", admin + path, "", "").statusCode()).isEqualTo(401);
+                assertThat(send("GET", admin + path, token, "").statusCode()).isEqualTo(200);
+                assertThat(send("GET", withoutToken + path, token, "").body()).contains("set proxy.admin.folder");
+            }
+            assertThat(send("GET", admin + "/api/v2/streams/0123456789abcdef", "", "")
+                            .statusCode())
+                    .isEqualTo(401);
+            assertThat(send("GET", admin + "/api/v2/history", "", "").statusCode())
+                    .isEqualTo(200);
         }
     }
 

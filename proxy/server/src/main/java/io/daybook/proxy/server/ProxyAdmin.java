@@ -4,6 +4,7 @@ import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.admin.AdminServer;
 import io.daybook.admin.AdminToken;
@@ -11,7 +12,10 @@ import io.daybook.admin.cluster.ClusterApi;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.SecureEntropy;
+import io.daybook.namespace.Namespace;
 import io.daybook.namespace.summary.NamespaceMetrics;
+import io.daybook.proxy.console.ChartLibrary;
+import io.daybook.proxy.console.ConsoleApi;
 import io.daybook.proxy.http.HttpApi;
 import io.daybook.proxy.http.Problems;
 import java.io.IOException;
@@ -36,6 +40,7 @@ final class ProxyAdmin implements AutoCloseable {
     private final AdminServer server;
     private final @Nullable AdminToken token;
     private volatile @Nullable HttpApi streams;
+    private volatile @Nullable ConsoleApi console;
     private volatile Consumer<Metrics> namespaceMetrics = snapshot -> {};
 
     private ProxyAdmin(
@@ -55,13 +60,17 @@ final class ProxyAdmin implements AutoCloseable {
                 .check("streams", () -> streams == null ? "the proxy is starting" : whyNotReady.get())
                 .metrics(metrics)
                 .metricsSnapshot(snapshot -> namespaceMetrics.accept(snapshot))
-                .serviceUnder("/v1/", this::serveStreamApi);
+                .serviceUnder("/v1/", authenticated(this::serveStreamApi));
         settings.names().forEach(builder::name);
         if (settings.tls()) {
             builder.tls(Objects.requireNonNull(config.tls().files(), "HTTPS on the admin port needs proxy.tls"));
         }
         if (cluster != null) {
-            builder.serviceUnder("/api/v2/", cluster);
+            builder.serviceUnder("/api/v2/", cluster)
+                    .serviceUnder(ConsoleApi.STREAMS_PATH, authenticated(this::serveConsoleApi))
+                    .serviceUnder(ConsoleApi.CONSUMERS_PATH, authenticated(this::serveConsoleApi))
+                    .serviceUnder(ConsoleApi.HISTORY_PATH, this::serveConsoleApi)
+                    .serviceUnder(ChartLibrary.PATH, ChartLibrary.service());
         }
         this.server = builder.open();
         if (token != null) {
@@ -103,8 +112,11 @@ final class ProxyAdmin implements AutoCloseable {
         return ProxyConfig.ANY_HOST.contains(bound.host()) ? new HostPort(host, bound.port()) : bound;
     }
 
-    /** Starts to serve the paths below {@code /v1/}. */
-    void serve(HttpApi api) {
+    /** Starts to serve the paths below {@code /v1/}, and to sample {@code namespace} for the console. */
+    void serve(HttpApi api, Namespace namespace) {
+        if (cluster != null) {
+            console = ConsoleApi.start(namespace, cluster::load);
+        }
         streams = api;
     }
 
@@ -115,22 +127,46 @@ final class ProxyAdmin implements AutoCloseable {
 
     private HttpResponse serveStreamApi(ServiceRequestContext context, HttpRequest request) {
         HttpApi readyApi = streams;
-        if (readyApi == null) {
-            return Problems.of(
-                    HttpStatus.SERVICE_UNAVAILABLE, "UNAVAILABLE", "the proxy is starting; retry in a moment");
-        }
-        boolean authenticated = token != null && token.isIn(request.headers().get(HttpHeaderNames.AUTHORIZATION, ""));
-        return authenticationEnabled && !authenticated
-                ? Problems.of(
-                        HttpStatus.UNAUTHORIZED,
-                        "UNAUTHENTICATED",
-                        "this proxy requires authentication: send its admin token as 'Authorization: Bearer TOKEN'")
-                : readyApi.serve(context, request);
+        return readyApi == null ? starting() : readyApi.serve(context, request);
+    }
+
+    private HttpResponse serveConsoleApi(ServiceRequestContext context, HttpRequest request) {
+        ConsoleApi readyApi = console;
+        return readyApi == null ? starting() : readyApi.serve(context, request);
+    }
+
+    private static HttpResponse starting() {
+        return Problems.of(HttpStatus.SERVICE_UNAVAILABLE, "UNAVAILABLE", "the proxy is starting; retry in a moment");
+    }
+
+    /** Protects a service that reveals streams: with authentication on, each request needs the admin token. */
+    private HttpService authenticated(HttpService service) {
+        return (context, request) -> {
+            if (!authenticationEnabled) {
+                return service.serve(context, request);
+            }
+            if (token == null) {
+                return Problems.of(
+                        HttpStatus.FORBIDDEN,
+                        "DENIED",
+                        "this proxy requires authentication, but has no admin token; set proxy.admin.folder to a directory for the token");
+            }
+            return token.isIn(request.headers().get(HttpHeaderNames.AUTHORIZATION, ""))
+                    ? service.serve(context, request)
+                    : Problems.of(
+                            HttpStatus.UNAUTHORIZED,
+                            "UNAUTHENTICATED",
+                            "this proxy requires authentication: send its admin token as 'Authorization: Bearer TOKEN'");
+        };
     }
 
     @Override
     public void close() {
         server.close();
+        ConsoleApi started = console;
+        if (started != null) {
+            started.close();
+        }
         if (cluster != null) {
             cluster.close();
         }

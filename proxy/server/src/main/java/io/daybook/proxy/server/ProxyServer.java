@@ -211,7 +211,7 @@ public final class ProxyServer implements AutoCloseable {
         api = new HttpApi(service, authenticator);
         ProxyAdmin adminServer = admin;
         if (adminServer != null) {
-            adminServer.serve(new HttpApi(service, Authenticator.DISABLED));
+            adminServer.serve(new HttpApi(service, Authenticator.DISABLED), streams);
         }
     }
 

@@ -1,0 +1,77 @@
+// The consumers of all streams, and those of one stream. A consumer is shown through its cursor.
+
+import { request, streamPath } from "./api.js";
+import { confirmDeletion, field, openDialog } from "./dialog.js";
+import { h } from "./dom.js";
+import { count, span, time } from "./format.js";
+import { Listing, staleNotice } from "./listing.js";
+import { emptyState, lag, pageHeader, stateBadge, streamHref, streamLink, table } from "./parts.js";
+import { whenLoaded } from "./token.js";
+
+const NO_CONSUMERS = "No consumers yet. A consumer appears here when it opens a cursor or commits an offset.";
+
+const listing = new Listing("/api/v2/consumers", "-lag");
+
+export const title = () => "Consumers";
+
+export const open = (changed) => listing.open(changed);
+
+export const close = () => listing.close();
+
+export const view = () => [
+  pageHeader("Consumers"),
+  h("p.quiet", null, "Each consumer has a cursor, which stores its committed offset. Lag is the number of unread records. Java and gRPC consumers hold a lease on their cursor while they run; HTTP consumers do not."),
+  whenLoaded(listing.source, (page) => [staleNotice(page), listing.toolbar("Filter by consumer or stream", page.matching), list(page.consumers)]),
+];
+
+function list(consumers) {
+  if (consumers.length === 0) return emptyState(listing.filter ? `No consumer or stream name contains “${listing.filter}”.` : NO_CONSUMERS);
+  return table(
+    "Consumers",
+    [listing.sortable("Consumer", "name"), listing.sortable("Stream", "stream"), { title: "Lease" }, { title: "Committed offset", number: true }, listing.sortable("Lag", "lag", true), listing.sortable("Last update", "updated", true)],
+    consumers.map((each) => ({
+      key: JSON.stringify([each.stream, each.name]),
+      cells: [h("span.name", null, each.name), streamLink(each.stream, "consumers"), state(each), offsetLink(each), lag(each.lag), time(each.updated)],
+    })),
+  );
+}
+
+const state = (consumer) => [
+  h("span", { title: consumer.holder && `Holder: ${consumer.holder}` }, stateBadge(consumer.state)),
+  consumer.truncated > 0 && [" ", h("span.word.critical", null, `${count(consumer.truncated)} deleted unread`)],
+];
+
+const offsetLink = (consumer) => h("a", { href: streamHref(consumer.stream, "records", consumer.offset) }, consumer.offset);
+
+/** Renders the consumers of one stream. Calls refresh() after the user has changed one. */
+export function consumersTab(stream, { stream: { status }, consumers }, refresh) {
+  if (consumers.length === 0) return emptyState(NO_CONSUMERS);
+  const age = ({ oldestUnread }) => (oldestUnread === undefined ? "–" : `${span((status.time - oldestUnread) / 1000)} old`);
+  const actions = (consumer) =>
+    h("div.line.row-actions", null, h("button", { onclick: () => move(stream, consumer, refresh) }, "Set offset"), h("button.danger", { onclick: () => remove(stream, consumer, refresh) }, "Delete"));
+  return table(
+    "Consumers",
+    [{ title: "Consumer" }, { title: "Lease" }, { title: "Committed offset", number: true }, { title: "Lag", number: true }, { title: "Next record", number: true }, { title: "Last update", number: true }, { title: "Actions", number: true }],
+    // Rows that were sorted by lag would move while the user aims at their buttons.
+    consumers
+      .toSorted((a, b) => a.name.localeCompare(b.name, "en"))
+      .map((each) => ({ key: each.name, cells: [h("span.name", null, each.name), state(each), offsetLink(each), lag(each.lag), age(each), time(each.updated), actions(each)] })),
+  );
+}
+
+const cursorPath = (stream, consumer) => streamPath(stream, `/cursors/${encodeURIComponent(consumer.name)}`);
+
+const move = (stream, consumer, refresh) =>
+  openDialog({
+    heading: `Set the offset of ${consumer.name}`,
+    fields: () => [
+      h("p", null, "The consumer must be stopped. With a lower offset it reads records again, and with a higher offset it skips records."),
+      field("offset", "Next offset to read", { value: consumer.offset, required: true, inputmode: "numeric", pattern: "[0-9]+" }),
+    ],
+    action: "Set offset",
+    submit: ({ offset }) => request(cursorPath(stream, consumer), { method: "PUT", body: { offset, rewind: true } }).then(refresh),
+  });
+
+const remove = (stream, consumer, refresh) =>
+  confirmDeletion("consumer", consumer.name, "This deletes the cursor with its committed offset. Retention no longer waits for this consumer.", () =>
+    request(cursorPath(stream, consumer), { method: "DELETE" }).then(refresh));

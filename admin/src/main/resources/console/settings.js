@@ -1,0 +1,82 @@
+// The settings of a stream, and the dialogs that create, change and delete a stream.
+
+import { exact, request, streamPath } from "./api.js";
+import { confirmDeletion, field, openDialog } from "./dialog.js";
+import { h } from "./dom.js";
+import { time } from "./format.js";
+import { properties, streamHref, table } from "./parts.js";
+
+const BOOLEAN = ["false", "true"];
+
+// The settings by their names in the HTTP API. A fixed setting cannot be changed after the stream is created.
+const SETTINGS = {
+  retentionAge: { label: "Retention age", help: "Older records are deleted. For example 7d; 0s is unlimited." },
+  retentionSize: { label: "Retention size", help: "The oldest records beyond this size are deleted. For example 10GiB; 0B is unlimited." },
+  retentionUnread: { label: "Keep unread records", help: "Whether retention keeps records that a consumer has not read.", options: BOOLEAN },
+  retentionUnreadSize: { label: "Unread size limit", help: "The size beyond which unread records are deleted too; 0B is unlimited." },
+  replication: { label: "Replication", help: "Ensemble size, write quorum and ack quorum of new segments." },
+  codec: { label: "Compression", help: "The compression of record batches.", options: ["NONE", "LZ4", "ZSTD"] },
+  segmentSize: { label: "Segment size", help: "The size at which a new segment starts." },
+  segmentAge: { label: "Segment age", help: "The age at which a new segment starts." },
+  recordSize: { label: "Maximum record size", help: "Larger records are rejected." },
+  batchSize: { label: "Maximum batch size", help: "Larger appends are rejected." },
+  digest: { label: "Checksum", help: "The checksum of ledger entries.", options: ["CRC32C", "CRC32", "HMAC", "DUMMY"] },
+  fenceRequired: { label: "Fencing token required", help: "Whether every append must have a fencing token.", options: BOOLEAN },
+  txidMode: { label: "Transaction ids", help: "The source of transaction ids. Fixed at creation.", fixed: true },
+  initialOffset: { label: "Initial offset", help: "The offset of the first record. Fixed at creation.", fixed: true },
+};
+
+const displayed = (settings, key) => String(key === "initialOffset" ? exact(settings, key) : settings[key]);
+
+/** Renders the settings of a stream. Calls refresh() after the user has changed them. */
+export const settingsTab = (stream, refresh) => [
+  properties(["Stream id", h("code", null, stream.id)], ["Created", time(stream.created)], ["Writer", stream.owner || "none"]),
+  h("div.toolbar", null, h("button", { onclick: () => editSettings(stream, refresh) }, "Edit settings"), h("button.danger", { onclick: () => deleteStream(stream) }, "Delete stream")),
+  table(
+    "Settings",
+    [{ title: "Setting" }, { title: "Value" }, { title: "Description" }],
+    Object.entries(SETTINGS).map(([key, { label, help }]) => ({ key, cells: [label, h("code", null, displayed(stream.settings, key)), h("span.quiet", null, help)] })),
+  ),
+];
+
+function editSettings(stream, refresh) {
+  const editable = Object.entries(SETTINGS).filter(([, setting]) => !setting.fixed);
+  openDialog({
+    heading: `Settings of ${stream.name}`,
+    fields: () => [
+      h("p", null, "A lower retention limit deletes records permanently. Retention and segment limits apply immediately; other settings apply when a writer next opens the stream."),
+      h("div.columns", null, editable.map(([key, { label, help, options }]) => field(key, label, { help, options, value: displayed(stream.settings, key), required: true }))),
+    ],
+    action: "Save",
+    async submit(values) {
+      // Only changed settings are sent, so that another user's concurrent change of other settings is kept.
+      const changes = Object.entries(values)
+        .filter(([key, value]) => value.trim() !== displayed(stream.settings, key))
+        .map(([key, value]) => [key, SETTINGS[key].options === BOOLEAN ? value === "true" : value.trim()]);
+      if (changes.length > 0) await request(streamPath(stream), { method: "PATCH", body: Object.fromEntries(changes) });
+      refresh();
+    },
+  });
+}
+
+export const createStream = () =>
+  openDialog({
+    heading: "Create a stream",
+    fields: () => [
+      // A browser would resolve the names "." and ".." as relative paths before the server could reject them.
+      field("name", "Name", { required: true, pattern: "[^.].*", title: "A name must not start with a dot." }),
+      ["retentionAge", "retentionSize", "replication"].map((key) => field(key, SETTINGS[key].label, { help: SETTINGS[key].help, placeholder: "default of the namespace" })),
+    ],
+    action: "Create",
+    async submit({ name, ...settings }) {
+      const entered = Object.entries(settings).map(([key, value]) => [key, value.trim()]).filter(([, value]) => value);
+      await request(streamPath({ name }), { method: "PUT", body: Object.fromEntries(entered) });
+      location.hash = streamHref(name);
+    },
+  });
+
+const deleteStream = (stream) =>
+  confirmDeletion("stream", stream.name, "This permanently deletes all records and cursors of the stream, and stops its writer.", async () => {
+    await request(streamPath(stream), { method: "DELETE" });
+    location.hash = "#/streams";
+  });

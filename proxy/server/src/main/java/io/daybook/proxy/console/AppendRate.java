@@ -1,0 +1,43 @@
+package io.daybook.proxy.console;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Derives the append rate of a stream from observations of its tail offset, so that it covers every writer of the
+ * stream. Not thread-safe.
+ */
+final class AppendRate {
+    private final long windowNanosMin;
+
+    private boolean hasBaseline;
+    private long baselineNanos;
+    private long baselineTail;
+    private @Nullable Double perSecond;
+
+    /** @param windowMin the shortest time over which a rate is computed; observations within that time are skipped */
+    AppendRate(Duration windowMin) {
+        this.windowNanosMin = windowMin.toNanos();
+    }
+
+    void observe(long nanos, long tail) {
+        if (hasBaseline) {
+            long elapsedNanos = nanos - baselineNanos;
+            if (elapsedNanos < windowNanosMin) {
+                return;
+            }
+            // The tail moves backwards if older metadata is restored.
+            double exact = Math.max(0, tail - baselineTail) * 1e9 / elapsedNanos;
+            perSecond = Math.round(exact * 1000) / 1000.0;
+        }
+        hasBaseline = true;
+        baselineNanos = nanos;
+        baselineTail = tail;
+    }
+
+    /** Returns the records per second of the last complete window, or null if there has been none. */
+    @Nullable
+    Double perSecond() {
+        return perSecond;
+    }
+}

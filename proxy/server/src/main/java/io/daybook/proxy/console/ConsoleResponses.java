@@ -1,0 +1,73 @@
+package io.daybook.proxy.console;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The JSON responses of {@link ConsoleApi}. The fields are documented in the admin API's openapi.json, and must never
+ * be renamed. Offsets are strings, because JavaScript rounds large integers.
+ */
+final class ConsoleResponses {
+    private ConsoleResponses() {}
+
+    record StreamList(boolean current, StreamTotals totals, int matching, List<StreamRow> streams) {}
+
+    /** The sums over the {@code measured} streams, which are those that have been read at least once. */
+    record StreamTotals(int streams, int measured, long bytes, double recordsPerSecond, int consumers, long lag) {}
+
+    /** A stream. {@code status} is null until the stream has been read; {@code problem} is why the last read failed. */
+    record StreamRow(
+            String name,
+            @Nullable StreamStatus status,
+            @Nullable Double recordsPerSecond,
+            @Nullable String problem) {}
+
+    /** The state of a stream at {@code time}. {@code lag} is the largest lag of its consumers. */
+    record StreamStatus(
+            long time,
+            String id,
+            boolean sealed,
+            long records,
+            long bytes,
+            String replication,
+            long retentionMillis,
+            long retentionBytes,
+            int consumers,
+            long lag) {}
+
+    record StreamDetails(StreamRow stream, List<ConsumerRow> consumers, List<StreamSample> history) {}
+
+    record StreamSample(long time, @Nullable Double recordsPerSecond, long bytes, long lag) {}
+
+    record ConsumerList(boolean current, int matching, List<ConsumerRow> consumers) {}
+
+    record ConsumerRow(
+            String stream,
+            String name,
+            String state,
+            @Nullable String holder,
+            String offset,
+            long lag,
+            long truncated,
+            long updated,
+            @Nullable Long oldestUnread) {
+
+        ConsumerRow withOldestUnread(long millis) {
+            return new ConsumerRow(stream, name, state, holder, offset, lag, truncated, updated, millis);
+        }
+    }
+
+    record ClusterHistory(long time, List<ClusterSample> samples) {}
+
+    /** The state of the cluster at {@code time}. A null component could not be measured. */
+    record ClusterSample(
+            long time,
+            @Nullable Double recordsPerSecond,
+            @Nullable Long lag,
+            @Nullable Long bytes,
+            @Nullable Double appendP50Millis,
+            @Nullable Double appendP99Millis,
+            @Nullable Double syncP50Millis,
+            @Nullable Double syncP99Millis,
+            @Nullable Double diskUsedPercent) {}
+}

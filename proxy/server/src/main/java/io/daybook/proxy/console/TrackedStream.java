@@ -1,0 +1,137 @@
+package io.daybook.proxy.console;
+
+import io.daybook.base.time.Clock;
+import io.daybook.namespace.summary.CursorLag;
+import io.daybook.namespace.summary.StreamSummary;
+import io.daybook.proxy.console.ConsoleResponses.ConsumerRow;
+import io.daybook.proxy.console.ConsoleResponses.StreamRow;
+import io.daybook.proxy.console.ConsoleResponses.StreamSample;
+import io.daybook.proxy.console.ConsoleResponses.StreamStatus;
+import io.daybook.stream.Retention;
+import io.daybook.stream.StreamInfo;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The latest state and the history of the stream that has a given name. Confined to the loop of its tracker. */
+final class TrackedStream {
+    /** Shorter windows would make the displayed rate of a stream with batched appends jump. */
+    private static final Duration CURRENT_RATE_WINDOW = Duration.ofSeconds(5);
+
+    private static final Duration SAMPLED_RATE_WINDOW = Duration.ofSeconds(1);
+
+    private final String name;
+    private final Clock clock;
+
+    // Requests and scans both update the current rate. Only scans update the sampled rate, so that consecutive samples
+    // account for every record.
+    private AppendRate currentRate = new AppendRate(CURRENT_RATE_WINDOW);
+    private AppendRate sampledRate = new AppendRate(SAMPLED_RATE_WINDOW);
+    private LastHour<StreamSample> history = new LastHour<>();
+    private @Nullable StreamStatus status;
+    private List<ConsumerRow> consumers = List.of();
+    private @Nullable String problem;
+    private long tail;
+    private long readNanos;
+
+    /** A time at which the namespace was listed, on both clocks. */
+    record ListingTime(long millis, long nanos) {}
+
+    TrackedStream(String name, Clock clock) {
+        this.name = name;
+        this.clock = clock;
+    }
+
+    String name() {
+        return name;
+    }
+
+    /**
+     * Stores the result of a read.
+     *
+     * @param lastScan when the last complete scan began, or null before the first one has completed
+     */
+    void update(StreamSummary summary, @Nullable ListingTime lastScan) {
+        StreamInfo info = summary.info();
+        if (status == null || !status.id().equals(info.id().toString())) {
+            restart(info, lastScan);
+        }
+        Retention retention = info.config().retention();
+        consumers = summary.cursors().stream().map(cursor -> row(name, cursor)).toList();
+        status = new StreamStatus(
+                clock.millis(),
+                info.id().toString(),
+                info.sealed(),
+                info.recordCount(),
+                summary.bytes(),
+                info.config().replication().toString(),
+                retention.ageMax().toMillis(),
+                retention.sizeMax().bytes(),
+                consumers.size(),
+                summary.lagMax());
+        problem = null;
+        tail = info.tail();
+        readNanos = clock.nanos();
+        currentRate.observe(readNanos, tail);
+    }
+
+    /** Forgets any earlier stream of this name. The first records of a new stream count towards its rate. */
+    private void restart(StreamInfo info, @Nullable ListingTime lastScan) {
+        currentRate = new AppendRate(CURRENT_RATE_WINDOW);
+        sampledRate = new AppendRate(SAMPLED_RATE_WINDOW);
+        history = new LastHour<>();
+        if (lastScan != null && info.createdMillis() >= lastScan.millis()) {
+            sampledRate.observe(lastScan.nanos(), info.config().initialOffset());
+        }
+    }
+
+    static ConsumerRow row(String stream, CursorLag cursor) {
+        return new ConsumerRow(
+                stream,
+                cursor.name(),
+                cursor.state().name(),
+                cursor.holder().isEmpty() ? null : cursor.holder(),
+                Long.toString(cursor.offset()),
+                cursor.records(),
+                cursor.truncated(),
+                cursor.updatedMillis(),
+                null);
+    }
+
+    /** Records that a read failed. The previous status is kept. */
+    void fail(String reason) {
+        problem = reason;
+    }
+
+    /** Adds the result of the last read to the history, unless that read failed. */
+    void sample() {
+        if (status != null && problem == null) {
+            sampledRate.observe(readNanos, tail);
+            history.add(
+                    readNanos, new StreamSample(status.time(), sampledRate.perSecond(), status.bytes(), status.lag()));
+        }
+    }
+
+    /** Returns whether the stream was read successfully within {@code age}. */
+    boolean isNewerThan(Duration age) {
+        return status != null && problem == null && clock.nanos() - readNanos < age.toNanos();
+    }
+
+    StreamRow row() {
+        return new StreamRow(name, status, problem == null ? currentRate.perSecond() : null, problem);
+    }
+
+    /** Returns the append rate between the last two samples, or null if it is unknown. */
+    @Nullable
+    Double sampledRate() {
+        return problem == null ? sampledRate.perSecond() : null;
+    }
+
+    List<ConsumerRow> consumers() {
+        return consumers;
+    }
+
+    List<StreamSample> history() {
+        return history.samples();
+    }
+}
