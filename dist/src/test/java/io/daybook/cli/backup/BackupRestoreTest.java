@@ -2,6 +2,8 @@ package io.daybook.cli.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.daybook.base.config.DataSize;
@@ -20,24 +22,38 @@ import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.client.RepairAccess;
+import io.daybook.ledger.metadata.LedgerRanges;
+import io.daybook.ledger.metadata.RestoreReport;
+import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
+import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamInfo;
+import io.daybook.stream.WriterOptions;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -46,6 +62,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @SuppressWarnings("NullAway.Init") // JUnit sets the directory
 class BackupRestoreTest {
+    private static final Duration WAIT_MAX = Duration.ofMinutes(1);
     private static final StreamConfig TWO_COPIES = StreamConfig.DEFAULT.withReplication(new Replication(2, 2, 2));
 
     @TempDir
@@ -113,10 +130,7 @@ class BackupRestoreTest {
         run("backup", file).assertFailed(ExitCode.CONFLICT, "--overwrite");
         assertThat(run("restore", file, "--yes").code()).isEqualTo(ExitCode.CONFLICT);
 
-        bookies.stream().map(BookieProcess::crash).toList().forEach(CompletableFuture::join);
-        bookies.clear();
-        zooKeeper.close();
-        startZooKeeper("empty");
+        loseZooKeeper();
         assertThat(run("restore", file, "--dry-run").err()).contains("would load");
         assertThat(run("restore", file, "--yes", "--load-only").code()).isZero();
 
@@ -179,7 +193,7 @@ class BackupRestoreTest {
         uri += login;
         assertThat(run("init", "--acl").code()).isZero();
         try (Daybook daybook = Daybook.connect(uri)) {
-            IntStream.range(0, 5).forEach(i -> daybook.create("s" + i));
+            IntStream.range(0, 120).forEach(i -> daybook.create("s" + i));
         }
         byte[] backup = run("backup", "-").out();
         zooKeeper.close();
@@ -204,7 +218,7 @@ class BackupRestoreTest {
         assertThat(resumed.code()).as(resumed.err()).isZero();
         try (Daybook daybook = Daybook.connect(uri);
                 Connection outsider = Connection.open(anonymous, ClientConfig.DEFAULT)) {
-            assertThat(daybook.list("")).hasSize(5);
+            assertThat(daybook.list("")).hasSize(120);
             for (String path :
                     List.of("/ledgers", "/ledgers/INSTANCEID", "/ledgers-daybook", "/daybook/default/names")) {
                 assertThatThrownBy(() ->
@@ -213,6 +227,120 @@ class BackupRestoreTest {
                         .hasCauseInstanceOf(MetaException.class);
             }
         }
+    }
+
+    @Test
+    @Tag("long")
+    void followsLaterTruncationsTakeoversAndSealsAndHoldsAStreamWithAGap() throws Exception {
+        startCluster(3);
+        String file = directory.resolve("backup").toString();
+        Map<String, String> settings = Map.of("client.stream-root", "/elsewhere");
+        List<Long> deleted = new ArrayList<>();
+        long beyondGap;
+        try (Daybook daybook = Daybook.connect(uri, settings)) {
+            for (String name : List.of("expired", "purged", "gap", "sealed", "taken")) {
+                daybook.create(name);
+                write(daybook, name, 0, 2);
+            }
+            assertThat(run("backup", file).code()).isZero();
+            for (String name : List.of("expired", "gap", "sealed")) {
+                write(daybook, name, 2, 4);
+                write(daybook, name, 4, 6);
+            }
+            try (LogWriter sealing = daybook.openWriter("sealed")) {
+                append(sealing, 6, 7);
+                sealing.seal();
+            }
+            deleted.addAll(ledgersOf(daybook, "expired").subList(0, 2));
+            deleted.addAll(ledgersOf(daybook, "purged"));
+            deleted.add(ledgersOf(daybook, "gap").get(1));
+            beyondGap = ledgersOf(daybook, "gap").get(2);
+
+            LogWriter replaced = daybook.openWriter("taken");
+            append(replaced, 2, 4);
+            try (LogWriter successor = daybook.openWriter("taken", WriterOptions.takingOver())) {
+                append(successor, 4, 6);
+            }
+            replaced.abort();
+        }
+        deleteFromBookies(deleted);
+        loseZooKeeper();
+        assertThat(run("restore", file, "--yes", "--load-only").code()).isZero();
+        startBookies(0, 3);
+        truncateReports();
+
+        CommandOutcome held = run("restore", file, "--yes");
+        assertThat(held.code()).as(held.err()).isEqualTo(ExitCode.PROBLEMS);
+        assertThat(held.text())
+                .containsPattern("gap +held .* no bookie has the offsets 2 to 3")
+                .containsPattern("purged +gone");
+        try (Daybook daybook = Daybook.connect(uri, settings)) {
+            assertContinues(daybook, "taken", 6);
+            assertThat(daybook.describe("sealed").tail()).isEqualTo(7);
+            assertThatThrownBy(() -> daybook.openWriter("sealed")).isInstanceOf(StreamException.SealedStream.class);
+            write(daybook, "expired", 6, 7);
+            try (LogReader reader = daybook.openReader("expired")) {
+                assertThat(reader.toTail()).extracting(ReadRecord::text).containsExactly("4", "5", "6");
+            }
+
+            assertThat(outcomes(run("restore", file, "--yes", "--accept-data-loss", "-o", "json")))
+                    .filteredOn(row -> row.stream().equals("gap"))
+                    .extracting(LedgerOutcome::ledger, LedgerOutcome::outcome)
+                    .containsExactly(tuple(Long.toString(beyondGap), LedgerOutcome.KEPT));
+            assertContinues(daybook, "gap", 2);
+        }
+    }
+
+    private static List<Long> ledgersOf(Daybook daybook, String stream) {
+        return daybook.describe(stream).segments().stream()
+                .map(StreamInfo.Segment::ledger)
+                .toList();
+    }
+
+    private void deleteFromBookies(List<Long> ledgers) {
+        try (Connection connection = Connection.open(uri, ClientConfig.DEFAULT);
+                RepairAccess access = connection.repairs()) {
+            List<BookieId> ids = bookies.stream().map(BookieProcess::id).toList();
+            BookieProbe probe = new BookieProbe(access.clientLoop(), ids, ids);
+            ledgers.forEach(id -> connection
+                    .ledgers()
+                    .delete(new LedgerId(id), OpenOptions.DEFAULT)
+                    .join());
+            ids.forEach(id -> CommandOutcome.daybook("bookie", "gc", id.value(), "--metadata", uri));
+            await().atMost(WAIT_MAX).until(() -> ledgers.stream().noneMatch(id -> probe.mayExist(new LedgerId(id))));
+        }
+    }
+
+    /** Cuts each bookie's list of missing ledgers after the first id, as a bookie does with a very long list. */
+    private void truncateReports() {
+        try (Connection connection = Connection.open(uri, ClientConfig.DEFAULT)) {
+            RestoreReports reports = new RestoreReports(connection.store(), connection.layout());
+            Supplier<List<RestoreReport>> complete =
+                    () -> Objects.requireNonNull(reports.list(connection.loop()).join()).stream()
+                            .map(Versioned::value)
+                            .filter(RestoreReport::complete)
+                            .toList();
+            await().atMost(WAIT_MAX).until(() -> complete.get().size() == bookies.size());
+            for (RestoreReport report : complete.get()) {
+                LedgerRanges all = Objects.requireNonNull(report.ledgers().get(RestoreReport.Reason.MISSING));
+                LedgerRanges cut = new LedgerRanges(all.count(), all.listed().first() + ",...");
+                reports.publish(
+                                new RestoreReport(
+                                        report.bookie(),
+                                        true,
+                                        new TreeMap<>(Map.of(RestoreReport.Reason.MISSING, cut))),
+                                connection.loop())
+                        .join();
+            }
+        }
+    }
+
+    /** Stops the bookies, and replaces ZooKeeper with an empty one on another port. */
+    private void loseZooKeeper() {
+        bookies.stream().map(BookieProcess::crash).toList().forEach(CompletableFuture::join);
+        bookies.clear();
+        zooKeeper.close();
+        startZooKeeper("empty");
     }
 
     private CommandOutcome restore(byte[] backup) {
