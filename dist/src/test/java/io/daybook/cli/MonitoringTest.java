@@ -2,12 +2,7 @@ package io.daybook.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.daybook.bookie.embedded.EmbeddedBookies;
-import io.daybook.micrometer.MetricsBinder;
-import io.micrometer.prometheusmetrics.PrometheusConfig;
-import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,64 +10,98 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
 
-/** Checks that the shipped dashboards and alerts query only metrics that exist. */
+/** Checks that the shipped dashboards and alerts agree with the servers, the rule tests and the manual. */
 class MonitoringTest {
     // Tests run in their module's directory.
     private static final Path DEPLOY = Path.of("..", "deploy");
+    private static final Path ALERTS = DEPLOY.resolve("prometheus/alerts.yaml");
+    private static final Path RULE_TESTS = Path.of("src/test/resources/prometheus/alerts-test.yaml");
     private static final Pattern METRIC = Pattern.compile("\\bdaybook_[a-z_]+");
 
     @Test
-    void everyMetricOfEveryQueryExists() throws IOException {
-        List<String> queries = new ArrayList<>();
-        for (String file : new String[] {"grafana/bookies.json", "prometheus/alerts.yaml"}) {
-            collect(new Yaml().load(Files.readString(DEPLOY.resolve(file))), queries);
-        }
+    void everyMetricOfEveryQueryExists(@TempDir Path directory) throws IOException {
+        List<String> queries = queries();
         Set<String> asked = new TreeSet<>();
         queries.forEach(query -> METRIC.matcher(query).results().forEach(name -> asked.add(name.group())));
+        Set<String> exported = MetricsPages.scrape(directory).stream()
+                .flatMap(String::lines)
+                .filter(line -> !line.startsWith("#"))
+                .map(line -> line.split("[{ ]", 2)[0])
+                .collect(Collectors.toSet());
 
-        assertThat(queries).hasSizeGreaterThan(15);
-        assertThat(asked).isNotEmpty().isSubsetOf(exportedMetrics());
+        assertThat(queries).hasSizeGreaterThan(100);
+        assertThat(asked).isNotEmpty().isSubsetOf(exported);
     }
 
-    /** Collects every {@code expr} value in a parsed dashboard or alert file. */
-    private static void collect(Object node, List<String> queries) {
-        if (node instanceof Map<?, ?> map) {
-            map.forEach((key, value) -> {
-                if (key.equals("expr")) {
-                    queries.add(value.toString());
-                } else {
-                    collect(value, queries);
-                }
-            });
-        } else if (node instanceof List<?> list) {
-            list.forEach(value -> collect(value, queries));
+    @Test
+    void computesRatesOverSeveralSamplesAtAScrapeIntervalOfOneMinute() throws IOException {
+        assertThat(queries()).noneMatch(Pattern.compile("\\[(\\d+s|[12]m)]").asPredicate());
+        for (Path dashboard : dashboards()) {
+            // Grafana makes $__rate_interval four times the minimum step, which is only 15 s by default.
+            assertThat(mapsWith("expr", dashboard))
+                    .filteredOn(target -> target.get("expr").toString().contains("$__rate_interval"))
+                    .allMatch(target -> "1m".equals(target.get("interval")));
         }
     }
 
-    /** Returns the names of the metrics that a bookie exports after it has stored an entry. */
-    private static Set<String> exportedMetrics() {
-        PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-        try (EmbeddedBookies cluster = EmbeddedBookies.start(1)) {
-            new MetricsBinder(cluster.bookie(0).metrics()).bindTo(registry);
-            CommandOutcome stored = CommandOutcome.daybook(
-                    "one\n".getBytes(StandardCharsets.UTF_8),
-                    "ledger",
-                    "append",
-                    "--replication",
-                    "1/1/1",
-                    "--metadata",
-                    cluster.uri().toString());
-            assertThat(stored.code()).as(stored.err()).isZero();
-            return registry.scrape()
-                    .lines()
-                    .filter(line -> !line.startsWith("#"))
-                    .map(line -> line.split("[{ ]", 2)[0])
-                    .collect(Collectors.toSet());
+    @Test
+    void testsAndDocumentsEveryAlert() throws IOException {
+        List<Map<?, ?>> rules = mapsWith("alert", ALERTS);
+        Set<Object> names = rules.stream().map(rule -> rule.get("alert")).collect(Collectors.toSet());
+        Map<Boolean, Set<Object>> testedByFiring = mapsWith("alertname", RULE_TESTS).stream()
+                .collect(Collectors.partitioningBy(
+                        test -> !((List<?>) test.get("exp_alerts")).isEmpty(),
+                        Collectors.mapping(test -> test.get("alertname"), Collectors.toSet())));
+        Set<Object> documented = Pattern.compile("\\bDaybook[A-Z]\\w+")
+                .matcher(Files.readString(Path.of("..", "docs", "metrics.md")))
+                .results()
+                .map(MatchResult::group)
+                .collect(Collectors.toSet());
+
+        assertThat(testedByFiring.get(true)).as("tested while firing").isEqualTo(names);
+        assertThat(testedByFiring.get(false)).as("tested while not firing").isEqualTo(names);
+        assertThat(documented).as("documented").isEqualTo(names);
+        assertThat(rules)
+                .allMatch(rule -> ((Map<?, ?>) rule.get("annotations")).keySet().equals(Set.of("summary", "action")));
+    }
+
+    private static List<Path> dashboards() throws IOException {
+        try (Stream<Path> files = Files.list(DEPLOY.resolve("grafana"))) {
+            return files.toList();
+        }
+    }
+
+    private static List<String> queries() throws IOException {
+        List<Map<?, ?>> holders = mapsWith("expr", ALERTS);
+        for (Path dashboard : dashboards()) {
+            holders.addAll(mapsWith("expr", dashboard));
+        }
+        return holders.stream().map(holder -> holder.get("expr").toString()).toList();
+    }
+
+    /** Returns every map of a YAML or JSON file that has {@code key}. */
+    private static List<Map<?, ?>> mapsWith(String key, Path file) throws IOException {
+        List<Map<?, ?>> found = new ArrayList<>();
+        collect(key, new Yaml().load(Files.readString(file)), found);
+        return found;
+    }
+
+    private static void collect(String key, Object node, List<Map<?, ?>> found) {
+        if (node instanceof Map<?, ?> map) {
+            if (map.containsKey(key)) {
+                found.add(map);
+            }
+            map.values().forEach(value -> collect(key, value, found));
+        } else if (node instanceof List<?> list) {
+            list.forEach(value -> collect(key, value, found));
         }
     }
 }

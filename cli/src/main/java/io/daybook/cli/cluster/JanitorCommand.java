@@ -106,7 +106,7 @@ final class JanitorCommand implements Callable<Integer> {
 
     private static AdminServer openAdmin(JanitorSettings settings, Metrics metrics, NamespaceMetrics scan) {
         AdminServer.Builder builder =
-                AdminServer.builder().bind(settings.bind()).metrics(metrics).metricsSnapshot(scan::addTo);
+                AdminServer.builder().withoutConsole().bind(settings.bind()).metrics(metrics).metricsSnapshot(scan::addTo);
         settings.names().forEach(builder::name);
         TlsConfig tls = settings.tls();
         if (tls != null) {
