@@ -105,8 +105,11 @@ final class JanitorCommand implements Callable<Integer> {
     }
 
     private static AdminServer openAdmin(JanitorSettings settings, Metrics metrics, NamespaceMetrics scan) {
-        AdminServer.Builder builder =
-                AdminServer.builder().withoutConsole().bind(settings.bind()).metrics(metrics).metricsSnapshot(scan::addTo);
+        AdminServer.Builder builder = AdminServer.builder()
+                .withoutConsole()
+                .bind(settings.bind())
+                .metrics(metrics)
+                .metricsSnapshot(scan::addTo);
         settings.names().forEach(builder::name);
         TlsConfig tls = settings.tls();
         if (tls != null) {
