@@ -60,11 +60,16 @@ final class AbsenceScan {
 
     /** Runs one scan. If a listing is incomplete, the promise fails and no ledger is deleted. */
     Promise<Void> run() {
-        return listLocalLedgers(-1, new ArrayList<>())
+        return listLocalLedgers()
                 .thenCompose(localIds ->
                         metadataStore.list(loop).thenApply(metadataIds -> updateMissing(localIds, metadataIds)))
                 .thenCompose(absent -> Async.forEachWhile(loop, absent, 1, deletionAllowed, this::deleteIfAbsent))
                 .whenComplete((done, failure) -> log.endRound());
+    }
+
+    /** Lists the ledgers in this bookie's index, in ascending order. The index has only flushed ledgers. */
+    Promise<long[]> listLocalLedgers() {
+        return listLocalLedgers(-1, new ArrayList<>());
     }
 
     private Promise<long[]> listLocalLedgers(long after, List<long[]> pages) {

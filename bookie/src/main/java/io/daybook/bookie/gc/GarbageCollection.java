@@ -63,9 +63,10 @@ public final class GarbageCollection {
             Metrics metrics) {
         this.config = config;
         this.store = store;
-        this.tombstoneSweep = new TombstoneSweep(tombstones, metadataStore, ledgers, this::mayDelete, loop);
         this.absenceScan =
                 new AbsenceScan(store, metadataStore, ledgers, config.absenceConfirmation(), this::mayDelete, loop);
+        this.tombstoneSweep = new TombstoneSweep(
+                tombstones, metadataStore, ledgers, absenceScan::listLocalLedgers, this::mayDelete, loop);
         this.loop = loop;
         this.metrics = new GcMetrics(metrics);
         this.sweeps = new PeriodicTask(loop, "the search for deleted ledgers", SWEEP_INTERVAL, this::sweep);

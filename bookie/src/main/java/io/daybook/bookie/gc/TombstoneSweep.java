@@ -1,5 +1,7 @@
 package io.daybook.bookie.gc;
 
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -19,6 +21,10 @@ import org.slf4j.LoggerFactory;
  * Deletes the ledgers of this bookie that have a tombstone (R65). The tombstones in the metadata store are grouped into
  * slices. A sweep reads the version of every slice, and lists only the slices that have changed since the last sweep.
  *
+ * <p>A slice keeps its tombstones for a week, so a sweep looks up only those that the previous listing did not have. If
+ * there is no previous listing, as after a start, it compares a large slice with one scan of the index. A deleted
+ * ledger that has not been flushed by then is left to the {@link AbsenceScan}.
+ *
  * <p>A sweep works on a few slices concurrently, and on one ledger of each slice at a time. A large number of deletions
  * therefore makes the sweep take longer, but does not increase the load.
  *
@@ -27,33 +33,63 @@ import org.slf4j.LoggerFactory;
 final class TombstoneSweep {
     private static final Logger LOG = LoggerFactory.getLogger(TombstoneSweep.class);
     private static final int PARALLELISM = 16;
+
+    /** The size up to which all tombstones of a slice are looked up, because that is cheaper than a scan of the index. */
+    private static final int LOOKUPS_MAX = 16;
+
     private static final List<Integer> SLICES =
             IntStream.range(0, Tombstones.SLICES).boxed().toList();
 
     private final Tombstones tombstones;
     private final LedgerMetadataStore metadataStore;
     private final LocalLedgers ledgers;
+    private final Supplier<Promise<long[]>> listIndexed;
     private final BooleanSupplier deletionAllowed;
     private final Loop loop;
     private final DeletionLog log = new DeletionLog("a client deleted them");
 
-    /** The version of each slice when it was last processed completely, or -1. */
-    private final int[] processedVersions = new int[Tombstones.SLICES];
+    /** The last visit of each slice. {@link #forgetVersions} replaces the array, so a sweep in flight cannot refill it. */
+    private @Nullable Visit[] visits = new Visit[Tombstones.SLICES];
+
+    /** The ledgers in the index, if the current sweep has needed them. */
+    private @Nullable Promise<long[]> indexed;
 
     private @Nullable Promise<Void> currentSweep;
 
+    /**
+     * One listing of a slice. Both arrays are sorted.
+     *
+     * @param unfinished the tombstones that the next sweep has to process again
+     */
+    private record Visit(int version, long[] ids, long[] unfinished) {
+        boolean complete() {
+            return unfinished.length == 0;
+        }
+
+        /**
+         * Returns whether the slice has changed more often than a newer listing shows. If a ledger id is reused and
+         * deleted again, its tombstone is replaced, which only the version reveals.
+         */
+        boolean mayMissReplacement(long[] newerIds, int newerVersion) {
+            long kept = Arrays.stream(newerIds).filter(id -> contains(ids, id)).count();
+            return newerVersion - version != (newerIds.length - kept) + (ids.length - kept);
+        }
+    }
+
+    /** @param listIndexed lists the ledgers in this bookie's index, in ascending order */
     TombstoneSweep(
             Tombstones tombstones,
             LedgerMetadataStore metadataStore,
             LocalLedgers ledgers,
+            Supplier<Promise<long[]>> listIndexed,
             BooleanSupplier deletionAllowed,
             Loop loop) {
         this.tombstones = tombstones;
         this.metadataStore = metadataStore;
         this.ledgers = ledgers;
         this.deletionAllowed = deletionAllowed;
+        this.listIndexed = listIndexed;
         this.loop = loop;
-        forgetVersions();
     }
 
     /**
@@ -63,7 +99,10 @@ final class TombstoneSweep {
     Promise<Void> run() {
         if (currentSweep == null || currentSweep.isDone()) {
             currentSweep = Async.forEachWhile(loop, SLICES, PARALLELISM, deletionAllowed, this::sweepSlice)
-                    .thenRun(log::endRound);
+                    .thenRun(() -> {
+                        indexed = null;
+                        log.endRound();
+                    });
         }
         return currentSweep;
     }
@@ -75,29 +114,59 @@ final class TombstoneSweep {
 
     /** Makes the next sweep list all slices. Versions can repeat after the metadata was restored from a backup. */
     void forgetVersions() {
-        Arrays.fill(processedVersions, -1);
+        visits = new Visit[Tombstones.SLICES];
     }
 
     private Promise<Void> sweepSlice(int slice) {
         return tombstones
                 .version(slice, loop)
-                .thenCompose(version ->
-                        version == processedVersions[slice] ? loop.<Void>completed(null) : processSlice(slice, version))
+                .thenCompose(version -> {
+                    Visit last = visits[slice];
+                    boolean unchanged = last == null ? version == -1 : version == last.version() && last.complete();
+                    return unchanged ? loop.<Void>completed(null) : processSlice(slice, version, last);
+                })
                 .exceptionally(failure -> {
                     LOG.debug("cannot read the tombstones of slice {}, will retry", slice, failure);
                     return null;
                 });
     }
 
-    private Promise<Void> processSlice(int slice, int version) {
-        return tombstones
-                .ids(slice, loop)
-                .thenCompose(ids -> Async.map(loop, Arrays.stream(ids).boxed().toList(), 1, this::processTombstone))
-                .thenAccept(processed -> {
-                    if (!processed.contains(false)) {
-                        processedVersions[slice] = version;
-                    }
-                });
+    private Promise<Void> processSlice(int slice, int version, @Nullable Visit last) {
+        @Nullable Visit[] target = visits;
+        return tombstones.ids(slice, loop).thenCompose(ids -> {
+            Arrays.sort(ids);
+            return select(ids, version, last).thenCompose(selected -> Async.map(loop, selected, 1, this::processTombstone)
+                    .thenAccept(processed -> {
+                        long[] unfinished = IntStream.range(0, selected.size())
+                                .filter(i -> !processed.get(i))
+                                .mapToLong(selected::get)
+                                .toArray();
+                        target[slice] = new Visit(version, ids, unfinished);
+                    }));
+        });
+    }
+
+    /** Returns the tombstones among {@code ids} that have to be looked up, in ascending order. */
+    private Promise<List<Long>> select(long[] ids, int version, @Nullable Visit last) {
+        LongPredicate fresh = id -> last != null && (!contains(last.ids(), id) || contains(last.unfinished(), id));
+        if (last != null && !last.mayMissReplacement(ids, version)) {
+            return loop.completed(filter(ids, fresh));
+        }
+        if (ids.length <= LOOKUPS_MAX) {
+            return loop.completed(filter(ids, id -> true));
+        }
+        if (indexed == null) {
+            indexed = listIndexed.get();
+        }
+        return indexed.thenApply(local -> filter(ids, id -> fresh.test(id) || contains(local, id)));
+    }
+
+    private static List<Long> filter(long[] ids, LongPredicate wanted) {
+        return Arrays.stream(ids).filter(wanted).boxed().toList();
+    }
+
+    private static boolean contains(long[] sorted, long id) {
+        return Arrays.binarySearch(sorted, id) >= 0;
     }
 
     /** Completes with false if the next sweep has to process the tombstone again. */
