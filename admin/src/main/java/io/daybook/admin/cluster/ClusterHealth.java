@@ -34,6 +34,7 @@ final class ClusterHealth {
     /** A disk with less free space than this leaves the operator little time to react. */
     private static final int FREE_PERCENT_MIN = 10;
 
+    private static final String WHEN_FREED = "Deleted data frees its space after 5 min to 1 h by default. To free it now:";
     private static final String FREE_SPACE = "daybook cluster free-space";
 
     private final ClusterState state;
@@ -134,7 +135,7 @@ final class ClusterHealth {
         }
         String detail = reasons.isEmpty() ? "" : ": " + String.join("; ", reasons);
         return Finding.of(WARNING, "read-only", "Bookie %s is read-only%s.".formatted(id, detail))
-                .withAdvice("If a disk is full, delete or truncate streams. Then free their space now:", FREE_SPACE);
+                .withAdvice("If a disk is full, delete or truncate streams. " + WHEN_FREED, FREE_SPACE);
     }
 
     private Finding down(BookieSummary bookie) {
@@ -201,7 +202,7 @@ final class ClusterHealth {
             findings.add(Finding.of(WARNING, "full-disk", sentence)
                     .withLocation(id, path)
                     .withAdvice(
-                            "Add a directory or a bookie, or shorten the retention of streams. To free the space of deleted data now:",
+                            "Add a directory or a bookie, or shorten the retention of streams. " + WHEN_FREED,
                             FREE_SPACE));
         }
     }

@@ -14,17 +14,17 @@ import java.util.function.Function;
  *
  * @param adminGet requests a path from an admin port
  * @param zooKeeperServers the servers in the metadata URI
- * @param zooKeeperProbe requests the state of a ZooKeeper server
+ * @param zooKeeperProbe requests the state of a ZooKeeper server; closed with the view that uses it
  * @param namespaces reads the proxies and janitors
  */
 record ClusterSources(
         BiFunction<HostPort, String, CompletableFuture<byte[]>> adminGet,
         List<HostPort> zooKeeperServers,
-        Function<HostPort, CompletableFuture<ZooKeeperMember>> zooKeeperProbe,
+        ZooKeeperProbe zooKeeperProbe,
         NamespaceSource namespaces) {
 
     /** Returns the sources of a real cluster. */
     static ClusterSources of(MetadataUri uri, AdminClient client, NamespaceSource namespaces) {
-        return new ClusterSources(client::get, uri.servers(), server -> ZooKeeperProbe.send(uri, server), namespaces);
+        return new ClusterSources(client::get, uri.servers(), new SrvrProbe(uri.security()), namespaces);
     }
 }

@@ -62,9 +62,10 @@ public record ClusterStatus(
      * @param loop the loop on which the check runs
      */
     public static Promise<ClusterStatus> withoutMetadata(MetadataUri uri, Loop loop) {
-        NodePoller<ZooKeeperMember> poller =
-                new NodePoller<>(server -> ZooKeeperProbe.send(uri, server), Duration.ZERO, loop);
+        SrvrProbe probe = new SrvrProbe(uri.security());
+        NodePoller<ZooKeeperMember> poller = new NodePoller<>(probe::send, Duration.ZERO, loop);
         return Async.on(loop, () -> poller.poll(uri.servers())).thenApply(done -> {
+            probe.close();
             List<ZooKeeperMember> members = uri.servers().stream()
                     .map(server -> ZooKeeperMember.of(server, poller.last(server)))
                     .toList();

@@ -49,6 +49,7 @@ final class ClusterView implements AutoCloseable {
     private final Loop loop;
     private final Timeouts timeouts;
     private final List<HostPort> zooKeeperServers;
+    private final ZooKeeperProbe zooKeeperProbe;
     private final BookiePoller poller;
     private final NodePoller<ZooKeeperMember> zooKeeper;
     private final NodePoller<byte[]> proxyHealth;
@@ -84,8 +85,9 @@ final class ClusterView implements AutoCloseable {
         this.loop = loop;
         this.timeouts = timeouts;
         this.zooKeeperServers = sources.zooKeeperServers();
+        this.zooKeeperProbe = sources.zooKeeperProbe();
         this.poller = new BookiePoller(port -> sources.adminGet().apply(port, "/api/v2/bookie"), loop);
-        this.zooKeeper = new NodePoller<>(sources.zooKeeperProbe(), METADATA_TTL, loop);
+        this.zooKeeper = new NodePoller<>(zooKeeperProbe::send, METADATA_TTL, loop);
         this.proxyHealth = new NodePoller<>(port -> sources.adminGet().apply(port, "/livez"), METADATA_TTL, loop);
         this.certificates = new NodePoller<>(
                 port -> sources.adminGet().apply(port, "/metrics").thenApply(CertificateMetric::earliestExpiryMillis),
@@ -278,5 +280,6 @@ final class ClusterView implements AutoCloseable {
     @Override
     public void close() {
         registry.close();
+        zooKeeperProbe.close();
     }
 }

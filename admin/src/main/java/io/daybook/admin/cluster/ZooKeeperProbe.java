@@ -1,57 +1,14 @@
 package io.daybook.admin.cluster;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
-import com.linecorp.armeria.common.CommonPools;
 import io.daybook.base.seam.HostPort;
-import io.daybook.ledger.metadata.MetadataUri;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.net.UnknownHostException;
-import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLSocket;
 
-/** Asks a ZooKeeper server for its state with the {@code srvr} command, which needs neither a session nor a quorum. */
-final class ZooKeeperProbe {
-    private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(2);
+/** Requests the state of single ZooKeeper servers. May be called from any thread. */
+@FunctionalInterface
+interface ZooKeeperProbe extends AutoCloseable {
+    /** Requests the state of {@code server}. The future fails if the server does not respond within a few seconds. */
+    CompletableFuture<ZooKeeperMember> send(HostPort server);
 
-    /** Also covers what a socket timeout does not, such as a DNS lookup that hangs. */
-    private static final Duration TIMEOUT = Duration.ofSeconds(4);
-
-    private static final int RESPONSE_BYTES_MAX = 4096;
-
-    private ZooKeeperProbe() {}
-
-    /** Sends the command from a pool thread. The future fails if the server does not respond in time. */
-    static CompletableFuture<ZooKeeperMember> send(MetadataUri uri, HostPort server) {
-        CompletableFuture<ZooKeeperMember> result = new CompletableFuture<>();
-        CommonPools.blockingTaskExecutor().execute(() -> {
-            try {
-                result.complete(exchange(uri, server));
-            } catch (UnknownHostException unknown) {
-                result.completeExceptionally(new IOException("the host name cannot be resolved", unknown));
-            } catch (IOException | RuntimeException failure) {
-                result.completeExceptionally(failure);
-            }
-        });
-        return result.orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-    }
-
-    private static ZooKeeperMember exchange(MetadataUri uri, HostPort server) throws IOException {
-        try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(server.host(), server.port()), (int) SOCKET_TIMEOUT.toMillis());
-            socket.setSoTimeout((int) SOCKET_TIMEOUT.toMillis());
-            socket.getOutputStream().write("srvr".getBytes(US_ASCII));
-            long expiry = socket instanceof SSLSocket tls
-                            && tls.getSession().getPeerCertificates()[0] instanceof X509Certificate certificate
-                    ? certificate.getNotAfter().getTime()
-                    : 0;
-            byte[] response = socket.getInputStream().readNBytes(RESPONSE_BYTES_MAX);
-            return ZooKeeperMember.parse(server, new String(response, US_ASCII), expiry);
-        }
-    }
+    @Override
+    default void close() {}
 }
