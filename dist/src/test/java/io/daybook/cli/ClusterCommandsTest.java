@@ -1,5 +1,6 @@
 package io.daybook.cli;
 
+import io.daybook.base.config.Release;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -331,6 +332,46 @@ class ClusterCommandsTest {
         assertThat(run("stream", "list").lines()).contains("doomed");
         run("stream", "delete", "doomed", "--yes").assertSucceeded(1);
         assertThat(run("stream", "list").lines()).doesNotContain("doomed");
+    }
+
+    @Test
+    void freesTheLedgersOfDeletedAndTruncatedStreamsOnly() {
+        for (String name : List.of("gone", "shortened")) {
+            feed("a\n", "stream", "append", name, "--create").assertSucceeded(2);
+            feed("b\n", "stream", "append", name).assertSucceeded(2);
+        }
+        assertThat(run("stream", "delete", "gone", "--yes").err()).contains("read-grace", "daybook cluster free-space");
+        run("stream", "truncate", "shortened", "--before", "1").assertSucceeded(0);
+        List<String> before = run("ledger", "list").lines();
+
+        run("cluster", "free-space").assertFailed(ExitCode.USAGE, "--yes", "--dry-run");
+        assertThat(run("cluster", "free-space", "--dry-run").text()).startsWith("would delete");
+        assertThat(run("ledger", "list").lines()).hasSameSizeAs(before);
+        run("cluster", "free-space", "--yes").assertSucceeded(4);
+
+        assertThat(run("ledger", "list").lines()).hasSizeLessThanOrEqualTo(before.size() - 3);
+        assertThat(run("stream", "read", "shortened").lines()).singleElement().asString().endsWith("b");
+        assertThat(run("cluster", "free-space", "--dry-run").text()).startsWith("would delete 0 ledgers");
+    }
+
+    @Test
+    void reportsNodesAndAMissingJanitorInTheStatus() throws Exception {
+        feed("a\n", "stream", "append", "unattended", "--create").assertSucceeded(2);
+
+        CommandOutcome status = run("cluster", "status");
+
+        assertThat(status.code()).isEqualTo(ExitCode.PROBLEMS);
+        assertThat(status.text())
+                .contains("health   WARNING", "daybook cluster janitor --namespace default")
+                .containsPattern("bookie +b1 +WRITABLE +" + Release.VERSION)
+                .containsPattern("zookeeper +\\S+ +UP +3\\S+ +standalone");
+        assertThat(run("cluster", "status", "-o", "json").jsonLines()).isEqualTo(1);
+    }
+
+    @Test
+    void rejectsAnUnknownBookieInOkToStop() throws Exception {
+        run("bookie", "ok-to-stop", "b9").assertFailed(ExitCode.NOT_FOUND, "b9");
+        assertThat(run("bookie", "ok-to-stop", "b1", "-o", "json").jsonLines()).isEqualTo(1);
     }
 
     @Test

@@ -44,6 +44,7 @@ import picocli.CommandLine.Spec;
         subcommands = {
             BookieCommand.Start.class,
             BookieCommand.ListAll.class,
+            OkToStopCommand.class,
             InspectCommand.class,
             ScrubCommand.class,
             SalvageCommand.class,

@@ -23,6 +23,8 @@ import picocli.CommandLine.Option;
             ClusterCommand.Init.class,
             ClusterCommand.Bind.class,
             JanitorCommand.class,
+            StatusCommand.class,
+            FreeSpaceCommand.class,
             AuditCommand.class,
             OperationsCommand.class,
             RepairCommand.class,

@@ -1,5 +1,6 @@
 package io.daybook.cli.ledger;
 
+import io.daybook.cli.support.SpaceNotes;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.input.ImportJob;
@@ -425,7 +426,7 @@ public final class LedgerCommand extends CommandGroup {
             if (proceed) {
                 LedgerClient ledgers = connection.ledgers();
                 (force ? ledgers.deleteUnrecoverable(ledger(), open()) : ledgers.delete(ledger(), open())).join();
-                System.err.println("deleted " + description + consequence(usage));
+                System.err.println("deleted " + description + consequence(usage) + "; " + SpaceNotes.DELETED_LEDGER);
             }
             output.printIfJson(new Deletion(ledger().value(), proceed));
             return ExitCode.OK;

@@ -1,5 +1,6 @@
 package io.daybook.cli.stream;
 
+import io.daybook.cli.support.SpaceNotes;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
 import io.daybook.cli.connection.ConnectedCommand;
@@ -232,7 +233,7 @@ public final class StreamCommand extends CommandGroup {
             boolean proceed = confirm.proceed("delete " + description);
             if (proceed) {
                 stream.delete().join();
-                System.err.println("deleted " + description);
+                System.err.println("deleted " + description + "; " + SpaceNotes.DELETED_STREAM);
             }
             output.printIfJson(new Deletion(name(), proceed));
             return ExitCode.OK;

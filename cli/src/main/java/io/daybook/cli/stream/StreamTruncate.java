@@ -1,5 +1,8 @@
 package io.daybook.cli.stream;
 
+import io.daybook.cli.support.SpaceNotes;
+import io.daybook.cli.connection.Connection;
+import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.base.time.SystemClock;
 import io.daybook.cli.support.DryRunOptions;
 import io.daybook.cli.support.ExitCode;
@@ -17,7 +20,7 @@ import picocli.CommandLine.Option;
 /** {@code daybook stream truncate}: deletes the oldest records of a stream. */
 @Command(
         name = "truncate",
-        description = "Deletes the records before a position. Their disk space is freed later, one segment at a time.",
+        description = "Deletes the records before a position. Their disk space is freed later, one segment at a time; 'daybook cluster free-space' frees it now.",
         footer = {
             "",
             "Example: daybook stream truncate numbers --before 1000",
@@ -30,6 +33,16 @@ final class StreamTruncate extends StreamCommand.SingleStreamCommand {
     @Mixin
     private final DryRunOptions confirm = new DryRunOptions();
 
+    /** Whether no bookie is read-only. It stays false through a proxy, which does not report the state of bookies. */
+    private boolean allWritable;
+
+    @Override
+    void prepare(Connection connection) {
+        try (BookieRegistry registry = connection.registry()) {
+            allWritable = registry.follow(connection.loop()).join().readOnly().isEmpty();
+        }
+    }
+
     @Override
     int run(Namespace namespace) {
         LogStream stream = open(namespace);
@@ -40,6 +53,9 @@ final class StreamTruncate extends StreamCommand.SingleStreamCommand {
         if (confirm.proceed("delete records of stream %s, which has offsets %d to %d, before %s"
                 .formatted(name(), now.head(), now.tail(), Positions.text(before)))) {
             now = stream.truncate(before).join();
+            if (!allWritable) {
+                System.err.println(SpaceNotes.TRUNCATED_STREAM);
+            }
         }
         printStream(now);
         return ExitCode.OK;

@@ -1,5 +1,6 @@
 package io.daybook.ledger.client;
 
+import io.daybook.ledger.placement.FullDiskAdvice;
 import io.daybook.base.error.Check;
 import io.daybook.base.exec.Closing;
 import io.daybook.base.exec.Futures;
@@ -117,11 +118,12 @@ final class QuorumLedgerClient implements LedgerClient {
             if (!choice.complete()) {
                 result.completeExceptionally(new LedgerException.NotEnoughBookies(
                         Outcome.NOT_APPLIED,
-                        "no ledger was created: replication %s needs %d bookies, %s; start more bookies or use a smaller ensemble"
+                        "no ledger was created: replication %s needs %d bookies, %s; start more bookies or use a smaller ensemble%s"
                                 .formatted(
                                         options.replication(),
                                         options.replication().ensemble(),
-                                        choice.explained()),
+                                        choice.explained(),
+ FullDiskAdvice.suffixFor(choice.explained())),
                         null));
                 return;
             }

@@ -1,5 +1,6 @@
 package io.daybook.ledger.write;
 
+import io.daybook.ledger.placement.FullDiskAdvice;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerException;
@@ -107,8 +108,8 @@ public final class WriterFailure {
     static WriterFailure tooFew(LedgerId ledger, long lastAddConfirmed, String failed, String replacements) {
         return new WriterFailure(outcome -> new LedgerException.NotEnoughBookies(
                 outcome,
-                "ledger %s cannot continue after entry %s: %s failed, and as for replacements, %s; recover the ledger when more bookies are up"
-                        .formatted(ledger, lastAddConfirmed, failed, replacements),
+                "ledger %s cannot continue after entry %s: %s failed, and as for replacements, %s; recover the ledger when more bookies are up%s"
+                        .formatted(ledger, lastAddConfirmed, failed, replacements, FullDiskAdvice.suffixFor(failed + replacements)),
                 null));
     }
 
