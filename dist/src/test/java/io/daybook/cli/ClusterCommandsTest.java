@@ -1,9 +1,9 @@
 package io.daybook.cli;
 
-import io.daybook.base.config.Release;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.daybook.base.config.Release;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.ExitCode;
@@ -350,7 +350,10 @@ class ClusterCommandsTest {
         run("cluster", "free-space", "--yes").assertSucceeded(4);
 
         assertThat(run("ledger", "list").lines()).hasSizeLessThanOrEqualTo(before.size() - 3);
-        assertThat(run("stream", "read", "shortened").lines()).singleElement().asString().endsWith("b");
+        assertThat(run("stream", "read", "shortened").lines())
+                .singleElement()
+                .asString()
+                .endsWith("b");
         assertThat(run("cluster", "free-space", "--dry-run").text()).startsWith("would delete 0 ledgers");
     }
 

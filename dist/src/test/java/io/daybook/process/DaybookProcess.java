@@ -89,7 +89,18 @@ final class DaybookProcess implements AutoCloseable {
     private static DaybookProcess start(
             Path errors, Map<String, String> environment, ProcessBuilder.Redirect input, List<String> arguments)
             throws IOException {
-        List<String> java = new ArrayList<>(ClassArchive.java());
+        return start(withOptions(ClassArchive.java(), environment), errors, environment, input, arguments);
+    }
+
+    /** Starts another release of {@code daybook}, whose jars are in the directory {@code jars}. */
+    static DaybookProcess startRelease(Path jars, Path errors, List<String> arguments) throws IOException {
+        List<String> java =
+                List.of(Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-cp", jars + "/*");
+        return start(withOptions(java, Map.of()), errors, Map.of(), ProcessBuilder.Redirect.PIPE, arguments);
+    }
+
+    private static List<String> withOptions(List<String> command, Map<String, String> environment) {
+        List<String> java = new ArrayList<>(command);
         java.addAll(List.of(
                 "-Xmx" + environment.getOrDefault(HEAP, "256m"),
                 "-XX:MaxDirectMemorySize=256m",
@@ -99,7 +110,7 @@ final class DaybookProcess implements AutoCloseable {
                 "-Dio.netty.tryReflectionSetAccessible=true",
                 "--add-opens=java.base/java.nio=ALL-UNNAMED",
                 "io.daybook.cli.Main"));
-        return start(java, errors, environment, input, arguments);
+        return java;
     }
 
     private static DaybookProcess start(

@@ -34,7 +34,8 @@ final class ClusterHealth {
     /** A disk with less free space than this leaves the operator little time to react. */
     private static final int FREE_PERCENT_MIN = 10;
 
-    private static final String WHEN_FREED = "Deleted data frees its space after 5 min to 1 h by default. To free it now:";
+    private static final String WHEN_FREED =
+            "Deleted data frees its space after 5 min to 1 h by default. To free it now:";
     private static final String FREE_SPACE = "daybook cluster free-space";
 
     private final ClusterState state;

@@ -6,7 +6,6 @@ import io.daybook.ledger.metadata.MetadataUri;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 
 /**
  * The sources of a snapshot other than the metadata of ledgers and bookies. Each request must complete or fail within a

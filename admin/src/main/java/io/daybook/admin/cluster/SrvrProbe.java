@@ -1,15 +1,12 @@
 package io.daybook.admin.cluster;
 
-import io.daybook.ledger.metadata.MetadataSecurity;
-import io.daybook.ledger.metadata.zookeeper.ZooKeeperConnector;
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.linecorp.armeria.common.CommonPools;
 import io.daybook.base.seam.HostPort;
-import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.MetadataSecurity;
+import io.daybook.ledger.metadata.zookeeper.ZooKeeperConnector;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.UnknownHostException;
 import java.security.cert.X509Certificate;
@@ -17,6 +14,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
 
 /** Asks a ZooKeeper server for its state with the {@code srvr} command, which needs neither a session nor a quorum. */
 final class SrvrProbe implements ZooKeeperProbe {

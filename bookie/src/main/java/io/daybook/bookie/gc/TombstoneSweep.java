@@ -1,7 +1,5 @@
 package io.daybook.bookie.gc;
 
-import java.util.function.LongPredicate;
-import java.util.function.Supplier;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -12,6 +10,8 @@ import io.daybook.ledger.protocol.Status;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -135,14 +135,15 @@ final class TombstoneSweep {
         @Nullable Visit[] target = visits;
         return tombstones.ids(slice, loop).thenCompose(ids -> {
             Arrays.sort(ids);
-            return select(ids, version, last).thenCompose(selected -> Async.map(loop, selected, 1, this::processTombstone)
-                    .thenAccept(processed -> {
-                        long[] unfinished = IntStream.range(0, selected.size())
-                                .filter(i -> !processed.get(i))
-                                .mapToLong(selected::get)
-                                .toArray();
-                        target[slice] = new Visit(version, ids, unfinished);
-                    }));
+            return select(ids, version, last)
+                    .thenCompose(selected -> Async.map(loop, selected, 1, this::processTombstone)
+                            .thenAccept(processed -> {
+                                long[] unfinished = IntStream.range(0, selected.size())
+                                        .filter(i -> !processed.get(i))
+                                        .mapToLong(selected::get)
+                                        .toArray();
+                                target[slice] = new Visit(version, ids, unfinished);
+                            }));
         });
     }
 

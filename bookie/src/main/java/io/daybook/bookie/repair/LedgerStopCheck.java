@@ -162,8 +162,11 @@ final class LedgerStopCheck {
             return loop.completed(null);
         }
         // A bookie refuses to list a ledger of which it may have lost entries.
-        List<BookieId> suspects = peers(ensemble).stream().filter(others.suspect()::contains).toList();
-        long spares = others.writable().stream().filter(peer -> !ensemble.contains(peer)).count();
+        List<BookieId> suspects =
+                peers(ensemble).stream().filter(others.suspect()::contains).toList();
+        long spares = others.writable().stream()
+                .filter(peer -> !ensemble.contains(peer))
+                .count();
         return Async.forEach(loop, suspects, 1, this::fetchList).thenCompose(listed -> {
             SortedMap<BookieId, String> causes = unusable(ensemble);
             int usable = fewest(ensemble, peer -> !causes.containsKey(peer));
@@ -182,7 +185,9 @@ final class LedgerStopCheck {
     }
 
     private Promise<Void> checkWriter(List<BookieId> ensemble, SortedMap<BookieId, String> causes, long spares) {
-        List<BookieId> candidates = peers(ensemble).stream().filter(peer -> !causes.containsKey(peer)).toList();
+        List<BookieId> candidates = peers(ensemble).stream()
+                .filter(peer -> !causes.containsKey(peer))
+                .toList();
         Promise<List<BookieId>> leftOut =
                 spares >= replication.ackQuorum() ? loop.completed(List.of()) : leftOutByWriter(candidates);
         return leftOut.thenAccept(behind -> {
@@ -212,10 +217,11 @@ final class LedgerStopCheck {
         if (expected < metadata.lastFragment().firstEntry()) {
             return loop.completed(List.of());
         }
-        return Async.map(loop, bookies, CopyReader.PARALLELISM, this::lastEntry).thenApply(last -> IntStream.range(0, bookies.size())
-                .filter(i -> last.get(i) < expected)
-                .mapToObj(bookies::get)
-                .toList());
+        return Async.map(loop, bookies, CopyReader.PARALLELISM, this::lastEntry)
+                .thenApply(last -> IntStream.range(0, bookies.size())
+                        .filter(i -> last.get(i) < expected)
+                        .mapToObj(bookies::get)
+                        .toList());
     }
 
     private Promise<Long> lastEntry(BookieId bookie) {

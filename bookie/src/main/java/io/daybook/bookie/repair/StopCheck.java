@@ -16,7 +16,6 @@ import io.daybook.ledger.metadata.repair.RepairMarks;
 import io.daybook.ledger.session.ClientLoop;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -118,8 +117,10 @@ public final class StopCheck {
         // The risks are read before the marks. The auditor may meanwhile resolve a risk by marking the ledgers, and in
         // the opposite order both reads could miss the problem.
         return probe(members)
-                .thenCompose(done -> CopyRisks.read(access.store(), access.store().cluster(), access.registry(), loop))
-                .thenCompose(risks -> marks.list(loop).thenCompose(marked -> checkLedgers(members, risks, new TreeSet<>(marked))))
+                .thenCompose(
+                        done -> CopyRisks.read(access.store(), access.store().cluster(), access.registry(), loop))
+                .thenCompose(risks ->
+                        marks.list(loop).thenCompose(marked -> checkLedgers(members, risks, new TreeSet<>(marked))))
                 .thenCompose(done -> access.registry().all(loop))
                 .thenApply(known -> verdict(members, known));
     }
@@ -128,8 +129,11 @@ public final class StopCheck {
         SortedSet<BookieId> others = new TreeSet<>(members.writable().keySet());
         others.addAll(members.readOnly().keySet());
         others.remove(bookie);
-        return Async.forEach(loop, others, PARALLELISM, other -> EntryList.fetch(client, PROBE, other, 0, false)
-                .thenAccept(list -> {
+        return Async.forEach(
+                loop,
+                others,
+                PARALLELISM,
+                other -> EntryList.fetch(client, PROBE, other, 0, false).thenAccept(list -> {
                     String problem = list.problem();
                     if (problem != null) {
                         unavailable.put(other, problem);
@@ -152,9 +156,10 @@ public final class StopCheck {
                     ledgersOnBookie++;
                     Promise<@Nullable RepairMark> mark =
                             marked.contains(ledger) ? marks.read(ledger, loop) : loop.completed(null);
-                    return mark.thenCompose(found ->
-                                    new LedgerStopCheck(client, bookie, others, ledger, metadata, found).run())
-                            .thenAccept(found -> found.forEach((consequence, cause) -> add(consequence, cause, ledger)));
+                    return mark.thenCompose(
+                                    found -> new LedgerStopCheck(client, bookie, others, ledger, metadata, found).run())
+                            .thenAccept(
+                                    found -> found.forEach((consequence, cause) -> add(consequence, cause, ledger)));
                 })
                 .thenRun(() -> {
                     if (all.hasUnreadable()) {

@@ -1,28 +1,28 @@
 package io.daybook.bookie.gc;
 
-import io.daybook.sim.SimNode;
-import io.daybook.sim.SimWorld;
-import io.daybook.ledger.metadata.ClusterLayout;
-import io.daybook.ledger.metadata.LedgerMetadataStore;
-import io.daybook.ledger.LedgerId;
-import java.util.SortedSet;
-import org.jspecify.annotations.Nullable;
-import java.util.List;
-import org.junit.jupiter.api.Test;
-import io.daybook.ledger.metadata.MetadataUri;
-import java.util.TreeSet;
-import io.daybook.ledger.metadata.Tombstones;
-import java.util.ArrayList;
-import io.daybook.base.exec.Loop;
-import io.daybook.base.exec.Promise;
-import io.daybook.sim.ForwardingMetaStore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.exec.Async;
-import io.daybook.bookie.ledger.StatusCallback;
-import io.daybook.ledger.protocol.Status;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
+import io.daybook.bookie.ledger.StatusCallback;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.LedgerMetadataStore;
+import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.Tombstones;
+import io.daybook.ledger.protocol.Status;
+import io.daybook.sim.ForwardingMetaStore;
+import io.daybook.sim.SimNode;
+import io.daybook.sim.SimWorld;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 
 final class TombstoneSweepTest {
     private static final int OLD_TOMBSTONES = 100;

@@ -1,25 +1,25 @@
 package io.daybook.cli.bookie;
 
-import io.daybook.bookie.repair.StopCheck;
-import io.daybook.cli.support.CommandFailure;
-import io.daybook.base.exec.Futures;
-import io.daybook.ledger.client.RepairAccess;
-import org.jspecify.annotations.Nullable;
-import java.util.List;
-import io.daybook.ledger.BookieId;
-import io.daybook.cli.support.ExitCode;
-import io.daybook.base.time.SystemClock;
-import io.daybook.base.exec.Async;
 import io.daybook.base.error.DaybookException;
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Futures;
 import io.daybook.base.time.Deadline;
-import io.daybook.cli.output.Progress;
-import io.daybook.cli.support.FailureCodes;
-import io.daybook.cli.connection.Connection;
-import java.time.Duration;
+import io.daybook.base.time.SystemClock;
+import io.daybook.bookie.repair.StopCheck;
 import io.daybook.bookie.repair.StopCheck.Obstacle;
 import io.daybook.bookie.repair.StopCheck.Verdict;
-import java.util.stream.Collectors;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.output.Progress;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.FailureCodes;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.client.RepairAccess;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -42,7 +42,12 @@ final class OkToStopCommand extends SingleBookieCommand {
     private Duration wait = Duration.ZERO;
 
     /** The result. {@code warning} is null unless new ledgers cannot be created while the bookie is down. */
-    record Result(String bookie, boolean ok, long ledgers, List<Reason> reasons, @Nullable String warning) {}
+    record Result(
+            String bookie,
+            boolean ok,
+            long ledgers,
+            List<Reason> reasons,
+            @Nullable String warning) {}
 
     record Reason(String consequence, long ledgers, List<Long> examples, String problem, String advice) {}
 
@@ -62,7 +67,8 @@ final class OkToStopCommand extends SingleBookieCommand {
             if (access.registry().members().find(bookie) == null
                     && !access.registry().all(connection.loop()).join().contains(bookie)) {
                 throw new CommandFailure(
-                        ExitCode.NOT_FOUND, "the cluster has no bookie %s; see 'daybook bookie list'".formatted(bookie));
+                        ExitCode.NOT_FOUND,
+                        "the cluster has no bookie %s; see 'daybook bookie list'".formatted(bookie));
             }
             Verdict verdict = await(access, bookie, deadline);
             print(bookie, verdict);
@@ -98,13 +104,15 @@ final class OkToStopCommand extends SingleBookieCommand {
     }
 
     private void print(BookieId bookie, Verdict verdict) {
-        List<Reason> reasons = verdict.obstacles().stream().map(OkToStopCommand::reason).toList();
+        List<Reason> reasons =
+                verdict.obstacles().stream().map(OkToStopCommand::reason).toList();
         String warning = verdict.ok() && verdict.writableAfter() < verdict.ensemble()
                 ? "new ledgers need %d writable bookies, and there are %d without bookie %s. Open segments continue, but appends to a stream without an open writer stall until the bookie is back, and fail after client.stream.repair-give-up. Keep the stop short, or add a bookie."
                         .formatted(verdict.ensemble(), verdict.writableAfter(), bookie)
                 : null;
         String text = verdict.ok()
-                ? "bookie %s can be stopped: its ledgers (%d) stay readable and recoverable".formatted(bookie, verdict.ledgers())
+                ? "bookie %s can be stopped: its ledgers (%d) stay readable and recoverable"
+                                .formatted(bookie, verdict.ledgers())
                         + (warning == null ? "" : "\nwarning: " + warning)
                 : "do not stop bookie %s now:".formatted(bookie)
                         + reasons.stream()
@@ -117,19 +125,27 @@ final class OkToStopCommand extends SingleBookieCommand {
         String ids = obstacle.examples().stream().map(String::valueOf).collect(Collectors.joining(", "));
         String ledgers = obstacle.ledgers() == 1
                 ? "ledger " + ids
-                : "%d ledgers (%s%s)".formatted(obstacle.ledgers(), ids, obstacle.ledgers() > obstacle.examples().size() ? ", ..." : "");
+                : "%d ledgers (%s%s)"
+                        .formatted(
+                                obstacle.ledgers(),
+                                ids,
+                                obstacle.ledgers() > obstacle.examples().size() ? ", ..." : "");
         String effect = switch (obstacle.consequence()) {
             case UNREADABLE -> "Entries of %s would be unreadable".formatted(ledgers);
             case UNRECOVERABLE -> "Appends to %s could stop, and a recovery would not finish".formatted(ledgers);
-            case UNWRITABLE -> obstacle.ledgers() == 0
-                    ? "There are already too few writable bookies for new ledgers"
-                    : "Appends to %s would stop".formatted(ledgers);
+            case UNWRITABLE ->
+                obstacle.ledgers() == 0
+                        ? "There are already too few writable bookies for new ledgers"
+                        : "Appends to %s would stop".formatted(ledgers);
             case UNKNOWN -> "The consequences are unknown";
         };
         String advice = switch (obstacle.consequence()) {
-            case UNREADABLE -> "Start the other bookies and wait for repair ('daybook cluster audit'), or move the data with 'daybook bookie drain'.";
-            case UNRECOVERABLE -> "Start the other bookies or add one. Close a ledger that has no writer with 'daybook ledger recover'.";
-            case UNWRITABLE -> "Make the other bookies writable, or add one. A restarted bookie needs about a minute to catch up. Close a ledger that has no writer with 'daybook ledger recover'.";
+            case UNREADABLE ->
+                "Start the other bookies and wait for repair ('daybook cluster audit'), or move the data with 'daybook bookie drain'.";
+            case UNRECOVERABLE ->
+                "Start the other bookies or add one. Close a ledger that has no writer with 'daybook ledger recover'.";
+            case UNWRITABLE ->
+                "Make the other bookies writable, or add one. A restarted bookie needs about a minute to catch up. Close a ledger that has no writer with 'daybook ledger recover'.";
             case UNKNOWN -> "See 'daybook cluster status' and 'daybook cluster audit --copies'.";
         };
         return new Reason(

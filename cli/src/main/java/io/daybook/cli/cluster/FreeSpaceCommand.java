@@ -1,41 +1,41 @@
 package io.daybook.cli.cluster;
 
+import io.daybook.base.config.Durations;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
-import java.util.function.Predicate;
-import io.daybook.namespace.client.NamespaceConfig;
-import io.daybook.cli.support.ConfirmOptions;
-import java.util.ArrayList;
-import io.daybook.ledger.metadata.RestoreReports;
-import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.base.time.SystemClock;
+import io.daybook.cli.connection.ConnectedCommand;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.NamespaceOptions;
+import io.daybook.cli.output.Progress;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ConfirmOptions;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.metadata.BookieRegistry;
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.Membership;
+import io.daybook.ledger.metadata.RegisteredBookie;
+import io.daybook.ledger.metadata.RestoreReports;
+import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.ledger.metadata.identity.OperatorCommands;
+import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.metadata.ClusterBinding;
 import io.daybook.namespace.metadata.NamespaceLayout;
-import io.daybook.ledger.metadata.ClusterLayout;
-import io.daybook.namespace.retention.GarbageSweep;
-import io.daybook.cli.support.ExitCode;
-import java.util.function.Supplier;
-import io.daybook.ledger.metadata.RegisteredBookie;
-import io.daybook.cli.support.CommandFailure;
-import io.daybook.ledger.metadata.Membership;
-import java.util.Set;
-import io.daybook.ledger.metadata.identity.OperatorCommands;
 import io.daybook.namespace.metadata.StreamNodes;
-import io.daybook.base.exec.Promise;
-import io.daybook.cli.connection.NamespaceOptions;
-import io.daybook.ledger.metadata.BookieRegistry;
-import io.daybook.ledger.BookieId;
-import io.daybook.cli.connection.Connection;
-import java.util.TreeMap;
-import java.util.SortedSet;
-import java.util.TreeSet;
-import java.time.Duration;
-import io.daybook.cli.output.Progress;
-import java.util.List;
-import io.daybook.base.exec.Loop;
-import java.util.SortedMap;
-import io.daybook.base.config.Durations;
-import io.daybook.ledger.metadata.identity.OperatorCommandStore;
+import io.daybook.namespace.retention.GarbageSweep;
 import io.daybook.namespace.retention.GarbageSweep.Garbage;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -58,7 +58,8 @@ final class FreeSpaceCommand extends ConnectedCommand {
             names = "--stream-root",
             paramLabel = "PATH",
             defaultValue = NamespaceOptions.DEFAULT_ROOT,
-            description = "ZooKeeper path of the stream metadata; all namespaces below it are included (default: ${DEFAULT-VALUE})")
+            description =
+                    "ZooKeeper path of the stream metadata; all namespaces below it are included (default: ${DEFAULT-VALUE})")
     private String streamRoot = NamespaceOptions.DEFAULT_ROOT;
 
     @Mixin
@@ -92,15 +93,21 @@ final class FreeSpaceCommand extends ConnectedCommand {
             Membership members = registry.follow(loop).join();
             List<Garbage> garbage = sweep(connection, cluster, members, delete);
             List<Garbage> safe = garbage.stream().filter(Garbage::safe).toList();
-            long bytes = safe.stream().mapToLong(each -> Math.max(0, each.bytes())).sum();
+            long bytes =
+                    safe.stream().mapToLong(each -> Math.max(0, each.bytes())).sum();
             long open = safe.stream().filter(each -> each.bytes() < 0).count();
             int postponed = garbage.size() - safe.size();
             List<String> lines = new ArrayList<>();
             lines.add("%s %d ledgers, with %,d bytes per copy%s"
-                    .formatted(delete ? "deleted" : "would delete", safe.size(), bytes, open == 0 ? "" : " and %d open ledgers of unknown size among them".formatted(open)));
+                    .formatted(
+                            delete ? "deleted" : "would delete",
+                            safe.size(),
+                            bytes,
+                            open == 0 ? "" : " and %d open ledgers of unknown size among them".formatted(open)));
             if (postponed > 0) {
-                lines.add("%d ledgers whose writer was fenced are on bookies that are down or run BookKeeper; the janitor deletes them after client.stream.fenced-delete-delay"
-                        .formatted(postponed));
+                lines.add(
+                        "%d ledgers whose writer was fenced are on bookies that are down or run BookKeeper; the janitor deletes them after client.stream.fenced-delete-delay"
+                                .formatted(postponed));
             }
             List<String> readOnly = delete ? collect(connection, cluster, registry, lines) : List.of();
             output.print(new Result(delete, safe.size(), bytes, postponed, readOnly), String.join("\n", lines));
@@ -117,7 +124,8 @@ final class FreeSpaceCommand extends ConnectedCommand {
         };
         List<Garbage> garbage = new ArrayList<>();
         try (Progress progress = new Progress("searching", "streams", 0, SystemClock.INSTANCE)) {
-            for (NamespaceLayout layout : ClusterBinding.namespaces(store, cluster, streamRoot, loop).join()) {
+            for (NamespaceLayout layout :
+                    ClusterBinding.namespaces(store, cluster, streamRoot, loop).join()) {
                 StreamNodes streams = new StreamNodes(store, layout, NamespaceConfig.DEFAULT.recordSegmentsMax());
                 garbage.addAll(new GarbageSweep(store, layout, streams, connection.ledgers(), remembersDeletions, loop)
                         .run(delete, () -> progress.step(1))
@@ -138,7 +146,9 @@ final class FreeSpaceCommand extends ConnectedCommand {
         SortedSet<BookieId> full = new TreeSet<>();
         int started = 0;
         for (BookieId id : up.keySet()) {
-            OperatorCommands commands = commandStore.update(id, OperatorCommands::withCollection, connection.loop()).join();
+            OperatorCommands commands = commandStore
+                    .update(id, OperatorCommands::withCollection, connection.loop())
+                    .join();
             if (!commands.collectsGarbage()) {
                 lines.add("bookie %s frees nothing until 'daybook bookie gc %s --resume'".formatted(id, id));
                 continue;
@@ -154,16 +164,18 @@ final class FreeSpaceCommand extends ConnectedCommand {
         }
         System.err.printf("waiting up to %s for %s to become writable%n", Durations.format(WRITABLE_TIMEOUT), full);
         List<String> readOnly = awaitWritable(registry, full, connection.loop());
-        lines.add(readOnly.isEmpty()
-                ? "the bookies that were read-only are writable again"
-                : "still read-only: %s; see 'daybook cluster status', and delete more streams or add a directory"
-                        .formatted(String.join(", ", readOnly)));
+        lines.add(
+                readOnly.isEmpty()
+                        ? "the bookies that were read-only are writable again"
+                        : "still read-only: %s; see 'daybook cluster status', and delete more streams or add a directory"
+                                .formatted(String.join(", ", readOnly)));
         return readOnly;
     }
 
     private static List<String> awaitWritable(BookieRegistry registry, Set<BookieId> bookies, Loop loop) {
         Supplier<List<String>> readOnly = () -> bookies.stream()
-                .filter(id -> registry.members().find(id) == null || registry.members().readOnly().containsKey(id))
+                .filter(id -> registry.members().find(id) == null
+                        || registry.members().readOnly().containsKey(id))
                 .map(BookieId::value)
                 .toList();
         Promise<Boolean> done = loop.promise();

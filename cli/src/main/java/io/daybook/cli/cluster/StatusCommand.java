@@ -1,39 +1,38 @@
 package io.daybook.cli.cluster;
 
-import java.util.Map;
-import java.util.LinkedHashMap;
-import java.util.stream.Collectors;
-import io.daybook.ledger.client.ClientConfig;
-import java.util.Objects;
-import io.daybook.ledger.metadata.ClusterLayout;
-import io.daybook.cli.support.CommandFailure;
-import io.daybook.admin.cluster.Finding;
-import io.daybook.proxy.server.NamespaceSurvey;
-import io.daybook.cli.connection.NamespaceOptions;
-import org.jspecify.annotations.Nullable;
-import java.util.List;
-import io.daybook.admin.cluster.ClusterStatus;
-import io.daybook.base.exec.ThreadLoop;
-import io.daybook.cli.config.ClientOptions;
-import io.daybook.cli.output.OutputOptions;
-import io.daybook.base.time.SystemClock;
-import io.daybook.cli.support.ExitCode;
-import io.daybook.namespace.metadata.NamespaceLayout;
-import io.daybook.base.exec.Async;
 import io.daybook.admin.AdminClient;
-import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.admin.cluster.ClusterNode;
-import io.daybook.cli.connection.MetadataOption;
-import java.util.ArrayList;
+import io.daybook.admin.cluster.ClusterStatus;
+import io.daybook.admin.cluster.Finding;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
-import io.daybook.cli.connection.Connection;
 import io.daybook.base.exec.Promise;
-import java.time.Duration;
+import io.daybook.base.exec.ThreadLoop;
+import io.daybook.base.time.SystemClock;
+import io.daybook.cli.config.ClientOptions;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.MetadataOption;
+import io.daybook.cli.connection.NamespaceOptions;
+import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Table;
+import io.daybook.cli.support.CommandFailure;
+import io.daybook.cli.support.ExitCode;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.proxy.server.NamespaceSurvey;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -62,7 +61,8 @@ final class StatusCommand implements Callable<Integer> {
             names = "--stream-root",
             paramLabel = "PATH",
             defaultValue = NamespaceOptions.DEFAULT_ROOT,
-            description = "ZooKeeper path of the stream metadata, where proxies and janitors register (default: ${DEFAULT-VALUE})")
+            description =
+                    "ZooKeeper path of the stream metadata, where proxies and janitors register (default: ${DEFAULT-VALUE})")
     private String streamRoot = NamespaceOptions.DEFAULT_ROOT;
 
     record NodeRow(String kind, String node, String state, String version, String details) {}
@@ -73,7 +73,9 @@ final class StatusCommand implements Callable<Integer> {
         ClientOptions.Settings settings = client.read();
         ClusterStatus status = check(metadata.choose(settings.cluster()), settings.client());
         output.print(status, output.json() ? "" : text(status));
-        return !status.current() ? ExitCode.UNAVAILABLE : status.health().equals("OK") ? ExitCode.OK : ExitCode.PROBLEMS;
+        return !status.current()
+                ? ExitCode.UNAVAILABLE
+                : status.health().equals("OK") ? ExitCode.OK : ExitCode.PROBLEMS;
     }
 
     private ClusterStatus check(String uri, ClientConfig config) {
@@ -86,7 +88,9 @@ final class StatusCommand implements Callable<Integer> {
             }
             System.err.println("daybook: " + failure.getMessage());
             try (ThreadLoop loop = ThreadLoop.start("db-status", SystemClock.INSTANCE)) {
-                return ClusterStatus.withoutMetadata(MetadataUri.parse(uri).withSecurity(config.metadataSecurity()), loop).join();
+                return ClusterStatus.withoutMetadata(
+                                MetadataUri.parse(uri).withSecurity(config.metadataSecurity()), loop)
+                        .join();
             }
         }
         try (connection;
@@ -98,9 +102,10 @@ final class StatusCommand implements Callable<Integer> {
     private Promise<ClusterStatus> check(Connection connection, AdminClient admin) {
         Loop loop = connection.loop();
         MetadataUri uri = connection.uri();
-        return Async.withTimeout(loop, LAYOUT_TIMEOUT, "opening the cluster", ClusterLayout.open(connection.store(), uri, loop))
-                .thenCompose(layout ->
-                        ClusterStatus.check(connection.store(), layout, uri, admin, new NamespaceSurvey(streamRoot), loop))
+        return Async.withTimeout(
+                        loop, LAYOUT_TIMEOUT, "opening the cluster", ClusterLayout.open(connection.store(), uri, loop))
+                .thenCompose(layout -> ClusterStatus.check(
+                        connection.store(), layout, uri, admin, new NamespaceSurvey(streamRoot), loop))
                 .recoverWith(TimeoutException.class, timeout -> ClusterStatus.withoutMetadata(uri, loop));
     }
 
@@ -110,14 +115,20 @@ final class StatusCommand implements Callable<Integer> {
             lines.add("cluster  " + status.cluster());
         }
         if (!status.versions().isEmpty()) {
-            lines.add("version  " + String.join(", ", status.versions()) + (status.versions().size() > 1 ? " (mixed)" : ""));
+            lines.add("version  " + String.join(", ", status.versions())
+                    + (status.versions().size() > 1 ? " (mixed)" : ""));
         }
         lines.add("");
-        lines.addAll(new Table<>(NodeRow.class, status.nodes().stream().map(StatusCommand::row).toList()).textLines());
+        lines.addAll(new Table<>(
+                        NodeRow.class,
+                        status.nodes().stream().map(StatusCommand::row).toList())
+                .textLines());
         // Findings with the same remedy share it, so that a problem of many bookies still fits on the screen.
         Map<List<String>, List<Finding>> byRemedy = status.findings().stream()
                 .collect(Collectors.groupingBy(
-                        finding -> List.of(finding.advice(), finding.command()), LinkedHashMap::new, Collectors.toList()));
+                        finding -> List.of(finding.advice(), finding.command()),
+                        LinkedHashMap::new,
+                        Collectors.toList()));
         for (List<Finding> group : byRemedy.values()) {
             lines.add("");
             group.forEach(finding -> lines.add("%s: %s".formatted(finding.severity(), finding.sentence())));

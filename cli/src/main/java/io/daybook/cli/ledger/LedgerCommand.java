@@ -1,6 +1,5 @@
 package io.daybook.cli.ledger;
 
-import io.daybook.cli.support.SpaceNotes;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.input.ImportJob;
@@ -15,6 +14,7 @@ import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.CommandGroup;
 import io.daybook.cli.support.ConfirmOptions;
 import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.SpaceNotes;
 import io.daybook.ledger.DigestType;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerEntries;

@@ -1,6 +1,5 @@
 package io.daybook.cli.stream;
 
-import io.daybook.cli.support.SpaceNotes;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
 import io.daybook.cli.connection.ConnectedCommand;
@@ -11,6 +10,7 @@ import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.CommandGroup;
 import io.daybook.cli.support.ConfirmOptions;
 import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.SpaceNotes;
 import io.daybook.ledger.Replication;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.ProxyClient;

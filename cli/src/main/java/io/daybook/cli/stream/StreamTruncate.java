@@ -1,11 +1,11 @@
 package io.daybook.cli.stream;
 
-import io.daybook.cli.support.SpaceNotes;
-import io.daybook.cli.connection.Connection;
-import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.base.time.SystemClock;
+import io.daybook.cli.connection.Connection;
 import io.daybook.cli.support.DryRunOptions;
 import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.SpaceNotes;
+import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.namespace.Namespace;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
@@ -20,7 +20,8 @@ import picocli.CommandLine.Option;
 /** {@code daybook stream truncate}: deletes the oldest records of a stream. */
 @Command(
         name = "truncate",
-        description = "Deletes the records before a position. Their disk space is freed later, one segment at a time; 'daybook cluster free-space' frees it now.",
+        description =
+                "Deletes the records before a position. Their disk space is freed later, one segment at a time; 'daybook cluster free-space' frees it now.",
         footer = {
             "",
             "Example: daybook stream truncate numbers --before 1000",

@@ -1,6 +1,5 @@
 package io.daybook.ledger.client;
 
-import io.daybook.ledger.placement.FullDiskAdvice;
 import io.daybook.base.error.Check;
 import io.daybook.base.exec.Closing;
 import io.daybook.base.exec.Futures;
@@ -24,6 +23,7 @@ import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.LedgerMetadataStore;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.ledger.placement.Choice;
+import io.daybook.ledger.placement.FullDiskAdvice;
 import io.daybook.ledger.read.QuorumReader;
 import io.daybook.ledger.recover.RecoveryRun;
 import io.daybook.ledger.session.ClientLoop;
@@ -123,7 +123,7 @@ final class QuorumLedgerClient implements LedgerClient {
                                         options.replication(),
                                         options.replication().ensemble(),
                                         choice.explained(),
- FullDiskAdvice.suffixFor(choice.explained())),
+                                        FullDiskAdvice.suffixFor(choice.explained())),
                         null));
                 return;
             }

@@ -1,11 +1,11 @@
 package io.daybook.ledger.write;
 
-import io.daybook.ledger.placement.FullDiskAdvice;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.Fragment;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerException.Outcome;
 import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.placement.FullDiskAdvice;
 import io.daybook.ledger.protocol.Status;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -109,7 +109,12 @@ public final class WriterFailure {
         return new WriterFailure(outcome -> new LedgerException.NotEnoughBookies(
                 outcome,
                 "ledger %s cannot continue after entry %s: %s failed, and as for replacements, %s; recover the ledger when more bookies are up%s"
-                        .formatted(ledger, lastAddConfirmed, failed, replacements, FullDiskAdvice.suffixFor(failed + replacements)),
+                        .formatted(
+                                ledger,
+                                lastAddConfirmed,
+                                failed,
+                                replacements,
+                                FullDiskAdvice.suffixFor(failed + replacements)),
                 null));
     }
 

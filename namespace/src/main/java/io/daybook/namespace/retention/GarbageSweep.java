@@ -1,27 +1,27 @@
 package io.daybook.namespace.retention;
 
-import io.daybook.stream.metadata.StreamMetadata.LifeState;
-import io.daybook.base.seam.MetaStore;
-import java.util.function.Predicate;
-import java.util.ArrayList;
-import io.daybook.stream.writer.SegmentLedgers;
-import io.daybook.namespace.metadata.NamespaceLayout;
-import io.daybook.base.exec.Async;
 import io.daybook.base.audit.Deletions;
-import io.daybook.ledger.OpenOptions;
-import io.daybook.base.exec.Promise;
-import io.daybook.ledger.LedgerClient;
-import io.daybook.stream.metadata.StreamMetadataStore;
-import io.daybook.ledger.LedgerId;
-import io.daybook.ledger.BookieId;
-import java.util.TreeMap;
-import java.util.List;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
-import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.OpenOptions;
+import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.StreamId;
-import java.util.SortedMap;
+import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadata.LifeState;
+import io.daybook.stream.metadata.StreamMetadataStore;
+import io.daybook.stream.writer.SegmentLedgers;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Deletes the ledgers of truncated segments and of deleted streams on an operator's command, without the janitor's
@@ -87,9 +87,16 @@ public final class GarbageSweep {
      */
     public Promise<List<Garbage>> run(boolean delete, Runnable streamDone) {
         return Async.on(loop, () -> children(layout.streams()))
-                .thenCompose(buckets -> Async.forEach(loop, buckets, 1, bucket -> children(layout.streams() + "/" + bucket)
-                        .thenCompose(ids -> Async.forEach(
-                                loop, ids, PARALLELISM, id -> sweep(StreamId.parse(id), delete).thenRun(streamDone)))))
+                .thenCompose(buckets -> Async.forEach(
+                        loop,
+                        buckets,
+                        1,
+                        bucket -> children(layout.streams() + "/" + bucket)
+                                .thenCompose(ids -> Async.forEach(
+                                        loop,
+                                        ids,
+                                        PARALLELISM,
+                                        id -> sweep(StreamId.parse(id), delete).thenRun(streamDone)))))
                 .thenApply(done -> List.copyOf(found));
     }
 

@@ -1,20 +1,19 @@
 package io.daybook.sim.ledger;
 
-import io.daybook.ledger.Replication;
-import io.daybook.ledger.LedgerId;
-import io.daybook.ledger.client.RepairAccess;
-import io.daybook.ledger.LedgerWriter;
-import io.daybook.sim.SimNode;
-import java.util.List;
-import org.junit.jupiter.api.Test;
-import io.daybook.ledger.BookieId;
-import io.daybook.ledger.client.ClientConfig;
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.bookie.repair.StopCheck;
 import io.daybook.bookie.repair.StopCheck.Verdict;
+import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerId;
+import io.daybook.ledger.LedgerWriter;
+import io.daybook.ledger.Replication;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.client.RepairAccess;
+import io.daybook.sim.SimNode;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 
 final class StopCheckTest {
     private final RepairTestCluster cluster = new RepairTestCluster(3);
