@@ -8,7 +8,7 @@ export const title = ([id]) => (id === undefined ? "Bookies" : `Bookie ${id}`);
 
 export function view({ overview, bookies }, [id]) {
   if (!bookies) return emptyState("Loading…");
-  if (id === undefined) return [pageHeader("Bookies"), list(bookies.bookies, overview?.findings ?? []), syncs(bookies.bookies, overview?.findings ?? [])];
+  if (id === undefined) return [pageHeader("Bookies"), h("p.quiet", null, "Rates cover the last minute. One ledger entry holds a batch of records."), list(bookies.bookies, overview?.findings ?? []), syncs(bookies.bookies, overview?.findings ?? [])];
   const bookie = bookies.bookies.find((each) => each.id === id);
   return [pageHeader(`Bookie ${id}`, { parent: ["#/bookies", "Bookies"] }), bookie ? details(bookie, overview?.findings ?? []) : emptyState(`Bookie ${id} is not a member of this cluster.`)];
 }

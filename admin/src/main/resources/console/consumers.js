@@ -51,7 +51,7 @@ export function consumersTab(stream, { stream: { status }, consumers }, refresh)
     h("div.line.row-actions", null, h("button", { onclick: () => move(stream, consumer, refresh) }, "Set offset"), h("button.danger", { onclick: () => remove(stream, consumer, refresh) }, "Delete"));
   return table(
     "Consumers",
-    [{ title: "Consumer" }, { title: "Lease" }, { title: "Committed offset", number: true }, { title: "Lag", number: true }, { title: "Next record", number: true }, { title: "Last update", number: true }, { title: "Actions", number: true }],
+    [{ title: "Consumer" }, { title: "Lease" }, { title: "Committed offset", number: true }, { title: "Lag", number: true }, { title: "Oldest unread", number: true }, { title: "Last update", number: true }, { title: "Actions", number: true }],
     // Rows that were sorted by lag would move while the user aims at their buttons.
     consumers
       .toSorted((a, b) => a.name.localeCompare(b.name, "en"))

@@ -35,7 +35,7 @@ export const settingsTab = (stream, refresh) => [
   table(
     "Settings",
     [{ title: "Setting" }, { title: "Value" }, { title: "Description" }],
-    Object.entries(SETTINGS).map(([key, { label, help }]) => ({ key, cells: [label, h("code", null, displayed(stream.settings, key)), h("span.quiet", null, help)] })),
+    Object.entries(SETTINGS).map(([key, { label, help }]) => ({ key, cells: [label, /^0[sB]$/.test(stream.settings[key]) ? "unlimited" : h("code", null, displayed(stream.settings, key)), h("span.quiet", null, help)] })),
   ),
 ];
 

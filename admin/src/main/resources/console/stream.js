@@ -98,7 +98,7 @@ function content({ stream, details }) {
     case "charts":
       return details && history(details);
     case "segments":
-      return segments(stream);
+      return segments(stream, details);
     case "settings":
       return settingsTab(stream, refresh);
     default:
@@ -114,20 +114,25 @@ const history = ({ history: samples, stream: { status } }) =>
     chart("Size", "of one replica", "bytes", ["bytes", "Size"]),
   );
 
-function segments({ name, ledgers }) {
+function segments(stream, details) {
+  const { name, ledgers } = stream;
   if (ledgers.length === 0) return emptyState("No segments yet. The first append creates the first segment.");
   const first = (segment) => (segment.from === undefined ? "–" : h("a", { href: streamHref(name, "records", exact(segment, "from")) }, String(exact(segment, "from"))));
-  const closed = (segment) => {
-    if (segment.to === undefined || segment.from === undefined) return ["–", "–", "–"];
-    const records = exact(segment, "to") - exact(segment, "from");
-    return [records > 0n ? String(exact(segment, "to") - 1n) : "–", count(records), bytes(segment.bytes)];
+  const closedBytes = ledgers.reduce((sum, segment) => sum + (segment.bytes ?? 0), 0);
+  const extent = (segment) => {
+    // The segment that is being written ends at the tail, and has the rest of the stream's size.
+    const open = segment.to === undefined;
+    if (segment.from === undefined || (open && segment.state !== "OPEN")) return ["–", "–", "–"];
+    const end = open ? exact(stream, "tail") : exact(segment, "to");
+    const records = end - exact(segment, "from");
+    return [records > 0n ? String(end - 1n) : "–", count(records), bytes(open ? details && Math.max(0, details.stream.status.bytes - closedBytes) : segment.bytes)];
   };
   return [
     h("p.quiet", null, `Each segment is stored in one ledger. ${ledgers.length > SEGMENTS_MAX ? `The newest ${SEGMENTS_MAX} of ${count(ledgers.length)} are shown.` : "The newest segment comes first."}`),
     table(
       "Segments",
       [{ title: "Ledger", number: true }, { title: "State" }, { title: "First offset", number: true }, { title: "Last offset", number: true }, { title: "Records", number: true }, { title: "Size", number: true }],
-      ledgers.slice(-SEGMENTS_MAX).toReversed().map((each) => ({ key: String(each.ledger), cells: [ledgerLink(exact(each, "ledger")), stateBadge(each.state), first(each), ...closed(each)] })),
+      ledgers.slice(-SEGMENTS_MAX).toReversed().map((each) => ({ key: String(each.ledger), cells: [ledgerLink(exact(each, "ledger")), stateBadge(each.state), first(each), ...extent(each)] })),
     ),
   ];
 }

@@ -338,7 +338,7 @@ class ConsoleTest {
         send(HttpMethod.PUT, "jobs", "/cursors/worker", Map.of("offset", 2));
         open("streams/jobs/consumers");
         awaitTexts("td[data-title=Lag]", "1");
-        awaitTexts("td[data-title='Next record']", shown -> shown.get(0).endsWith(" old"));
+        awaitTexts("td[data-title='Oldest unread']", shown -> shown.get(0).endsWith(" old"));
 
         clickButton("Set offset");
         await("#token").sendKeys(token);
