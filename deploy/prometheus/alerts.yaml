@@ -320,7 +320,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: No ZooKeeper server is serving, so streams cannot be opened and appends stop
+          summary: No ZooKeeper server is serving, so streams cannot be opened, and open writers stop when their lease ends
           action: Start the members that are down, and check the network between them. See docs/zookeeper.md.
 
       - alert: DaybookZooKeeperFollowerMissing

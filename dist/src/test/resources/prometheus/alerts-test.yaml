@@ -584,7 +584,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: "No ZooKeeper server is serving, so streams cannot be opened and appends stop"
+              summary: "No ZooKeeper server is serving, so streams cannot be opened, and open writers stop when their lease ends"
               action: "Start the members that are down, and check the network between them. See docs/zookeeper.md."
       - alertname: DaybookZooKeeperDown
         eval_time: 25m

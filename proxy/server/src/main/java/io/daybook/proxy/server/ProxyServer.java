@@ -217,7 +217,7 @@ public final class ProxyServer implements AutoCloseable {
 
     /**
      * Returns why load balancers should choose another proxy, or null. The loss of ZooKeeper is no reason: it affects
-     * all proxies together, and requests that wait here complete as soon as it is back.
+     * all proxies together, and they still serve the writers and readers that are open.
      */
     private @Nullable String whyNotReady() {
         if (stopping) {
