@@ -54,6 +54,24 @@ class MetadataAccessTest {
         }
     }
 
+    @Test
+    void previewsAPasswordRotationAndRefusesToSkipAStep(@TempDir Path directory) throws IOException {
+        try (EmbeddedZooKeeper zooKeeper = EmbeddedZooKeeper.start(directory.resolve("zk"), 0)) {
+            String uri = zooKeeper.uri() + "?credentials=";
+            String old = credentials(directory, "old", "cluster:canary-1").toString();
+            String next = credentials(directory, "next", "cluster:canary-2").toString();
+            CommandOutcome.daybook("cluster", "init", "--acl", "--metadata", uri + old)
+                    .assertSucceeded(0);
+
+            CommandOutcome preview = CommandOutcome.daybook(
+                    "cluster", "password", "add", next, "--dry-run", "-o", "json", "--metadata", uri + old);
+
+            assertThat(preview.assertSucceeded(1).text()).contains("\"passwords\":2", "\"dryRun\":true");
+            CommandOutcome.daybook("cluster", "password", "remove", old, "--yes", "--metadata", uri + next)
+                    .assertFailed(ExitCode.FAILED, "cluster password add");
+        }
+    }
+
     private static void append(String stream, String uri) {
         CommandOutcome.daybook("stream", "create", stream, "--replication", "1/1/1", "--metadata", uri)
                 .assertSucceeded(1);

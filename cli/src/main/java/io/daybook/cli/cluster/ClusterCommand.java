@@ -27,6 +27,7 @@ import picocli.CommandLine.Option;
             FreeSpaceCommand.class,
             AuditCommand.class,
             OperationsCommand.class,
+            PasswordCommand.class,
             RepairCommand.class,
             BackupCommand.class,
             RestoreCommand.class,
@@ -48,7 +49,7 @@ public final class ClusterCommand extends CommandGroup {
         @Option(
                 names = "--acl",
                 description =
-                        "restrict the metadata with ZooKeeper ACLs to clients that have its credentials; also works on a running cluster. The metadata URI specifies the credentials file: zk://HOST/ledgers?credentials=FILE")
+                        "restrict the metadata with ZooKeeper ACLs to clients that have its credentials; also works on a running cluster. The metadata URI specifies the credentials file: zk://HOST/ledgers?credentials=FILE. With metadata.sasl.*, the SASL identity is used")
         private boolean acl;
 
         @Option(

@@ -7,6 +7,7 @@ import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.base.time.CheckedClock;
+import io.daybook.base.tls.TlsSettings;
 import io.daybook.bookie.server.BookieConfig;
 import io.daybook.cli.config.ClientOptions;
 import io.daybook.cli.support.CommandFailure;
@@ -19,6 +20,7 @@ import io.daybook.ledger.client.RepairAccess;
 import io.daybook.ledger.metadata.BookieRegistry;
 import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.MetadataSecurity;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.access.AccessStore;
@@ -120,7 +122,14 @@ public final class Connection implements AutoCloseable {
     }
 
     private static ClientConfig withDevTls(MetadataUri uri, ClientConfig config) {
-        return config.tls().on() ? config : config.withTls(DevDiscovery.tls(uri.toString()));
+        boolean metadataSecured = !config.metadataSecurity().equals(MetadataSecurity.NONE)
+                || !uri.security().equals(MetadataSecurity.NONE);
+        if (config.tls().on() && metadataSecured) {
+            return config;
+        }
+        TlsSettings dev = DevDiscovery.tls(uri.toString());
+        ClientConfig secured = config.tls().on() ? config : config.withTls(dev);
+        return metadataSecured ? secured : secured.toBuilder().metadataTls(dev).build();
     }
 
     private static CommandFailure unreachable(MetadataUri uri, Throwable cause) {

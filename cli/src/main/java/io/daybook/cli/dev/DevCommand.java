@@ -12,6 +12,7 @@ import io.daybook.cli.config.ClientOptions;
 import io.daybook.cli.config.ConfigOptions;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.connection.DevDiscovery;
+import io.daybook.cli.connection.NamespaceOptions;
 import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
@@ -21,6 +22,7 @@ import io.daybook.cli.support.ShutdownSignal;
 import io.daybook.cli.tls.DevCertificates;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.client.NamespaceConfig;
+import io.daybook.proxy.server.NamespaceSurvey;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
 import java.io.IOException;
@@ -91,7 +93,7 @@ public final class DevCommand implements Callable<Integer> {
 
     @Option(
             names = "--tls",
-            description = "use TLS between bookies and clients, with automatically generated certificates")
+            description = "use TLS for connections to bookies and ZooKeeper, with automatically generated certificates")
     private boolean tls;
 
     @Option(
@@ -143,12 +145,16 @@ public final class DevCommand implements Callable<Integer> {
                 .tuned(chosen -> bookieConfig(chosen, certificates));
         ClientConfig client = certificates == null
                 ? clientSettings.client()
-                : clientSettings.client().withTls(DevCertificates.clientSettings(certificates.directory()));
+                : clientSettings.client().toBuilder()
+                        .tls(DevCertificates.clientSettings(certificates.directory()))
+                        .metadataTls(DevCertificates.clientSettings(certificates.directory()))
+                        .build();
         LastAddress lastAddress = new LastAddress(directory.resolve("proxy-endpoint"));
         ProxyConfig proxyConfig =
                 proxyConfig(directory, proxyChoice.port() != 0 ? proxyChoice.port() : lastAddress.freePort());
         try (AdminServers admins = new AdminServers();
-                EmbeddedBookies cluster = EmbeddedBookies.start(options.tuned(admins::listen));
+                EmbeddedBookies cluster = EmbeddedBookies.start(
+                        options.tuned(admins::listen), certificates == null ? null : certificates.zooKeeperFiles());
                 ProxyProcess proxy = Connection.startProxy(
                         cluster.uri().toString(),
                         client,
@@ -221,7 +227,7 @@ public final class DevCommand implements Callable<Integer> {
 
         void serve(EmbeddedBookies cluster) {
             for (int k = 0; k < all.size(); k++) {
-                all.get(k).serve(cluster.bookie(k));
+                all.get(k).serve(cluster.bookie(k), new NamespaceSurvey(NamespaceOptions.DEFAULT_ROOT));
             }
         }
 

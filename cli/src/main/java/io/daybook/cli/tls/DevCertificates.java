@@ -67,7 +67,7 @@ public final class DevCertificates {
         PeerName peer = new PeerName(CLUSTER, PeerName.BOOKIE, id);
         issueIfMissing(peer, TlsCommand.LOOPBACK);
         Map<String, String> settings = new LinkedHashMap<>();
-        for (String section : List.of("bookie.tls.")) {
+        for (String section : List.of("bookie.tls.", "metadata.tls.")) {
             settings.put(section + "mode", TlsMode.REQUIRED.toString());
             settings.put(
                     section + "certificate",
