@@ -150,6 +150,23 @@ final class ConfigTreeTest {
     }
 
     @Test
+    void skipsTheVariablesThatKubernetesSetsForAService() {
+        Map<String, String> variables = Map.of(
+                "DAYBOOK_BOOKIE_SERVICE_HOST", "10.96.0.7",
+                "DAYBOOK_BOOKIE_SERVICE_PORT", "3181",
+                "DAYBOOK_BOOKIE_SERVICE_PORT_ADMIN", "8080",
+                "DAYBOOK_BOOKIE_PORT", "tcp://10.96.0.7:3181",
+                "DAYBOOK_BOOKIE_PORT_3181_TCP", "tcp://10.96.0.7:3181",
+                "DAYBOOK_BOOKIE_PORT_3181_TCP_ADDR", "10.96.0.7",
+                "DAYBOOK_BOOKIE_PORTS", "3181");
+
+        assertThat(problems(file().environment(variables)))
+                .singleElement()
+                .asString()
+                .contains("DAYBOOK_BOOKIE_PORTS overrides no key");
+    }
+
+    @Test
     void namesTheKeyOfAFlagOnceAndGivesItsRange() {
         assertThat(problems(file().flag("bookie.journal.files", "two")))
                 .containsExactly("--set bookie.journal.files: 'two' is not a whole number from 1 to 100");

@@ -11,6 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -288,6 +289,9 @@ public final class ConfigTree implements ConfigSection {
 
     /** Collects the values from a parsed file, the environment and the command line. */
     public static final class Builder {
+        private static final Pattern SERVICE_LINK = Pattern.compile(
+                "\\w+_(SERVICE_HOST=|SERVICE_PORT[_=]|PORT_\\d+_(TCP|UDP|SCTP)[_=]|PORT=(tcp|udp|sctp)://).*");
+
         private final String file;
         private final Map<String, ConfigValue> fileValues = new LinkedHashMap<>();
         private final Map<String, ConfigValue> flags = new LinkedHashMap<>();
@@ -322,10 +326,14 @@ public final class ConfigTree implements ConfigSection {
             return this;
         }
 
-        /** Adds environment variables. Names that do not start with {@code DAYBOOK_} are skipped. */
+        /**
+         * Adds environment variables. Names that do not start with {@code DAYBOOK_} are skipped, and so are the variables
+         * that Kubernetes sets for a Service with a name such as {@code daybook-zookeeper}.
+         */
         public Builder environment(Map<String, String> variables) {
             variables.forEach((name, value) -> {
-                if (name.startsWith("DAYBOOK_")) {
+                if (name.startsWith("DAYBOOK_")
+                        && !SERVICE_LINK.matcher(name + "=" + value).matches()) {
                     environment.put(name, WrittenValue.plain(value));
                 }
             });
