@@ -46,7 +46,8 @@ class ProxyAdminTest {
     }
 
     @Test
-    void servesStatusAndStreamsAndRequiresTokenForChanges(@TempDir Path directory) throws Exception {
+    void servesStatusAndStreamsAndRequiresTokenForChanges(@TempDir Path parent) throws Exception {
+        Path directory = parent.resolve("not/created/yet");
         try (RunningProxies proxies = new RunningProxies()) {
             String url = proxies.start(ProxyConfig.DEFAULT.withAdmin(AdminSettings.DEFAULT.in(directory)));
             String admin = proxies.admin(url);

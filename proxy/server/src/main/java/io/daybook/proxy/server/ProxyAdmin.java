@@ -9,6 +9,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.admin.AdminServer;
 import io.daybook.admin.AdminToken;
 import io.daybook.admin.cluster.ClusterApi;
+import io.daybook.base.error.FileReason;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.SecureEntropy;
@@ -19,6 +20,7 @@ import io.daybook.proxy.console.ConsoleApi;
 import io.daybook.proxy.http.HttpApi;
 import io.daybook.proxy.http.Problems;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -99,9 +101,9 @@ final class ProxyAdmin implements AutoCloseable {
 
     private static @Nullable AdminToken token(@Nullable Path directory) {
         try {
-            return directory == null ? null : AdminToken.in(directory, new SecureEntropy());
+            return directory == null ? null : AdminToken.in(Files.createDirectories(directory), new SecureEntropy());
         } catch (IOException e) {
-            LOG.warn("the admin server is read-only, because it has no token: {}", e.getMessage());
+            LOG.warn("the admin server is read-only, because it has no token: {}", FileReason.of(e));
             return null;
         }
     }
