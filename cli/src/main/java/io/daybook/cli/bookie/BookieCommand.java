@@ -9,6 +9,7 @@ import io.daybook.bookie.server.BookieProcess;
 import io.daybook.bookie.tools.BookKeeperDirectories;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.EnsembleWait;
 import io.daybook.cli.connection.NamespaceOptions;
 import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Table;
@@ -82,6 +83,7 @@ public final class BookieCommand extends CommandGroup {
         public Integer call() {
             BookieConfig settings = options.readForStart();
             BookKeeperDirectories.first(settings.layout().all()).ifPresent(Start::rejectBookKeeperDirectory);
+            EnsembleWait.await(settings);
             try (ShutdownSignal shutdown = new ShutdownSignal();
                     BookieAdmin admin = settings.admin().on() ? BookieAdmin.listen(settings) : null) {
                 BookieConfig config = admin == null ? settings : admin.published();

@@ -10,6 +10,7 @@ import io.daybook.cli.config.ConfigOptions;
 import io.daybook.cli.config.JanitorSettings;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.EnsembleWait;
 import io.daybook.cli.connection.MetadataOption;
 import io.daybook.cli.connection.NamespaceOptions;
 import io.daybook.cli.output.JsonOutput;
@@ -113,6 +114,7 @@ public final class ProxyCommand extends CommandGroup {
                     .withStreamRoot(namespace.root)
                     .withNamespace(namespace.name)
                     .withWriter(streams);
+            EnsembleWait.await(cluster, client);
             try (ShutdownSignal shutdown = new ShutdownSignal();
                     ProxyProcess proxy = Connection.startProxy(cluster, client, served, settings, scan)) {
                 if (output.json()) {
