@@ -3,6 +3,11 @@ package io.daybook.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.cli.support.ExitCode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -23,5 +28,18 @@ class JanitorCommandTest {
 
         assertThat(outcome.code()).as(outcome.err()).isEqualTo(ExitCode.USAGE);
         assertThat(outcome.err()).contains(message);
+    }
+
+    @Test
+    void rejectsTheFileOfATlsBookieWithoutAClientCertificate(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(
+                directory.resolve("bookie.yaml"),
+                "bookie: {tls: {mode: required, certificate: b1.pem, authorities: authority.pem}}");
+
+        CommandOutcome outcome =
+                CommandOutcome.daybook("cluster", "janitor", "--metadata", "none", "--config", file.toString());
+
+        assertThat(outcome.code()).as(outcome.err()).isEqualTo(ExitCode.USAGE);
+        assertThat(outcome.err()).contains("the bookies require TLS");
     }
 }

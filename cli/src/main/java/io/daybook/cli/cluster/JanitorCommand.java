@@ -6,6 +6,8 @@ import io.daybook.base.config.ConfigTree;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.tls.TlsConfig;
+import io.daybook.base.tls.TlsMode;
+import io.daybook.bookie.server.BookieConfig;
 import io.daybook.cli.config.ClientOptions;
 import io.daybook.cli.config.ConfigFile;
 import io.daybook.cli.config.ConfigOptions;
@@ -67,6 +69,14 @@ final class JanitorCommand implements Callable<Integer> {
                 .map(ConfigSetting::path)
                 .filter(key -> config.sets(key) && SECTIONS.stream().noneMatch(key::startsWith))
                 .forEach(key -> tree.problem(key, "has no effect on a janitor"));
+        // The systemd service reads the bookie's file. A janitor that cannot reach the bookies could still win the
+        // election, and would then keep a working one idle.
+        if (BookieConfig.from(tree).security().tls().mode() == TlsMode.REQUIRED
+                && !ClientConfig.fromRoot(tree).tls().on()) {
+            tree.problem(
+                    "client.tls.mode",
+                    "is off, but the bookies require TLS; set it to required, and give the janitor a client certificate in client.tls");
+        }
         tree.check();
         JanitorSettings settings = JanitorSettings.from(tree.section("janitor"));
         try (Connection connection = Connection.open(
