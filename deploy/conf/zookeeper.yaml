@@ -19,8 +19,8 @@ zookeeper:
 
   # Mutual TLS for clients and between members. To issue a certificate: daybook tls init DIR zookeeper/z1@zk1.example.com
   #tls:
-  #  certificate: /etc/daybook/tls/zookeeper-z1.pem
-  #  authorities: /etc/daybook/tls/authority.pem
+    #certificate: /etc/daybook/tls/zookeeper-z1.pem
+    #authorities: /etc/daybook/tls/authority.pem
 
   # The port for /livez, /readyz and /metrics.
   #admin: {bind: 127.0.0.1, port: 8081}

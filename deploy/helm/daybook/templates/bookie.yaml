@@ -1,110 +1,77 @@
-{{- $name := printf "%s-bookie" .Release.Name }}
+{{- $bookie := list . "bookie" }}
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ $name }}
-  labels: {{- include "daybook.labels" . | nindent 4 }}
+metadata: {{- include "daybook.objectMeta" $bookie | nindent 2 }}
 spec:
   clusterIP: None
   # Clients discover bookies through ZooKeeper, so the names of bookies that are not ready must resolve too.
   publishNotReadyAddresses: true
-  selector: {{- include "daybook.labels" . | nindent 4 }}
-    app.kubernetes.io/component: bookie
+  selector: {{- include "daybook.selector" $bookie | nindent 4 }}
   ports:
     - {name: bookie, port: 3181}
     - {name: admin, port: 8080}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: {{ $name }}
-  labels: {{- include "daybook.labels" . | nindent 4 }}
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {{- include "daybook.labels" . | nindent 6 }}
-      app.kubernetes.io/component: bookie
+{{ include "daybook.disruptionBudget" $bookie }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata:
-  name: {{ $name }}
-  labels: {{- include "daybook.labels" . | nindent 4 }}
+metadata: {{- include "daybook.objectMeta" $bookie | nindent 2 }}
 spec:
-  serviceName: {{ $name }}
+  serviceName: {{ include "daybook.name" $bookie }}
   replicas: {{ .Values.bookie.replicas }}
   podManagementPolicy: Parallel
+  # Clients avoid a restarted bookie until they have resolved its new address and its quarantine has ended.
+  minReadySeconds: 30
   selector:
-    matchLabels: {{- include "daybook.labels" . | nindent 6 }}
-      app.kubernetes.io/component: bookie
+    matchLabels: {{- include "daybook.selector" $bookie | nindent 6 }}
   template:
-    metadata:
-      labels: {{- include "daybook.labels" . | nindent 8 }}
-        app.kubernetes.io/component: bookie
-      annotations:
-        checksum/settings: {{ include (print $.Template.BasePath "/settings.yaml") . | sha256sum }}
+    metadata: {{- include "daybook.podMeta" $bookie | nindent 6 }}
     spec:
-      automountServiceAccountToken: false
-      # Otherwise Kubernetes sets DAYBOOK_PROXY_PORT to the service's address, which Daybook would read as a setting.
-      enableServiceLinks: false
-      terminationGracePeriodSeconds: 90
-      securityContext: {{- include "daybook.podSecurity" . | nindent 8 }}
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: {{- include "daybook.labels" . | nindent 20 }}
-                    app.kubernetes.io/component: bookie
+      # The period includes the preStop hook. A graceful shutdown waits up to a minute for requests in flight.
+      terminationGracePeriodSeconds: {{ add 90 .Values.bookie.stopWaitSeconds }}
+      {{- include "daybook.affinity" $bookie | nindent 6 }}
+      {{- include "daybook.pod" $bookie | nindent 6 }}
       initContainers:
         - name: cluster
-          image: {{ .Values.image }}
-          args: [cluster, init, --metadata, {{ include "daybook.metadata" . | quote }}]
-          securityContext: {{- include "daybook.security" . | nindent 12 }}
-          volumeMounts:
-            - {name: tmp, mountPath: /tmp}
+          command:
+            - sh
+            - -c
+            - |
+              {{- if .Values.initialize }}
+              # If a bookie has data and ZooKeeper has no cluster, the metadata was lost and must be restored. A bookie
+              # that is added later has no data either, so only the first one may create the cluster.
+              data=`find /var/lib/daybook/journal /var/lib/daybook/data -name lost+found -prune -o -type f -print -quit`
+              if [ "${POD##*-}" = 0 ] && [ -z "$data" ]; then
+                until daybook cluster init{{ if .Values.credentials.secret }} --acl{{ end }}; do sleep 2; done
+                exit
+              fi
+              {{- end }}
+              echo "waiting for the cluster's metadata; if ZooKeeper has lost it, restore a backup (docs/kubernetes.md)"
+              {{ include "daybook.awaitCluster" . }}
+          {{- include "daybook.commandEnv" $bookie | nindent 10 }}
+          {{- include "daybook.container" $bookie | nindent 10 }}
+            - {name: journal, mountPath: /var/lib/daybook/journal, readOnly: true}
+            - {name: data, mountPath: /var/lib/daybook/data, readOnly: true}
       containers:
         - name: bookie
-          image: {{ .Values.image }}
           args: [bookie, start, --config, /etc/daybook/bookie.yaml]
-          env:
-            - name: POD
-              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+          # The preStop hook needs the settings of a client.
+          {{- include "daybook.commandEnv" $bookie | nindent 10 }}
             - name: DAYBOOK_BOOKIE_ADVERTISED
-              value: $(POD).{{ $name }}.{{ .Release.Namespace }}.svc
+              value: $(POD).{{ include "daybook.domain" $bookie }}
           ports:
             - {name: bookie, containerPort: 3181}
             - {name: admin, containerPort: 8080}
-          # A bookie is live during journal replay, and ready once it is registered.
-          livenessProbe:
-            httpGet: {path: /livez, port: admin}
-            initialDelaySeconds: 20
-            failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /readyz, port: admin}
-            periodSeconds: 5
-          resources: {{- toYaml .Values.bookie.resources | nindent 12 }}
-          securityContext: {{- include "daybook.security" . | nindent 12 }}
-          volumeMounts:
-            - {name: settings, mountPath: /etc/daybook}
-            - {name: tmp, mountPath: /tmp}
+          {{- include "daybook.probes" . | nindent 10 }}
+          {{- with .Values.bookie.stopWaitSeconds }}
+          lifecycle:
+            preStop:
+              exec:
+                command: [sh, -c, 'daybook bookie ok-to-stop "$DAYBOOK_BOOKIE_ADVERTISED:3181" --wait {{ int . }}s']
+          {{- end }}
+          {{- include "daybook.container" $bookie | nindent 10 }}
             - {name: journal, mountPath: /var/lib/daybook/journal}
             - {name: data, mountPath: /var/lib/daybook/data}
-      volumes:
-        - name: settings
-          configMap: {name: {{ .Release.Name }}-settings}
-        - name: tmp
-          emptyDir: {}
   volumeClaimTemplates:
-    {{- range $disk := list "journal" "data" }}
-    - metadata: {name: {{ $disk }}}
-      spec:
-        accessModes: [ReadWriteOnce]
-        {{- with index $.Values.bookie (print $disk "Class") }}
-        storageClassName: {{ . }}
-        {{- end }}
-        resources:
-          requests: {storage: {{ index $.Values.bookie $disk }}}
-    {{- end }}
+    {{- include "daybook.claim" (list .Values.bookie "journal") | nindent 4 }}
+    {{- include "daybook.claim" (list .Values.bookie "data") | nindent 4 }}

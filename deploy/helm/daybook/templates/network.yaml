@@ -17,7 +17,8 @@ spec:
       ports:
         - {port: bookie}
         - {port: http}
-    # Each console queries all bookies. An empty list would allow all traffic.
+        - {port: zookeeper}
+    # Consoles and commands query all servers. An empty list would allow all traffic.
     - from:
         - podSelector:
             matchLabels: {{- include "daybook.labels" . | nindent 14 }}
@@ -26,3 +27,11 @@ spec:
         {{- end }}
       ports:
         - {port: admin}
+    {{- if not .Values.metadata }}
+    - from:
+        - podSelector:
+            matchLabels: {{- include "daybook.selector" (list . "zookeeper") | nindent 14 }}
+      ports:
+        - {port: quorum}
+        - {port: election}
+    {{- end }}

@@ -1,58 +1,69 @@
-{{- $name := printf "%s-proxy" .Release.Name }}
+{{- if .Values.proxy.replicas }}
+{{- $proxy := list . "proxy" }}
+{{- $peers := list . "proxy-peers" }}
+{{- $tls := not .Values.unsafePlaintext }}
 apiVersion: v1
 kind: Service
-metadata:
-  name: {{ $name }}
-  labels: {{- include "daybook.labels" . | nindent 4 }}
+metadata: {{- include "daybook.objectMeta" $proxy | nindent 2 }}
 spec:
-  selector: {{- include "daybook.labels" . | nindent 4 }}
-    app.kubernetes.io/component: proxy
+  selector: {{- include "daybook.selector" $proxy | nindent 4 }}
   ports:
-    - {name: http, port: 3180}
+    - {name: http, port: 3180{{ if $tls }}, appProtocol: https{{ end }}}
+{{- if $tls }}
 ---
-apiVersion: apps/v1
-kind: Deployment
-metadata:
-  name: {{ $name }}
-  labels: {{- include "daybook.labels" . | nindent 4 }}
+apiVersion: v1
+kind: Service
+metadata: {{- include "daybook.objectMeta" $peers | nindent 2 }}
 spec:
+  clusterIP: None
+  # A terminating proxy must be reachable until it has handed over its streams.
+  publishNotReadyAddresses: true
+  selector: {{- include "daybook.selector" $proxy | nindent 4 }}
+  ports:
+    - {name: http, port: 3180, appProtocol: https}
+{{- end }}
+---
+{{ include "daybook.disruptionBudget" $proxy }}
+---
+# Proxies forward requests to each other. With TLS they need names that a certificate can contain, and only the pods of a
+# StatefulSet have those. In plaintext they use IP addresses.
+apiVersion: apps/v1
+kind: {{ ternary "StatefulSet" "Deployment" $tls }}
+metadata: {{- include "daybook.objectMeta" $proxy | nindent 2 }}
+spec:
+  {{- if $tls }}
+  serviceName: {{ include "daybook.name" $peers }}
+  podManagementPolicy: Parallel
+  {{- end }}
   replicas: {{ .Values.proxy.replicas }}
+  # The other proxies must have resolved the new address before they hand over their streams.
+  minReadySeconds: 30
   selector:
-    matchLabels: {{- include "daybook.labels" . | nindent 6 }}
-      app.kubernetes.io/component: proxy
+    matchLabels: {{- include "daybook.selector" $proxy | nindent 6 }}
   template:
-    metadata:
-      labels: {{- include "daybook.labels" . | nindent 8 }}
-        app.kubernetes.io/component: proxy
-      annotations:
-        checksum/settings: {{ include (print $.Template.BasePath "/settings.yaml") . | sha256sum }}
+    metadata: {{- include "daybook.podMeta" $proxy | nindent 6 }}
     spec:
-      automountServiceAccountToken: false
-      # Otherwise Kubernetes sets DAYBOOK_PROXY_PORT to the service's address, which Daybook would read as a setting.
-      enableServiceLinks: false
-      terminationGracePeriodSeconds: 90
-      securityContext: {{- include "daybook.podSecurity" . | nindent 8 }}
+      terminationGracePeriodSeconds: 100
+      {{- include "daybook.affinity" $proxy | nindent 6 }}
+      {{- include "daybook.pod" $proxy | nindent 6 }}
+      initContainers: {{- include "daybook.awaitContainer" $proxy | nindent 8 }}
       containers:
         - name: proxy
-          image: {{ .Values.image }}
           args: [proxy, start, --config, /etc/daybook/proxy.yaml]
-          env:
-            # Proxies forward requests to each other by IP address, because pod names do not resolve.
+          {{- include "daybook.env" $proxy | nindent 10 }}
             - name: DAYBOOK_PROXY_ADVERTISED
+              {{- if $tls }}
+              value: $(POD).{{ include "daybook.domain" $peers }}
+              {{- else }}
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
+              {{- end }}
           ports:
             - {name: http, containerPort: 3180}
             - {name: admin, containerPort: 8080}
-          readinessProbe:
-            tcpSocket: {port: http}
-            periodSeconds: 5
-          resources: {{- toYaml .Values.proxy.resources | nindent 12 }}
-          securityContext: {{- include "daybook.security" . | nindent 12 }}
-          volumeMounts:
-            - {name: settings, mountPath: /etc/daybook}
-            - {name: tmp, mountPath: /tmp}
-      volumes:
-        - name: settings
-          configMap: {name: {{ .Release.Name }}-settings}
-        - name: tmp
-          emptyDir: {}
+          {{- include "daybook.probes" . | nindent 10 }}
+          # The Service sends new connections to a terminating pod until every node has removed the endpoint.
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, "10"]}
+          {{- include "daybook.container" $proxy | nindent 10 }}
+{{- end }}

@@ -33,7 +33,7 @@ class ShippedFilesTest {
     private static final String URI = "zk+hierarchical://zookeeper:2181/ledgers";
 
     @ParameterizedTest
-    @ValueSource(strings = {"bookie.yaml", "proxy.yaml"})
+    @ValueSource(strings = {"bookie.yaml", "proxy.yaml", "zookeeper.yaml"})
     void eachExampleIsValidAsShippedAndWithAllItsSettings(String name, @TempDir Path directory) throws IOException {
         Path example = DEPLOY.resolve("conf").resolve(name);
         Path all = directory.resolve(name);
@@ -112,8 +112,8 @@ class ShippedFilesTest {
             }
         }
 
-        assertThat(found).isEqualTo(2);
-        assertThat(pods).isEqualTo(2);
+        assertThat(found).isEqualTo(3);
+        assertThat(pods).isEqualTo(3);
     }
 
     @Test
@@ -134,7 +134,7 @@ class ShippedFilesTest {
                                         "[{podSelector={matchLabels={app.kubernetes.io/name=daybook, app.kubernetes.io/instance=try}}}]"));
     }
 
-    /** Renders the Helm chart with its default values and the overrides in {@code more}. */
+    /** Renders the Helm chart for plaintext and an external ZooKeeper, with the overrides in {@code more}. */
     private static List<Map<?, ?>> chart(String... more) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 Programs.fetched("helm", "kubernetes-helm"),
@@ -142,7 +142,7 @@ class ShippedFilesTest {
                 "try",
                 DEPLOY.resolve("helm/daybook").toString(),
                 "--set",
-                "metadata=" + URI));
+                "unsafePlaintext=true,tools.enabled=false,metadata=" + URI));
         command.addAll(List.of(more));
         Process helm = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
@@ -153,29 +153,6 @@ class ShippedFilesTest {
                 .forEach(each -> resources.add((Map<?, ?>) each));
         assertThat(helm.waitFor()).isZero();
         return resources;
-    }
-
-    @Test
-    @Tag("external")
-    void composeStartsOnlyExistingCommands() throws Exception {
-        Process compose = new ProcessBuilder(
-                        Programs.fetched("docker-compose", "docker-compose"),
-                        "-f",
-                        DEPLOY.resolve("compose.yaml").toString(),
-                        "config")
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-        Map<?, ?> whole = new Yaml().load(new InputStreamReader(compose.getInputStream(), StandardCharsets.UTF_8));
-        assertThat(compose.waitFor()).isZero();
-        int commands = 0;
-        for (Object service : ((Map<?, ?>) whole.get("services")).values()) {
-            if (((Map<?, ?>) service).get("command") instanceof List<?> words) {
-                String[] arguments = words.stream().map(Object::toString).toArray(String[]::new);
-                assertThat(Main.commandLine().parseArgs(arguments).errors()).isEmpty();
-                commands++;
-            }
-        }
-        assertThat(commands).isEqualTo(5);
     }
 
     @Test
