@@ -105,7 +105,7 @@ function details(id, state) {
         ["Entries", ledger.state === "CLOSED" ? count(ledger.lastEntry + 1) : "unknown until the ledger is closed"],
         ledger.state === "CLOSED" && ["Size", bytes(ledger.length)],
         ["Created", time(ledger.created)],
-        ["Ensemble / write quorum / ack quorum", ledger.replication],
+        ["Replication", h("span", { title: "Ensemble size / write quorum / ack quorum" }, ledger.replication)],
         ["Checksum", ledger.digest],
       ),
       h("h2", null, "Entry placement"),
