@@ -11,7 +11,7 @@ export const tokenField = (failure) =>
     { "data-key": "token" },
     h("label", { for: "token" }, "Admin token"),
     h("input", { id: "token", name: "token", type: "password", required: true, pattern: "\\s*[ -~]+\\s*", autocomplete: "off", "aria-describedby": "token-help" }),
-    h("p.help", { id: "token-help" }, "The token is in the file ", h("code", null, "admin-token"), " in this proxy's ", h("code", null, "proxy.admin.folder"), " (with ", h("code", null, "daybook dev"), ", in the data directory). This tab keeps the token until it is closed."),
+    h("p.help", { id: "token-help" }, "The token is in the file ", h("code", null, "admin-token"), " in this proxy's ", h("code", null, "proxy.admin.folder"), "; ", h("code", null, "daybook dev"), " prints its path. This tab keeps the token until it is closed."),
     failure?.tokenRejected && h("p.failed", { role: "alert" }, "This is not the admin token of this proxy."),
   );
 

@@ -120,7 +120,8 @@ class ConsoleTest {
         streams = BlockingWebClient.of("http://" + find("http=(\\S+)", dev.awaitReady()) + "/v1/streams");
         Awaiting.until("dev prints the console", () -> Files.readString(log).contains("the console is at"));
         console = find("the console is at (\\S+)", Files.readString(log));
-        token = Files.readString(data.resolve("admin-token")).strip();
+        token = Files.readString(Path.of(find("admin token: (.+)\\)", Files.readString(log))))
+                .strip();
         endpoints = Files.readString(data.resolve("endpoints.json"));
 
         send(HttpMethod.PUT, "orders", "", Map.of("retentionAge", "7d"));
@@ -562,6 +563,15 @@ class ConsoleTest {
         awaitTexts(
                 "td[data-title=Version]",
                 shown -> shown.size() == 5 && shown.stream().allMatch(version -> version.matches("\\d+\\..*")));
+    }
+
+    @Test
+    void linksFromTheConsoleOfABookieToTheStreams() {
+        browser.get("http://" + find("\"admin\":\\[\"([^\"]+)", endpoints) + "/");
+
+        click(By.linkText("Open the console of a proxy"));
+
+        awaitTexts(STREAM_NAMES, shown -> shown.contains("orders"));
     }
 
     @Test

@@ -22,6 +22,7 @@ import io.daybook.cli.support.ShutdownSignal;
 import io.daybook.cli.tls.DevCertificates;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.client.NamespaceConfig;
+import io.daybook.proxy.server.AdminSettings;
 import io.daybook.proxy.server.NamespaceSurvey;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
@@ -173,8 +174,7 @@ public final class DevCommand implements Callable<Integer> {
                     .notice("ZooKeeper", cluster.uri().servers().get(0).port())
                     .ifPresent(System.err::println);
             proxyChoice.notice("the proxy", proxy.address().port()).ifPresent(System.err::println);
-            System.err.println(
-                    "the console is at %s://%s/".formatted(proxyConfig.admin().tls() ? "https" : "http", proxyAdmin));
+            System.err.println(consoleNotice(proxyConfig.admin(), proxyAdmin));
             try {
                 shutdown.await(cluster.ended());
             } finally {
@@ -183,6 +183,13 @@ public final class DevCommand implements Callable<Integer> {
                 }
             }
         }
+    }
+
+    /** Names the file of the admin token too, because the user does not know a temporary data directory. */
+    private static String consoleNotice(AdminSettings admin, String address) {
+        Path folder = admin.folder();
+        return "the console is at %s://%s/".formatted(admin.tls() ? "https" : "http", address)
+                + (folder == null ? "" : " (admin token: %s)".formatted(folder.resolve("admin-token")));
     }
 
     /**
