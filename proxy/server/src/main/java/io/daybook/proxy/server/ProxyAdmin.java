@@ -100,11 +100,24 @@ final class ProxyAdmin implements AutoCloseable {
     }
 
     private static @Nullable AdminToken token(@Nullable Path directory) {
+        if (directory == null) {
+            return null;
+        }
         try {
-            return directory == null ? null : AdminToken.in(Files.createDirectories(directory), new SecureEntropy());
+            createDirectories(directory.toAbsolutePath());
+            return AdminToken.in(directory, new SecureEntropy());
         } catch (IOException e) {
             LOG.warn("the admin server is read-only, because it has no token: {}", FileReason.of(e));
             return null;
+        }
+    }
+
+    /** Accepts a symbolic link to a directory, which the JDK's method rejects in some releases. */
+    private static void createDirectories(Path directory) throws IOException {
+        Path parent = directory.getParent();
+        if (parent != null && !Files.isDirectory(directory)) {
+            createDirectories(parent);
+            Files.createDirectory(directory);
         }
     }
 
