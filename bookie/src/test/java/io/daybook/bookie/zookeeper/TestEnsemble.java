@@ -15,9 +15,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs;
@@ -32,6 +32,9 @@ final class TestEnsemble implements AutoCloseable {
     private static final int PORT_MIN = 10_000;
     private static final int PORT_MAX = 30_000;
 
+    // Seeded by the process id, so that concurrent test JVMs try different ports.
+    private static final Random PORTS = new Random(ProcessHandle.current().pid());
+
     private final Set<Integer> ports = new HashSet<>();
     private final Path directory;
     private final List<String> entries = new ArrayList<>();
@@ -45,8 +48,7 @@ final class TestEnsemble implements AutoCloseable {
     }
 
     private int unusedPort() {
-        return ThreadLocalRandom.current()
-                .ints(PORT_MIN, PORT_MAX)
+        return PORTS.ints(PORT_MIN, PORT_MAX)
                 .filter(port -> ports.add(port) && isFree(port))
                 .findFirst()
                 .orElseThrow();

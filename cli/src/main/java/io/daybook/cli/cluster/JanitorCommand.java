@@ -13,6 +13,7 @@ import io.daybook.cli.config.ConfigFile;
 import io.daybook.cli.config.ConfigOptions;
 import io.daybook.cli.config.JanitorSettings;
 import io.daybook.cli.connection.Connection;
+import io.daybook.cli.connection.EnsembleWait;
 import io.daybook.cli.connection.MetadataOption;
 import io.daybook.cli.connection.NamespaceOptions;
 import io.daybook.cli.output.OutputOptions;
@@ -79,10 +80,11 @@ final class JanitorCommand implements Callable<Integer> {
         }
         tree.check();
         JanitorSettings settings = JanitorSettings.from(tree.section("janitor"));
+        String cluster = metadata.choose(ClientOptions.cluster(tree.settings()));
+        ClientConfig client = ClientConfig.fromRoot(tree);
+        EnsembleWait.await(cluster, client);
         try (Connection connection = Connection.open(
-                metadata.choose(ClientOptions.cluster(tree.settings())),
-                ClientConfig.fromRoot(tree),
-                WriterConfig.from(tree.section("client").section("stream")))) {
+                cluster, client, WriterConfig.from(tree.section("client").section("stream")))) {
             run(connection, settings);
         }
         return ExitCode.OK;
