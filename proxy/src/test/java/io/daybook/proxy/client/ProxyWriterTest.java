@@ -121,6 +121,23 @@ class ProxyWriterTest {
     }
 
     @Test
+    void resendsToAnotherProxyIfOneDoesNotRespond() {
+        // This session would fail after its second append, so it never responds to the first.
+        stream.sessionFailures.add(new SessionFailure(2, LOST, Duration.ZERO));
+        try (ScriptedProxy two = new ScriptedProxy(stream, ProxyClientConfig.DEFAULT, 2)) {
+            CompletableFuture<AppendResult> append =
+                    new ProxyWriter(two.pool(), idleProducers, INFO, WriterOptions.DEFAULT).append(LogRecord.of("a"));
+            Awaiting.until("the append has arrived", () -> !stream.records.isEmpty());
+            two.call(() -> CompletableFuture.completedFuture(null));
+
+            two.advanceClock(Duration.ofSeconds(18));
+
+            assertThat(Awaiting.real(append).firstOffset()).isZero();
+            assertThat(stream.records).containsExactly("a");
+        }
+    }
+
+    @Test
     void retriesAppendWhileTokenRenewalIsLate() {
         stream.sessionFailures.add(new SessionFailure(2, LOST, Duration.ZERO));
         stream.sessionFailures.add(new SessionFailure(

@@ -11,7 +11,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.List;
+import java.util.Collections;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -27,6 +27,11 @@ final class ScriptedProxy implements AutoCloseable {
     }
 
     ScriptedProxy(BindableService service, ProxyClientConfig config) {
+        this(service, config, 1);
+    }
+
+    /** @param addresses how often the client's URI lists the server, which lets it stand for several proxies */
+    ScriptedProxy(BindableService service, ProxyClientConfig config, int addresses) {
         try {
             server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                     .addService(service)
@@ -35,7 +40,7 @@ final class ScriptedProxy implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        pools = new ProxyPools(List.of(address()), config, new Clock() {
+        pools = new ProxyPools(Collections.nCopies(addresses, address()), config, new Clock() {
             @Override
             public long nanos() {
                 return nanos.get();

@@ -1,5 +1,6 @@
 package io.daybook.proxy.client;
 
+import io.daybook.base.config.Durations;
 import io.daybook.base.exec.Loop;
 import io.daybook.proxy.client.WaitingAppends.Append;
 import io.daybook.proxy.client.WaitingAppends.Batch;
@@ -16,6 +17,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,6 +72,7 @@ final class AppendPipeline {
     private final Listener listener;
     private final WaitingAppends waiting;
     private final RetrySchedule retries;
+    private final StallDetector stalls;
     private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
 
     /** How many of the oldest requests in flight may have been stored by an earlier session. */
@@ -102,6 +105,7 @@ final class AppendPipeline {
         this.listener = listener;
         this.waiting = new WaitingAppends(config, pool.config().targetBatchSize());
         this.retries = new RetrySchedule(pool, () -> "append to stream " + stream.name());
+        this.stalls = new StallDetector(pool.loop(), this::onStall);
     }
 
     void add(Append append) {
@@ -163,6 +167,7 @@ final class AppendPipeline {
             reconnect = null;
         }
         stopLinger();
+        stalls.onSessionEnd();
         Session last = session;
         session = null;
         return last;
@@ -229,6 +234,7 @@ final class AppendPipeline {
     private void onResponse(AppendResponse response) {
         resetRetries();
         Batch batch = inFlight.poll();
+        stalls.onResponse(!inFlight.isEmpty());
         if (batch == null) {
             return;
         }
@@ -248,6 +254,20 @@ final class AppendPipeline {
             offset = end;
         }
         send();
+    }
+
+    /** Abandons the session if there is another proxy to try. Otherwise the proxy's own timeouts apply. */
+    private void onStall(Duration waited) {
+        Session stalled = session;
+        if (stalled == null || (pool.size() == 1 && stalled.proxy == pool.preferredProxy())) {
+            return;
+        }
+        detach();
+        stalled.requests.onError(Status.CANCELLED.asRuntimeException());
+        String message =
+                "the proxy at %s did not respond within %s".formatted(stalled.proxy.url(), Durations.format(waited));
+        onFailure(new StreamException.Unavailable(Outcome.UNKNOWN, message, null), false, stalled.proxy);
+        listener.onProgress();
     }
 
     private void onFailure(StreamException failure, boolean renamed, ProxyConnection proxy) {
@@ -427,6 +447,7 @@ final class AppendPipeline {
                                     .build()
                             : request);
             first = false;
+            stalls.onRequest();
         }
 
         @Override
@@ -441,6 +462,7 @@ final class AppendPipeline {
         public void onError(Throwable thrown) {
             if (session == this) {
                 session = null;
+                stalls.onSessionEnd();
                 boolean renamed = stream.followRename(thrown);
                 onFailure(Failures.from(thrown), renamed, proxy);
                 listener.onProgress();
