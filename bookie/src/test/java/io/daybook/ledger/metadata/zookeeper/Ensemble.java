@@ -1,5 +1,6 @@
 package io.daybook.ledger.metadata.zookeeper;
 
+import org.apache.zookeeper.server.command.FourLetterCommands;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.base.seam.HostPort;
 import io.daybook.ledger.metadata.MetadataUri;
@@ -59,6 +60,9 @@ final class Ensemble implements AutoCloseable {
     @Override
     public void close() throws IOException {
         cluster.close();
+        // Curator allows all four-letter commands, and ZooKeeper keeps that list for the whole JVM.
+        System.clearProperty("zookeeper.4lw.commands.whitelist");
+        FourLetterCommands.resetWhiteList();
     }
 
     private void awaitAllServing() {
