@@ -61,6 +61,7 @@ class ProductionClusterTest {
                 application.awaitRounds(ROUNDS_AFTER_RECOVERY);
                 for (int number : SERVERS) {
                     ProductionHost host = hosts.get(number);
+                    moveStreamsTo(number);
                     // A machine without power does not close its connections.
                     network.cut(
                             number, hosts.stream().map(ProductionHost::number).toList());
@@ -72,6 +73,7 @@ class ProductionClusterTest {
                     awaitHealthy();
                     record("host %d restarted".formatted(number), application.awaitRounds(ROUNDS_AFTER_RECOVERY));
 
+                    moveStreamsTo(number);
                     network.cut(number, SERVERS);
                     record("host %d partitioned".formatted(number), application.awaitRounds(ROUNDS_PER_FAULT));
                     network.reconnect(number);
@@ -155,6 +157,15 @@ class ProductionClusterTest {
         }
         for (ProductionHost host : hosts) {
             host.awaitReady();
+        }
+    }
+
+    /** Makes the host's proxy an owner of streams, which it is not after a restart. The last host has no proxy. */
+    private void moveStreamsTo(int number) throws Exception {
+        if (number < SERVERS.size()) {
+            hosts.get(WORKSTATION)
+                    .follow("bin/daybook proxy move orders/proxied-%1$d 10.0.0.1%1$d:3180 --config admin.yaml"
+                            .formatted(number));
         }
     }
 
