@@ -52,14 +52,13 @@ final class ClusterAccess implements AutoCloseable {
         }
         CompletableFuture<Connected> current = connecting;
         if (current == null || current.isCompletedExceptionally()) {
-            current = Cluster.open(uri, config)
-                    .thenCompose(cluster -> cluster.openRepairs().handle((access, failure) -> {
+            current = Cluster.open(uri, config, opened -> opened.thenCompose(cluster -> cluster.openRepairs().handle((access, failure) -> {
                         if (access == null) {
                             cluster.close();
                             throw new java.util.concurrent.CompletionException(failure);
                         }
                         return new Connected(cluster, access);
-                    }));
+})));
             connecting = current;
         }
         return current;

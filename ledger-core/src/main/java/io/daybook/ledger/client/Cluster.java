@@ -1,5 +1,6 @@
 package io.daybook.ledger.client;
 
+import java.util.function.Function;
 import io.daybook.base.Internal;
 import io.daybook.base.exec.Closing;
 import io.daybook.base.exec.Futures;
@@ -62,6 +63,18 @@ public final class Cluster implements AutoCloseable {
      * @throws TlsException if the TLS files cannot be used
      */
     public static Promise<Cluster> open(MetadataUri uri, ClientConfig config) {
+        return open(uri, config, opened -> opened);
+    }
+
+    /**
+     * Connects to the metadata store, and passes the promise of the cluster to {@code sequel} before the attempt starts.
+     * A failed attempt stops the event loops, after which they accept no further promises or callbacks.
+     *
+     * @return the result of {@code sequel}
+     * @throws TlsException if the TLS files cannot be used
+     */
+    public static <T> Promise<T> open(
+            MetadataUri uri, ClientConfig config, Function<Promise<Cluster>, Promise<T>> sequel) {
         NettyVersion.check();
         Objects.requireNonNull(uri, "the metadata URI must not be null");
         Objects.requireNonNull(config, "config must not be null; use ClientConfig.DEFAULT");
@@ -78,6 +91,7 @@ public final class Cluster implements AutoCloseable {
         }
         Loop loop = threads.loops().all().get(0);
         Promise<Cluster> opened = loop.promise();
+        Promise<T> result = sequel.apply(opened);
         Futures.whenDone(
                 ZooKeeperMetaStore.open(secured, config.sessionTimeout(), loop), loop, (store, unreachable) -> {
                     if (store == null) {
@@ -91,7 +105,7 @@ public final class Cluster implements AutoCloseable {
                         closing.close();
                     }
                 });
-        return opened;
+        return result;
     }
 
     /** Returns the URI, which includes the cluster's root path in {@link #store}. */

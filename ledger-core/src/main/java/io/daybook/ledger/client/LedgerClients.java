@@ -70,7 +70,10 @@ public final class LedgerClients {
      */
     public static CompletableFuture<LedgerClient> connect(String uri, ClientConfig config) {
         MetadataUri metadataUri = MetadataUri.parse(uri);
-        Promise<Cluster> opened = Cluster.open(metadataUri, config);
+        return Cluster.open(metadataUri, config, opened -> openClient(metadataUri, opened));
+    }
+
+    private static Promise<LedgerClient> openClient(MetadataUri metadataUri, Promise<Cluster> opened) {
         Promise<LedgerClient> connected = opened.loop().promise();
         opened.onComplete(
                 cluster -> cluster.openLedgers(cluster::close)

@@ -107,7 +107,12 @@ public final class Namespaces {
     public static CompletableFuture<Namespace> connect(String uri, NamespaceConfig config, ClientConfig client) {
         Objects.requireNonNull(config, "a namespace needs a configuration, such as NamespaceConfig.DEFAULT");
         MetadataUri metadataUri = MetadataUri.parse(uri);
-        Promise<Cluster> opened = Cluster.open(metadataUri, client);
+        return Cluster.open(metadataUri, client, opened -> openOwning(metadataUri, config, opened));
+    }
+
+    /** Opens a namespace that closes its cluster. */
+    private static Promise<Namespace> openOwning(
+            MetadataUri metadataUri, NamespaceConfig config, Promise<Cluster> opened) {
         Loop loop = opened.loop();
         Promise<Namespace> connected = loop.promise();
         // The resources that have been opened so far, in the order of closing. Confined to the loop.
