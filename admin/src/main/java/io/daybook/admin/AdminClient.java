@@ -1,6 +1,8 @@
 package io.daybook.admin;
 
 import com.linecorp.armeria.client.ClientFactory;
+import com.linecorp.armeria.client.ResponseTimeoutException;
+import com.linecorp.armeria.client.UnprocessedRequestException;
 import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
@@ -10,8 +12,11 @@ import io.daybook.base.seam.HostPort;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsContexts;
 import io.daybook.base.tls.TlsSettings;
+import io.netty.channel.ConnectTimeoutException;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,8 +41,9 @@ public final class AdminClient implements AutoCloseable {
 
     private AdminClient(@Nullable TlsContexts tls) {
         this.tls = tls;
+        // Armeria's default factory closes when the JVM starts to shut down, while a server may still be draining.
         this.connections = tls == null
-                ? ClientFactory.ofDefault()
+                ? ClientFactory.builder().build()
                 : ClientFactory.builder()
                         .tlsEngineType(TlsEngineType.JDK)
                         .tlsCustomizer(context -> context.trustManager(tls.trust()))
@@ -70,10 +76,22 @@ public final class AdminClient implements AutoCloseable {
      */
     public CompletableFuture<byte[]> get(HostPort address, String path) {
         return send(address, path)
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(readable(Futures.cause(failure))))
                 .thenCompose(response -> response.status().equals(HttpStatus.OK)
                         ? CompletableFuture.completedFuture(response.content().array())
                         : CompletableFuture.failedFuture(
                                 new IOException("the server responded with " + response.status())));
+    }
+
+    /** Replaces the messages that consist of class names and system calls, because operators read them. */
+    private static Throwable readable(Throwable failure) {
+        Throwable cause = failure instanceof UnprocessedRequestException
+                ? Objects.requireNonNullElse(failure.getCause(), failure)
+                : failure;
+        if (cause instanceof ResponseTimeoutException || cause instanceof ConnectTimeoutException) {
+            return new IOException("no response", cause);
+        }
+        return cause instanceof ConnectException ? new IOException("connection refused", cause) : cause;
     }
 
     private CompletableFuture<AggregatedHttpResponse> send(HostPort address, String path) {
@@ -109,8 +127,9 @@ public final class AdminClient implements AutoCloseable {
     /** Starts to close the connections, and returns without waiting. */
     @Override
     public void close() {
+        CompletableFuture<?> closed = connections.closeAsync();
         if (tls != null) {
-            connections.closeAsync().thenRun(tls::close);
+            closed.thenRun(tls::close);
         }
     }
 }

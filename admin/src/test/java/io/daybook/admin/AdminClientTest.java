@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.seam.HostPort;
 import io.daybook.base.tls.TestAuthority;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsMode;
@@ -50,6 +51,18 @@ class AdminClientTest {
         try (AdminServer server = httpsServer(new TestAuthority(directory, "foreign").peer("bookie/b2"));
                 AdminClient client = trustingClient()) {
             assertThatThrownBy(() -> liveness(client, server)).hasMessageContaining("PKIX");
+        }
+    }
+
+    @Test
+    void reportsAClosedPortInPlainWords() {
+        AdminServer server = AdminServer.builder().open();
+        HostPort address = server.address();
+        server.close();
+        try (AdminClient client = AdminClient.open(TlsSettings.OFF)) {
+            assertThatThrownBy(() -> client.get(address, "/livez").join())
+                    .cause()
+                    .hasMessage("connection refused");
         }
     }
 

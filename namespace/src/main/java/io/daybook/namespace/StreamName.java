@@ -22,16 +22,32 @@ public record StreamName(String value) {
      * @throws StreamException.Invalid if the name is not valid; the message says which rule it violates
      */
     public StreamName {
-        Objects.requireNonNull(value, "the stream name must not be null");
+        check(value, "stream");
+    }
+
+    private static void check(String value, String kind) {
+        Objects.requireNonNull(value, () -> "the " + kind + " name must not be null");
         int bytes = value.getBytes(StandardCharsets.UTF_8).length;
-        require(bytes >= 1 && bytes <= BYTES_MAX, value, "it has " + bytes + " bytes, but must have 1 to 512");
-        require(value.charAt(0) != '.', value, "names that start with a dot are reserved");
+        require(bytes >= 1 && bytes <= BYTES_MAX, kind, value, "it has " + bytes + " bytes, but must have 1 to 512");
+        require(value.charAt(0) != '.', kind, value, "names that start with a dot are reserved");
         for (String part : value.split("/", -1)) {
-            require(!part.isEmpty(), value, "a part between slashes is empty");
-            require(!part.equals(".") && !part.equals(".."), value, "a part is '" + part + "'");
+            require(!part.isEmpty(), kind, value, "a part between slashes is empty");
+            require(!part.equals(".") && !part.equals(".."), kind, value, "a part is '" + part + "'");
         }
-        require(value.codePoints().noneMatch(Character::isISOControl), value, "it has a control character");
-        require(StandardCharsets.UTF_8.newEncoder().canEncode(value), value, "it is not Unicode text");
+        require(value.codePoints().noneMatch(Character::isISOControl), kind, value, "it has a control character");
+        require(StandardCharsets.UTF_8.newEncoder().canEncode(value), kind, value, "it is not Unicode text");
+    }
+
+    /**
+     * Validates the name of a cursor, which follows the same rules.
+     *
+     * @param value the name
+     * @return the name
+     * @throws StreamException.Invalid if the name is not valid; the message says which rule it violates
+     */
+    public static StreamName ofCursor(String value) {
+        check(value, "cursor");
+        return new StreamName(value);
     }
 
     /**
@@ -91,9 +107,9 @@ public record StreamName(String value) {
         return new String(new char[] {Character.forDigit(b >> 4, 16), Character.forDigit(b & 15, 16)});
     }
 
-    private static void require(boolean ok, String name, String why) {
+    private static void require(boolean ok, String kind, String name, String why) {
         if (!ok) {
-            throw new StreamException.Invalid("'%s' is not a stream name: %s".formatted(name, why));
+            throw new StreamException.Invalid("'%s' is not a %s name: %s".formatted(name, kind, why));
         }
     }
 }

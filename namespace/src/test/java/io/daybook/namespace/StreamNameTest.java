@@ -37,4 +37,9 @@ class StreamNameTest {
     void escapesByUtf8Bytes() {
         assertThat(new StreamName("a/ö%").escaped()).isEqualTo("a%2f%c3%b6%25");
     }
+
+    @Test
+    void namesTheCursorInTheErrorForAnInvalidCursorName() {
+        assertThatThrownBy(() -> StreamName.ofCursor(".")).hasMessageStartingWith("'.' is not a cursor name");
+    }
 }

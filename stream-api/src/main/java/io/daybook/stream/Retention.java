@@ -1,6 +1,7 @@
 package io.daybook.stream;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.base.config.Durations;
 import io.daybook.base.error.Check;
 import java.time.Duration;
 import java.util.Objects;
@@ -29,7 +30,7 @@ public record Retention(Duration ageMax, DataSize sizeMax, boolean unread, DataS
         Check.argument(
                 !ageMax.isNegative() && ageMax.compareTo(LONGEST) <= 0,
                 "records cannot be kept for %s: give 0 (no limit) to 100 years",
-                ageMax);
+                Durations.format(ageMax));
     }
 
     /**

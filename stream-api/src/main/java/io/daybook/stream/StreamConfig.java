@@ -1,6 +1,7 @@
 package io.daybook.stream;
 
 import io.daybook.base.config.DataSize;
+import io.daybook.base.config.Durations;
 import io.daybook.base.error.Check;
 import io.daybook.ledger.DigestType;
 import io.daybook.ledger.Replication;
@@ -82,7 +83,7 @@ public record StreamConfig(
                 segmentAgeMax.compareTo(Duration.ofSeconds(1)) >= 0
                         && segmentAgeMax.compareTo(Duration.ofDays(3650)) <= 0,
                 "a segment age of %s is outside 1s to 10 years",
-                segmentAgeMax);
+                Durations.format(segmentAgeMax));
         Check.argument(
                 recordSizeMax.bytes() >= 1 && recordSizeMax.bytes() <= 4 << 20,
                 "records of %s are outside 1B to 4MiB",

@@ -52,13 +52,17 @@ final class ClusterAccess implements AutoCloseable {
         }
         CompletableFuture<Connected> current = connecting;
         if (current == null || current.isCompletedExceptionally()) {
-            current = Cluster.open(uri, config, opened -> opened.thenCompose(cluster -> cluster.openRepairs().handle((access, failure) -> {
-                        if (access == null) {
-                            cluster.close();
-                            throw new java.util.concurrent.CompletionException(failure);
-                        }
-                        return new Connected(cluster, access);
-})));
+            current = Cluster.open(
+                    uri,
+                    config,
+                    opened ->
+                            opened.thenCompose(cluster -> cluster.openRepairs().handle((access, failure) -> {
+                                if (access == null) {
+                                    cluster.close();
+                                    throw new java.util.concurrent.CompletionException(failure);
+                                }
+                                return new Connected(cluster, access);
+                            })));
             connecting = current;
         }
         return current;

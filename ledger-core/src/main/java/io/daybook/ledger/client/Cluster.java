@@ -1,6 +1,5 @@
 package io.daybook.ledger.client;
 
-import java.util.function.Function;
 import io.daybook.base.Internal;
 import io.daybook.base.exec.Closing;
 import io.daybook.base.exec.Futures;
@@ -21,6 +20,7 @@ import io.daybook.ledger.transport.NettyLoops;
 import io.daybook.ledger.transport.NettyTransport;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 
 /**
  * The resources that one process needs to reach a cluster: event loops, a network transport and a ZooKeeper session.

@@ -108,7 +108,7 @@ public record ClusterLayout(
                     if (node == null) {
                         throw new MetaException(
                                 Kind.NO_NODE,
-                                "there is no cluster at %s; check the path in the URI, or create a new cluster with 'daybook cluster init --metadata %s'"
+                                "there is no cluster at %s; check the path in the URI, or create a new cluster with 'daybook cluster init --metadata %s'; if ZooKeeper has lost the cluster's metadata, use 'daybook cluster restore' instead"
                                         .formatted(uri, uri));
                     }
                     if (new String(node.data(), StandardCharsets.US_ASCII).startsWith(LOADING_MARKER)) {

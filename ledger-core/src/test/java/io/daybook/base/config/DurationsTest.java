@@ -75,4 +75,9 @@ final class DurationsTest {
                 .hasMessageContaining("'" + text + "'")
                 .hasMessageContaining(expectedMessage);
     }
+
+    @Test
+    void formatsADurationBeyondTheRangeOfNanoseconds() {
+        assertThat(Durations.format(Duration.ofDays(1_000_000))).isEqualTo("1000000d");
+    }
 }

@@ -125,7 +125,8 @@ record NamedStream(
 
     @Override
     public CompletableFuture<Boolean> deleteCursor(String cursor) {
-        return lifecycle.call(() -> directory().deleteCursor(streamName(), id, new StreamName(cursor), nameVersion));
+        return lifecycle.call(
+                () -> directory().deleteCursor(streamName(), id, StreamName.ofCursor(cursor), nameVersion));
     }
 
     @Override
@@ -210,7 +211,7 @@ record NamedStream(
      */
     CompletableFuture<StreamCursor> acquireCursor(
             String cursor, CursorOptions options, OptionalLong resumedEpoch, CompletableFuture<?> call) {
-        StreamName cursorName = new StreamName(cursor);
+        StreamName cursorName = StreamName.ofCursor(cursor);
         String holder = components.instances().newHolderId();
         Loop streamLoop = streamLoop();
         return directory()
@@ -247,7 +248,7 @@ record NamedStream(
         }
         return components
                 .cursors()
-                .read(id, new StreamName(cursor), streamLoop())
+                .read(id, StreamName.ofCursor(cursor), streamLoop())
                 .thenApply(found -> {
                     if (found == null) {
                         throw StreamException.NotFound.ofCursor(

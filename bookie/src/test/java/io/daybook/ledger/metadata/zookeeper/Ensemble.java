@@ -1,6 +1,5 @@
 package io.daybook.ledger.metadata.zookeeper;
 
-import org.apache.zookeeper.server.command.FourLetterCommands;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.base.seam.HostPort;
 import io.daybook.ledger.metadata.MetadataUri;
@@ -14,6 +13,7 @@ import org.apache.curator.test.TestingCluster;
 import org.apache.curator.test.TestingZooKeeperServer;
 import org.apache.zookeeper.client.FourLetterWordMain;
 import org.apache.zookeeper.common.X509Exception.SSLContextException;
+import org.apache.zookeeper.server.command.FourLetterCommands;
 
 /** Three ZooKeeper servers in this process, whose leader can be killed and restarted. */
 final class Ensemble implements AutoCloseable {

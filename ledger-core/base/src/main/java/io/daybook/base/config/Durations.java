@@ -1,5 +1,6 @@
 package io.daybook.base.config;
 
+import java.math.BigInteger;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -76,12 +77,15 @@ public final class Durations {
         if (duration.isZero()) {
             return "0s";
         }
-        long nanos = duration.toNanos();
+        // An error message may quote a duration whose nanoseconds do not fit into a long.
+        BigInteger nanos = BigInteger.valueOf(duration.getSeconds())
+                .multiply(BigInteger.valueOf(1_000_000_000))
+                .add(BigInteger.valueOf(duration.getNano()));
         int unit = UNITS.size() - 1;
-        while (nanos % NANOS.get(unit) != 0) {
+        while (nanos.remainder(BigInteger.valueOf(NANOS.get(unit))).signum() != 0) {
             unit--;
         }
-        return nanos / NANOS.get(unit) + UNITS.get(unit);
+        return nanos.divide(BigInteger.valueOf(NANOS.get(unit))) + UNITS.get(unit);
     }
 
     private static String hint(String unit) {

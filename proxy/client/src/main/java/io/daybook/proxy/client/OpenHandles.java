@@ -57,7 +57,8 @@ final class OpenHandles {
 
     /** Returns a cursor that the caller must open. */
     ProxyCursor newCursor(StreamCalls stream, String name, CursorOptions options) {
-        ProxyCursor cursor = new ProxyCursor(pool, stream, new StreamName(name).value(), options);
+        ProxyCursor cursor =
+                new ProxyCursor(pool, stream, StreamName.ofCursor(name).value(), options);
         cursors.add(cursor);
         cursor.closed().whenComplete((released, failure) -> cursors.remove(cursor));
         return cursor;

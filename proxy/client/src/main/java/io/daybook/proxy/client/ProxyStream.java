@@ -68,7 +68,8 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
 
     @Override
     public CompletableFuture<Boolean> deleteCursor(String cursor) {
-        return namespace.call(id(), () -> calls.deleteCursor(new StreamName(cursor).value()));
+        return namespace.call(
+                id(), () -> calls.deleteCursor(StreamName.ofCursor(cursor).value()));
     }
 
     @Override
