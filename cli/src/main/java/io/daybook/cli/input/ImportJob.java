@@ -1,5 +1,8 @@
 package io.daybook.cli.input;
 
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import io.daybook.base.error.DaybookException;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.exec.Futures;
@@ -14,6 +17,7 @@ import java.io.InputStream;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -25,16 +29,23 @@ import org.jspecify.annotations.Nullable;
  * {@link #fail} and {@link #interrupt}.
  */
 public final class ImportJob implements AutoCloseable {
-    private static final long SHUTDOWN_TIMEOUT_SECONDS = 60;
+    /** Shorter than the 10 s after which container runtimes kill a process, so that the summary is still printed. */
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(5);
 
     private final StoppableInput input;
     private final InFlightAppends inFlight;
     private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
 
+    private volatile boolean interrupted;
+
+    // Guarded by this.
     /** The number of the input line after the last one that was appended. */
     private long nextLine = 1;
 
-    // Guarded by this.
+    /** The lines whose appends are in flight, in ascending order. */
+    private final Set<Long> pendingLines = new LinkedHashSet<>();
+
+    private boolean abandoned;
     private long stored;
     private long unknownOutcomes;
     private boolean acknowledgedRecordsLost;
@@ -53,21 +64,32 @@ public final class ImportJob implements AutoCloseable {
         return input;
     }
 
-    /** Interrupts this import on SIGTERM or SIGINT, and delays the exit of the process until it is closed. */
-    public void interruptOnExit() {
-        Threads.onExit(() -> {
-            interrupt();
-            if (!closed.completeOnTimeout(false, SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                    .join()) {
-                System.err.printf(
-                        "daybook: the writer did not close within %d s; at least %d appends were acknowledged%n",
-                        SHUTDOWN_TIMEOUT_SECONDS, stored());
-            }
-        });
+    /**
+     * Interrupts this import on SIGTERM or SIGINT, and delays the exit of the process until the import is closed, for
+     * at most a few seconds.
+     *
+     * @param summary describes what was stored, if the import is not closed in time; called on another thread
+     */
+    public void interruptOnExit(Supplier<String> summary) {
+        Threads.onExit(() -> shutDown(SHUTDOWN_TIMEOUT, summary, System.err::println));
+    }
+
+    /** Interrupts this import. If it is not closed within {@code timeout}, prevents further appends and reports. */
+    void shutDown(Duration timeout, Supplier<String> summary, Consumer<String> report) {
+        interrupt();
+        if (closed.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS).join()) {
+            return;
+        }
+        synchronized (this) {
+            abandoned = true;
+            report.accept("daybook: interrupted, and the cluster did not respond within %d s; %s"
+                    .formatted(timeout.toSeconds(), summary.get()));
+        }
     }
 
     /** Stops reading. The complete lines that were already read are still appended. */
     void interrupt() {
+        interrupted = true;
         input.stop(new CommandFailure(ExitCode.INTERRUPTED, "interrupted"));
     }
 
@@ -93,11 +115,33 @@ public final class ImportJob implements AutoCloseable {
      */
     public void append(long line, int bytes, Supplier<CompletableFuture<?>> start) throws InterruptedException {
         inFlight.awaitCapacity(bytes);
-        inFlight.add(bytes, start.get().whenComplete((result, failure) -> onOutcome(line, failure)));
+        onStart(line);
+        CompletableFuture<?> append;
+        try {
+            append = start.get();
+        } catch (RuntimeException rejected) {
+            onRejection(line);
+            throw rejected;
+        }
+        inFlight.add(bytes, append.whenComplete((result, failure) -> onOutcome(line, failure)));
+    }
+
+    /** Counts an append before it starts, so that the summary of a shutdown includes everything that was sent. */
+    private synchronized void onStart(long line) {
+        if (abandoned) {
+            throw CommandFailure.quiet(ExitCode.INTERRUPTED, "interrupted");
+        }
+        pendingLines.add(line);
         nextLine = line + 1;
     }
 
+    private synchronized void onRejection(long line) {
+        pendingLines.remove(line);
+        nextLine = line;
+    }
+
     private synchronized void onOutcome(long line, @Nullable Throwable failure) {
+        pendingLines.remove(line);
         if (failure == null) {
             stored++;
             lastStoredLine = Math.max(lastStoredLine, line);
@@ -140,7 +184,15 @@ public final class ImportJob implements AutoCloseable {
             return "%d %s were acknowledged, but %s has lost %s".formatted(stored, unit, destination, unit);
         }
         String text = "stored %d %s in %s".formatted(stored, unit, destination);
+        if (!pendingLines.isEmpty()) {
+            return "%s, and %d more %s unconfirmed and may or may not be stored"
+                    .formatted(text, unconfirmed(), unconfirmed() == 1 ? "is" : "are");
+        }
         return unknownOutcomes == 0 ? text : "%s, and %d more may have been stored".formatted(text, unknownOutcomes);
+    }
+
+    private long unconfirmed() {
+        return unknownOutcomes + pendingLines.size();
     }
 
     /** Describes at which line of the input to resume. */
@@ -155,7 +207,10 @@ public final class ImportJob implements AutoCloseable {
         if (lastStoredLine > line) {
             return "line %d was not stored, but later lines up to line %d were".formatted(line, lastStoredLine);
         }
-        return unknownOutcomes == 0
+        if (!pendingLines.isEmpty()) {
+            line = Math.min(line, pendingLines.iterator().next());
+        }
+        return unconfirmed() == 0
                 ? "resume at line %d".formatted(line)
                 : "check which of them were, then resume at line %d or later".formatted(line);
     }
@@ -168,9 +223,13 @@ public final class ImportJob implements AutoCloseable {
      */
     public synchronized RuntimeException failure(Exception thrown, String summary) {
         Throwable cause = Futures.cause(firstFailure != null ? firstFailure : thrown);
-        if (cause instanceof CommandFailure failure && failure.exitCode() == ExitCode.INTERRUPTED) {
+        boolean onlyInterrupted = cause instanceof CommandFailure failure && failure.exitCode() == ExitCode.INTERRUPTED;
+        if (interrupted || onlyInterrupted) {
             // Print the message here, because the process exits as soon as this import is closed.
-            System.err.printf("daybook: interrupted; %s%n", summary);
+            if (!abandoned) {
+                System.err.printf(
+                        "daybook: interrupted; %s%s%n", onlyInterrupted ? "" : cause.getMessage() + "; ", summary);
+            }
             return CommandFailure.quiet(ExitCode.INTERRUPTED, "interrupted");
         }
         if (cause instanceof CommandFailure failure) {

@@ -157,7 +157,7 @@ public final class LedgerCommand extends CommandGroup {
                 // behind.
                 byte[] first = lines.next();
                 LedgerWriter writer = create(connection);
-                job.interruptOnExit();
+                job.interruptOnExit(() -> summary(job, writer, false));
                 writer.ended().thenAccept(failure -> {
                     if (failure != null) {
                         job.fail(failure);
@@ -192,6 +192,10 @@ public final class LedgerCommand extends CommandGroup {
                     && writer.close()
                             .handle((metadata, failure) -> failure == null)
                             .join();
+            return summary(job, writer, closed);
+        }
+
+        private static String summary(ImportJob job, LedgerWriter writer, boolean closed) {
             String summary = "%s; %s"
                     .formatted(job.describeStored("entries", "ledger " + writer.ledger()), job.describeResume());
             return closed

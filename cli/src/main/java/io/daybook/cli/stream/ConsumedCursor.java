@@ -24,7 +24,7 @@ final class ConsumedCursor implements AutoCloseable {
     /** How long a shutdown waits for a batch, whose output may be blocked by a full pipe. */
     private static final Duration PRINT_TIMEOUT = Duration.ofSeconds(2);
 
-    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(5);
 
     private final StreamCursor cursor;
     private final CompletableFuture<Void> cursorClosed;

@@ -108,7 +108,7 @@ final class StreamAppend extends StreamCommand.SingleStreamCommand {
             } catch (CompletionException failure) {
                 throw job.failure(failure, "no records were stored");
             }
-            job.interruptOnExit();
+            job.interruptOnExit(() -> summary(job, true));
             writer.closed().whenComplete((closed, failure) -> {
                 if (failure != null) {
                     job.fail(failure);

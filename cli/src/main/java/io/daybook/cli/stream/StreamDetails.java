@@ -6,6 +6,7 @@ import io.daybook.stream.StreamInfo;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** The result of {@code stream info}, and of the commands that print a stream after changing it. */
 record StreamDetails(
@@ -33,12 +34,12 @@ record StreamDetails(
         }
 
         SegmentRow toRow() {
-            return new SegmentRow(sequence, ledger, state, start, end, bytes);
+            return new SegmentRow(sequence, ledger, state, start < 0 ? null : start, end < 0 ? null : end, bytes);
         }
     }
 
-    /** A segment in text output, where the first column has a different name than in JSON. */
-    record SegmentRow(long segment, long ledger, String state, long start, long end, long bytes) {}
+    /** A segment in text output. Unlike in JSON, the first column is "segment", and an unknown offset is empty. */
+    record SegmentRow(long segment, long ledger, String state, @Nullable Long start, @Nullable Long end, long bytes) {}
 
     static StreamDetails of(StreamInfo info) {
         return new StreamDetails(

@@ -4,6 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.stream.StreamException;
@@ -87,5 +90,42 @@ class ImportJobTest {
         job.fail(new StreamException.Deleted(Outcome.UNKNOWN, "deleted"));
 
         assertThat(job.describeResume()).contains("line 1");
+    }
+
+    @Test
+    void reportsUnconfirmedAppendsAndStartsNoMoreAfterShutdownTimeout() throws InterruptedException {
+        job.append(1, 1, () -> CompletableFuture.completedFuture(null));
+        job.append(2, 1, CompletableFuture::new);
+        job.append(3, 1, CompletableFuture::new);
+        List<String> reported = new ArrayList<>();
+
+        job.shutDown(
+                Duration.ZERO, () -> job.describeStored("records", "s") + "; " + job.describeResume(), reported::add);
+
+        assertThat(reported)
+                .singleElement()
+                .asString()
+                .contains("stored 1 records", "2 more are unconfirmed and may or may not be stored", "line 2 or later");
+        assertThatThrownBy(() -> job.append(4, 1, CompletableFuture::new)).isInstanceOf(CommandFailure.class);
+    }
+
+    @Test
+    void reportsNoTimeoutIfClosedBeforeShutdown() {
+        List<String> reported = new ArrayList<>();
+        job.close();
+
+        job.shutDown(Duration.ZERO, () -> "summary", reported::add);
+
+        assertThat(reported).isEmpty();
+    }
+
+    @Test
+    void printsFailureAfterSignalBeforeTheProcessExits() throws InterruptedException {
+        StreamException failure = new StreamException.Unavailable(Outcome.UNKNOWN, "too few bookies", null);
+        job.interrupt();
+        job.append(1, 1, () -> CompletableFuture.failedFuture(failure));
+
+        assertThat(job.failure(failure, "summary"))
+                .isInstanceOfSatisfying(CommandFailure.class, e -> assertThat(e.quiet()).isTrue());
     }
 }

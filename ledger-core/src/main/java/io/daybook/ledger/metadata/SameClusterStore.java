@@ -99,6 +99,11 @@ public final class SameClusterStore implements MetaStore {
         return uri;
     }
 
+    /** Returns whether the last check has found no instance id, or the instance id of a different cluster. */
+    public boolean lost() {
+        return lastFailure != null;
+    }
+
     /** Returns whether the last check has found the instance id of a different cluster. */
     public boolean replaced() {
         return lastFailure == Kind.REFUSED;

@@ -1,5 +1,6 @@
 package io.daybook.namespace.access;
 
+import io.daybook.ledger.metadata.SameClusterStore;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.exec.Async;
@@ -45,11 +46,13 @@ public final class AccessStore {
 
     private final MetaStore store;
     private final String path;
+    private final String bindingPath;
     private final Loop loop;
 
     public AccessStore(MetaStore store, NamespaceLayout layout, Loop loop) {
         this.store = store;
         this.path = layout.access();
+        this.bindingPath = layout.cluster();
         this.loop = loop;
     }
 
@@ -129,23 +132,29 @@ public final class AccessStore {
      * Passes the rules to {@code listener} before the returned promise completes, soon after each change, and also
      * periodically. While the metadata store is unavailable, the listener is not called, so the previous rules stay in
      * force. Closing the result stops the calls.
+     *
+     * @param listener receives the rules
+     * @param onMissing called instead of {@code listener} while the metadata of the namespace is missing. Only a {@link
+     *     SameClusterStore} also detects a restore that is in progress, or a different cluster at the same path.
      */
-    public Promise<AutoCloseable> follow(Consumer<StreamRules> listener) {
+    public Promise<AutoCloseable> follow(Consumer<StreamRules> listener, Runnable onMissing) {
         return Async.on(
                 loop,
                 () -> read().thenApply(first -> {
                     listener.accept(first);
-                    return new Subscription(listener);
+                    return new Subscription(listener, onMissing);
                 }));
     }
 
     /** Reads the rules at an interval, and whenever the watch reports a change. */
     private final class Subscription implements AutoCloseable {
         private final Consumer<StreamRules> listener;
+        private final Runnable onMissing;
         private final PeriodicTask polls;
         private final MetaStore.Watch watch;
 
-        Subscription(Consumer<StreamRules> listener) {
+        Subscription(Consumer<StreamRules> listener, Runnable onMissing) {
+            this.onMissing = onMissing;
             this.listener = listener;
             this.polls =
                     new PeriodicTask(loop, "the refresh of the access rules at " + path, POLL_INTERVAL, this::poll);
@@ -154,8 +163,13 @@ public final class AccessStore {
         }
 
         private Promise<Void> poll() {
-            return read().thenAccept(rules -> {
-                if (!polls.isClosed()) {
+            return readUnlessMissing().thenAccept(rules -> {
+                if (polls.isClosed()) {
+                    return;
+                }
+                if (rules == null) {
+                    onMissing.run();
+                } else {
                     listener.accept(rules);
                 }
             });
@@ -169,6 +183,24 @@ public final class AccessStore {
     }
 
     // ---- reading and writing the ZooKeeper node
+
+    /**
+     * Reads the rules, or completes with null if the metadata is missing. A namespace without rules still has its
+     * binding. Its root is no evidence, because running processes create that node again.
+     */
+    private Promise<@Nullable StreamRules> readUnlessMissing() {
+        return store.getLinearizable(path, loop)
+                .<@Nullable StreamRules>thenCompose(node -> node != null
+                        ? loop.<@Nullable StreamRules>completed(StreamRules.of(parse(node)))
+                        : store.get(bindingPath, loop)
+                                .<@Nullable StreamRules>thenApply(binding -> binding == null ? null : StreamRules.NONE))
+                .recover(MetaException.class, failure -> {
+                    if (store instanceof SameClusterStore same && same.lost()) {
+                        return null;
+                    }
+                    throw failure;
+                });
+    }
 
     private Promise<AccessRecord> readNode() {
         return store.getLinearizable(path, loop).thenApply(AccessStore::parse);

@@ -2,6 +2,11 @@ package io.daybook.namespace.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.ledger.metadata.ClusterLayout;
+import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.access.StreamRules.Revoked;
 import io.daybook.namespace.access.StreamRules.Rule;
 import io.daybook.namespace.metadata.NamespaceLayout;
@@ -14,12 +19,14 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class AccessStoreTest {
+    private static final NamespaceLayout LAYOUT = NamespaceLayout.of("/daybook", "default");
+
     private final SimWorld world = new SimWorld(5);
     private final AccessStore store = store("a");
 
     private AccessStore store(String name) {
         SimNode node = world.node(name);
-        return new AccessStore(node.metaStore(), NamespaceLayout.of("/daybook", "default"), node.loop("main"));
+        return new AccessStore(node.metaStore(), LAYOUT, node.loop("main"));
     }
 
     private static Rule rule(Permission... permissions) {
@@ -45,7 +52,7 @@ class AccessStoreTest {
     @Test
     void reportsARevocationImmediatelyAndAfterAnOutage() {
         List<StreamRules> reported = new ArrayList<>();
-        world.await(store.follow(reported::add));
+        world.await(store.follow(reported::add, reported::clear));
         AccessStore other = store("b");
 
         world.await(other.revoke(new Revoked("t1", "", 7)));
@@ -71,5 +78,46 @@ class AccessStoreTest {
         assertThat(second).isEqualTo(first).isEqualTo(new byte[] {1});
         world.await(store.allow(rule(Permission.READ)));
         assertThat(world.await(store.proxyKey(new byte[] {3}))).isEqualTo(first);
+    }
+
+    @Test
+    void reportsMissingMetadataUntilTheRestoreIsComplete() {
+        SimNode node = world.node("proxy");
+        Loop loop = node.loop("main");
+        MetadataUri uri = MetadataUri.parse("zk://localhost:2181/ledgers");
+        world.await(ClusterLayout.init(node.metaStore(), uri, node.entropy(), loop));
+        AccessStore checked =
+                new AccessStore(world.await(SameClusterStore.open(node.metaStore(), uri, loop)), LAYOUT, loop);
+        StreamRules rules = world.await(checked.allow(rule(Permission.READ)));
+        List<Object> reported = new ArrayList<>();
+        world.await(checked.follow(reported::add, () -> reported.add("missing")));
+
+        Runnable restore = world.metadata().lose();
+        world.runFor(Duration.ofSeconds(20));
+        assertThat(reported).endsWith("missing").doesNotContain(StreamRules.NONE);
+
+        // A restore creates the namespace before the instance id.
+        world.await(node.metaStore().ensure(LAYOUT.cluster(), loop));
+        world.runFor(Duration.ofSeconds(5));
+        assertThat(reported).endsWith("missing").doesNotContain(StreamRules.NONE);
+
+        restore.run();
+        world.runFor(Duration.ofSeconds(20));
+        assertThat(reported).endsWith(rules);
+    }
+
+    @Test
+    void distinguishesANamespaceWithoutRulesFromADeletedOne() {
+        SimNode node = world.node("operator");
+        Loop loop = node.loop("main");
+        world.await(node.metaStore().ensure(LAYOUT.cluster(), loop));
+        List<Object> reported = new ArrayList<>();
+        world.await(store.follow(reported::add, () -> reported.add("missing")));
+        world.runFor(Duration.ofSeconds(5));
+        assertThat(reported).containsOnly(StreamRules.NONE);
+
+        world.await(node.metaStore().delete(LAYOUT.cluster(), MetaStore.ANY_VERSION, loop));
+        world.runFor(Duration.ofSeconds(5));
+        assertThat(reported).endsWith("missing");
     }
 }

@@ -295,4 +295,23 @@ class AuthenticatorTest {
                     .isInstanceOfAny(Unauthenticated.class, Denied.class);
         }
     }
+
+    @Test
+    void respondsUnavailableWhileMetadataIsMissing() throws IOException {
+        Authenticator authenticator = authenticator(file(OLD_KEY));
+        String token = bearer(OLD, "old");
+        List<RequiredPermission> read = List.of(RequiredPermission.of(Permission.READ, "orders"));
+        authenticate(authenticator, token).authorize(read);
+
+        authenticator.suspendRules();
+
+        assertThat(ended).singleElement().isInstanceOf(Unavailable.class);
+        assertThatThrownBy(() -> authenticate(authenticator, token))
+                .isInstanceOf(Unavailable.class)
+                .hasMessageContaining("is missing from ZooKeeper");
+        assertThatThrownBy(() -> authenticate(authenticator, "Bearer x")).isInstanceOf(Unauthenticated.class);
+
+        authenticator.useRules(new StreamRules(RULES, List.of()));
+        authenticate(authenticator, token).authorize(read);
+    }
 }

@@ -1,5 +1,6 @@
 package io.daybook.base.exec;
 
+import io.daybook.base.error.DaybookException;
 import io.daybook.base.error.BrokenInvariantException;
 import io.daybook.base.error.Check;
 import io.daybook.base.time.Deadline;
@@ -236,6 +237,9 @@ public final class PeriodicTask implements AutoCloseable {
             }
         } else if (failing || isClosed()) {
             LOG.debug("{} failed", name, failure);
+        } else if (Futures.cause(failure) instanceof DaybookException expected) {
+            // The message describes an expected failure, such as an outage. A stack trace would suggest a bug.
+            LOG.warn("{} failed and will be retried: {}", name, expected.getMessage());
         } else {
             LOG.warn("{} failed and will be retried", name, failure);
         }

@@ -117,6 +117,13 @@ public final class AuthenticatedRequest implements AutoCloseable {
             }
             return;
         }
+        StreamException missing = authenticator.missingMetadata(identity(), Outcome.UNKNOWN);
+        if (missing != null) {
+            if (authenticator.release(this)) {
+                onAccessLost.accept(missing);
+            }
+            return;
+        }
         StreamException denial = lostAccess();
         if (denial != null && authenticator.release(this)) {
             onAccessLost.accept(authenticator.auditDenial(identity().principal(), remoteAddress, denial));

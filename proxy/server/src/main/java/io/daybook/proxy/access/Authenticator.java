@@ -46,6 +46,7 @@ public final class Authenticator implements AutoCloseable {
     private final Set<AuthenticatedRequest> inFlight = ConcurrentHashMap.newKeySet();
     private final List<Runnable> closers = new CopyOnWriteArrayList<>();
     private volatile StreamRules rules = StreamRules.NONE;
+    private volatile boolean metadataMissing;
     private volatile @Nullable TokenServices tokenServices;
 
     /**
@@ -86,7 +87,7 @@ public final class Authenticator implements AutoCloseable {
         rechecks.start(RECHECK_INTERVAL);
         closers.addAll(List.of(rechecks::close, loop::close));
         return store.proxyKey(TokenKey.newSecret())
-                .thenCompose(secret -> store.follow(this::useRules).thenAccept(watch -> {
+                .thenCompose(secret -> store.follow(this::useRules, this::suspendRules).thenAccept(watch -> {
                     closers.add(() -> closeWatch(watch));
                     useProxyKey(secret);
                 }));
@@ -95,7 +96,31 @@ public final class Authenticator implements AutoCloseable {
     /** Applies new rules, also to requests in flight. */
     void useRules(StreamRules next) {
         rules = next;
+        if (metadataMissing) {
+            metadataMissing = false;
+            LOG.info("the access rules are available again");
+        }
         recheck();
+    }
+
+    /** Rejects all requests that depend on the rules, also those in flight, until {@link #useRules} is called. */
+    void suspendRules() {
+        if (!metadataMissing) {
+            metadataMissing = true;
+            LOG.warn("the namespace's metadata is missing from ZooKeeper; rejecting requests until it is restored");
+        }
+        recheck();
+    }
+
+    /** Returns the failure for a caller whose access cannot be checked because the metadata is missing, or null. */
+    @Nullable
+    StreamException missingMetadata(Identity caller, Outcome outcome) {
+        return metadataMissing && !caller.trusted()
+                ? new StreamException.Unavailable(
+                        outcome,
+                        "the namespace's metadata, including its access rules, is missing from ZooKeeper; retry after an administrator has restored it with 'daybook cluster restore'",
+                        null)
+                : null;
     }
 
     void useProxyKey(byte[] secret) {
@@ -137,7 +162,8 @@ public final class Authenticator implements AutoCloseable {
      * @param remoteAddress the caller's address, for the audit log
      * @param onAccessLost called at most once, on any thread, when the caller loses access
      * @throws StreamException.Unauthenticated if the caller has no valid credential
-     * @throws StreamException.Unavailable if the proxy cannot verify the credential at the moment
+     * @throws StreamException.Unavailable if the proxy cannot verify the credential at the moment, or the metadata is
+     *     missing
      */
     public AuthenticatedRequest authenticate(
             @Nullable String authorization,
@@ -155,6 +181,10 @@ public final class Authenticator implements AutoCloseable {
         }
         if (!rules.knows(credential.identity())) {
             throw auditDenial(credential.identity().principal(), remoteAddress, revoked(Outcome.NOT_APPLIED));
+        }
+        StreamException missing = missingMetadata(credential.identity(), Outcome.NOT_APPLIED);
+        if (missing != null) {
+            throw missing;
         }
         AuthenticatedRequest request = new AuthenticatedRequest(this, credential, remoteAddress, onAccessLost);
         inFlight.add(request);

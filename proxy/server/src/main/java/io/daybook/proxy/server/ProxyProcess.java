@@ -100,7 +100,8 @@ public final class ProxyProcess implements AutoCloseable {
         NamespaceConfig namespaceConfig = config.namespace();
         ClusterBinding binding = new ClusterBinding(
                 cluster.store(), layout, ledgers, namespaceConfig.streamRoot(), namespaceConfig.namespace(), loop);
-        AccessStore access = new AccessStore(cluster.store(), binding.resolve().join(), loop);
+        SameClusterStore store = new SameClusterStore(cluster.store(), cluster.uri(), layout, loop);
+        AccessStore access = new AccessStore(store, binding.resolve().join(), loop);
 
         // The ports are bound first, because the namespace publishes their addresses.
         ProxyServer server = ProxyServer.listen(config.proxy());
@@ -108,7 +109,7 @@ public final class ProxyProcess implements AutoCloseable {
         HostPort admin = server.openAdmin(
                 ledgers.metrics(),
                 ClusterApi.open(
-                        new SameClusterStore(cluster.store(), cluster.uri(), layout, loop),
+                        store,
                         true,
                         config.client().tls(),
                         new NamespaceSurvey(namespaceConfig.streamRoot())));
