@@ -1,8 +1,5 @@
 package io.daybook.cli.input;
 
-import java.time.Duration;
-import java.util.LinkedHashSet;
-import java.util.Set;
 import io.daybook.base.error.DaybookException;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.exec.Futures;
@@ -14,6 +11,9 @@ import io.daybook.ledger.LedgerException;
 import io.daybook.stream.StreamException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -77,7 +77,8 @@ public final class ImportJob implements AutoCloseable {
     /** Interrupts this import. If it is not closed within {@code timeout}, prevents further appends and reports. */
     void shutDown(Duration timeout, Supplier<String> summary, Consumer<String> report) {
         interrupt();
-        if (closed.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS).join()) {
+        if (closed.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS)
+                .join()) {
             return;
         }
         synchronized (this) {

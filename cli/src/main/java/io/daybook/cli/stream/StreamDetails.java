@@ -39,7 +39,13 @@ record StreamDetails(
     }
 
     /** A segment in text output. Unlike in JSON, the first column is "segment", and an unknown offset is empty. */
-    record SegmentRow(long segment, long ledger, String state, @Nullable Long start, @Nullable Long end, long bytes) {}
+    record SegmentRow(
+            long segment,
+            long ledger,
+            String state,
+            @Nullable Long start,
+            @Nullable Long end,
+            long bytes) {}
 
     static StreamDetails of(StreamInfo info) {
         return new StreamDetails(

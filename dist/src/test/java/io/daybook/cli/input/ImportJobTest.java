@@ -4,9 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.stream.StreamException;
@@ -14,6 +11,9 @@ import io.daybook.stream.StreamException.Outcome;
 import java.io.IOException;
 import java.io.PipedInputStream;
 import java.io.PipedOutputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -126,6 +126,7 @@ class ImportJobTest {
         job.append(1, 1, () -> CompletableFuture.failedFuture(failure));
 
         assertThat(job.failure(failure, "summary"))
-                .isInstanceOfSatisfying(CommandFailure.class, e -> assertThat(e.quiet()).isTrue());
+                .isInstanceOfSatisfying(
+                        CommandFailure.class, e -> assertThat(e.quiet()).isTrue());
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.error.BrokenInvariantException;
+import io.daybook.base.seam.MetaException;
 import io.daybook.base.time.SystemClock;
 import io.daybook.sim.SimFailure;
 import io.daybook.sim.SimLoop;
@@ -14,8 +15,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
@@ -264,5 +267,14 @@ final class PeriodicTaskTest {
         for (Promise<Void> promise : List.of(run, task.runNow(), task.stopped())) {
             assertThatThrownBy(() -> Awaiting.real(promise)).isInstanceOf(RejectedExecutionException.class);
         }
+    }
+
+    @Test
+    void expectsOutagesAndTimeoutsButNoOtherFailures() {
+        assertThat(PeriodicTask.isExpected(new MetaException(MetaException.Kind.UNAVAILABLE, "no server")))
+                .isTrue();
+        assertThat(PeriodicTask.isExpected(new CompletionException(new TimeoutException("slow"))))
+                .isTrue();
+        assertThat(PeriodicTask.isExpected(new IllegalStateException("a bug"))).isFalse();
     }
 }

@@ -1,6 +1,5 @@
 package io.daybook.namespace.access;
 
-import io.daybook.ledger.metadata.SameClusterStore;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.exec.Async;
@@ -12,6 +11,7 @@ import io.daybook.base.exec.Retry;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.Deadline;
+import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.namespace.access.StreamRules.Revoked;
 import io.daybook.namespace.access.StreamRules.Rule;
 import io.daybook.namespace.metadata.NamespaceLayout;

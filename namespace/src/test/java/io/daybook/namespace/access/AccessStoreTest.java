@@ -2,11 +2,11 @@ package io.daybook.namespace.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.base.exec.Loop;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.SameClusterStore;
-import io.daybook.base.exec.Loop;
-import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.access.StreamRules.Revoked;
 import io.daybook.namespace.access.StreamRules.Rule;
 import io.daybook.namespace.metadata.NamespaceLayout;

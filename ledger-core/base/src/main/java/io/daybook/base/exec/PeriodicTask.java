@@ -1,13 +1,14 @@
 package io.daybook.base.exec;
 
-import io.daybook.base.error.DaybookException;
 import io.daybook.base.error.BrokenInvariantException;
 import io.daybook.base.error.Check;
+import io.daybook.base.error.DaybookException;
 import io.daybook.base.time.Deadline;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -237,13 +238,21 @@ public final class PeriodicTask implements AutoCloseable {
             }
         } else if (failing || isClosed()) {
             LOG.debug("{} failed", name, failure);
-        } else if (Futures.cause(failure) instanceof DaybookException expected) {
-            // The message describes an expected failure, such as an outage. A stack trace would suggest a bug.
-            LOG.warn("{} failed and will be retried: {}", name, expected.getMessage());
+        } else if (isExpected(failure)) {
+            LOG.warn(
+                    "{} failed and will be retried: {}",
+                    name,
+                    Futures.cause(failure).getMessage());
         } else {
             LOG.warn("{} failed and will be retried", name, failure);
         }
         failing = failure != null;
+    }
+
+    /** Returns whether a failure has a known cause, such as an outage. Its stack trace would suggest a bug. */
+    static boolean isExpected(Throwable failure) {
+        Throwable cause = Futures.cause(failure);
+        return cause instanceof DaybookException || cause instanceof TimeoutException;
     }
 
     private void stop() {

@@ -87,10 +87,11 @@ public final class Authenticator implements AutoCloseable {
         rechecks.start(RECHECK_INTERVAL);
         closers.addAll(List.of(rechecks::close, loop::close));
         return store.proxyKey(TokenKey.newSecret())
-                .thenCompose(secret -> store.follow(this::useRules, this::suspendRules).thenAccept(watch -> {
-                    closers.add(() -> closeWatch(watch));
-                    useProxyKey(secret);
-                }));
+                .thenCompose(secret -> store.follow(this::useRules, this::suspendRules)
+                        .thenAccept(watch -> {
+                            closers.add(() -> closeWatch(watch));
+                            useProxyKey(secret);
+                        }));
     }
 
     /** Applies new rules, also to requests in flight. */

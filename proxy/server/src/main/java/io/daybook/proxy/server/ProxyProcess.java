@@ -108,11 +108,7 @@ public final class ProxyProcess implements AutoCloseable {
         closers.push(server::close);
         HostPort admin = server.openAdmin(
                 ledgers.metrics(),
-                ClusterApi.open(
-                        store,
-                        true,
-                        config.client().tls(),
-                        new NamespaceSurvey(namespaceConfig.streamRoot())));
+                ClusterApi.open(store, true, config.client().tls(), new NamespaceSurvey(namespaceConfig.streamRoot())));
         NamespaceConfig published = namespaceConfig
                 .withAddress(server.url())
                 .withAdminAddress(admin.toString())
