@@ -6,6 +6,8 @@ import io.daybook.cli.support.ExitCode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,11 +93,19 @@ class MainTest {
     }
 
     @Test
-    void reportsTheAddressOfAnUnreachableClusterAndHowToStartOne() {
-        int code = Main.execute("ledger", "list", "--metadata", "zk+hierarchical://127.0.0.1:1/ledgers");
+    void reportsTheAddressOfAnUnreachableClusterAndWhatToCheck() throws IOException {
+        // The socket reserves a port, but does not listen.
+        try (Socket reserved = new Socket()) {
+            reserved.bind(new InetSocketAddress("127.0.0.1", 0));
+            String address = "127.0.0.1:" + reserved.getLocalPort();
 
-        assertThat(code).isEqualTo(ExitCode.UNAVAILABLE);
-        assertThat(err.toString(StandardCharsets.UTF_8)).contains("127.0.0.1:1").contains("daybook dev");
+            int code = Main.execute("ledger", "list", "--metadata", "zk+hierarchical://" + address + "/ledgers");
+
+            assertThat(code).isEqualTo(ExitCode.UNAVAILABLE);
+            assertThat(err.toString(StandardCharsets.UTF_8))
+                    .contains(address, "ZooKeeper is running")
+                    .doesNotContain("daybook dev");
+        }
     }
 
     @Test

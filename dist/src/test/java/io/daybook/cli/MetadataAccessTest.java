@@ -50,6 +50,9 @@ class MetadataAccessTest {
                     read("before", stranger).assertFailed(ExitCode.FAILED, "access list", "credentials");
                     read("after", stranger).assertFailed(ExitCode.FAILED, "access list", "credentials");
                 }
+                read("after", open).assertFailed(ExitCode.FAILED, "credentials=FILE");
+                read("after", wrong)
+                        .assertFailed(ExitCode.FAILED, "the password in " + directory.resolve("wrong") + " was not accepted");
             }
         }
     }

@@ -84,8 +84,12 @@ final class SecuredBookiesTest {
     }
 
     private static LedgerClient client(TlsMode mode, TlsConfig files) throws Exception {
+        return client(cluster, mode, files);
+    }
+
+    private static LedgerClient client(EmbeddedBookies bookies, TlsMode mode, TlsConfig files) throws Exception {
         return OneLedger.get(LedgerClients.connect(
-                cluster.uri().toString(), ClientConfig.DEFAULT.withTls(new TlsSettings(mode, files))));
+                bookies.uri().toString(), ClientConfig.DEFAULT.withTls(new TlsSettings(mode, files))));
     }
 
     private static LedgerWriter create(LedgerClient client) throws Exception {
@@ -147,6 +151,32 @@ final class SecuredBookiesTest {
                                 create(refused).append(Unpooled.buffer().writeInt(1))))
                         .hasCauseInstanceOf(LedgerException.class);
             }
+        }
+    }
+
+    @Test
+    void namesTheTlsFailureToAReaderWithoutTrustedCertificate(@TempDir Path home) throws Exception {
+        TlsConfig stranger =
+                TlsConfig.of(new TestAuthority(home, "foreign").issue("client/app", b -> b), authority.file());
+        TlsSettings bookie = new TlsSettings(TlsMode.REQUIRED, authority.peer("bookie/single"));
+        // The shared cluster does not fit, because its bookie in mode compatible serves anonymous readers.
+        try (EmbeddedBookies single = EmbeddedBookies.start(EmbeddedBookies.Options.of(1)
+                        .tuned(config -> config.withId(new BookieId("single"))
+                                .withSecurity(new SecurityConfig(bookie, null, null, false))));
+                LedgerClient trusted = client(single, TlsMode.REQUIRED, authority.peer("client/app"));
+                LedgerClient refused = client(single, TlsMode.REQUIRED, stranger)) {
+            LedgerWriter writer = OneLedger.get(
+                    trusted.create(LedgerOptions.DEFAULT.withReplication(new Replication(1, 1, 1))));
+            OneLedger.get(writer.append(Unpooled.buffer().writeInt(1)));
+
+            assertThatThrownBy(() -> OneLedger.get(OneLedger.get(refused.open(writer.ledger(), OpenOptions.DEFAULT))
+                            .readLastAddConfirmed()))
+                    .hasMessageContaining("the TLS handshake failed");
+
+            OneLedger.get(writer.close());
+            assertThatThrownBy(() -> OneLedger.get(OneLedger.get(refused.open(writer.ledger(), OpenOptions.DEFAULT))
+                            .read(0, 0)))
+                    .hasMessageContaining("the TLS handshake failed");
         }
     }
 

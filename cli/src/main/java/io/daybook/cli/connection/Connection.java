@@ -139,7 +139,7 @@ public final class Connection implements AutoCloseable {
         }
         return new CommandFailure(
                 ExitCode.UNAVAILABLE,
-                "cannot reach a cluster at %s; start one with 'daybook dev', or select another with --metadata"
+                "cannot reach a cluster at %s; check the address, and that its ZooKeeper is running and has a quorum"
                         .formatted(uri),
                 cause);
     }

@@ -17,6 +17,7 @@ import io.daybook.ledger.protocol.Tag;
 import io.daybook.ledger.session.ClientLoop;
 import io.daybook.ledger.session.ReadMetrics;
 import io.netty.buffer.ByteBuf;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -42,6 +43,9 @@ final class LacQuery {
     private final EntryDigest digest;
     private final ReadMetrics metrics;
     private final Promise<Long> result;
+
+    /** Why bookies gave no valid response. */
+    private final List<String> problems = new ArrayList<>();
 
     /** A bit mask of the slots that gave a valid response. */
     private long covered;
@@ -98,11 +102,15 @@ final class LacQuery {
         responses++;
         if (response == null) {
             LOG.debug("ledger={} bookie={} did not return its LAC: {}", ledger, bookie, String.valueOf(failure));
+            problems.add(failure == null ? "bookie " + bookie + " did not respond" : String.valueOf(failure.getMessage()));
         } else if (response.status() == Status.OK || response.status().isDefinitelyAbsent()) {
             if (verifyAndMerge(bookie, response)) {
                 covered |= 1L << slot;
+            } else {
+                problems.add("bookie %s returned corrupt data".formatted(bookie));
             }
         } else {
+            problems.add("bookie %s responded with %s".formatted(bookie, response.status()));
             response.release();
         }
         boolean last = responses == replication.ensemble();
@@ -113,8 +121,8 @@ final class LacQuery {
             result.complete(highestLac);
         } else if (last) {
             result.completeExceptionally(new LedgerException.ReadFailed(
-                    "the last confirmed entry of ledger %s is unknown: too few of its bookies responded; try again"
-                            .formatted(ledger),
+                    "the last confirmed entry of ledger %s is unknown: too few of its bookies responded: %s"
+                            .formatted(ledger, String.join("; ", problems)),
                     null));
         }
     }

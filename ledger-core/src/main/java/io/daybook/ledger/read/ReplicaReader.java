@@ -200,6 +200,9 @@ final class ReplicaReader {
         private final ReplicaSelector.Search search;
         private long responseNanos;
 
+        /** Why the latest request of this read failed, or null if none has failed. */
+        private @Nullable String lastProblem;
+
         /**
          * Creates the read.
          *
@@ -272,6 +275,7 @@ final class ReplicaReader {
                             useBatchReads = false;
                             start(new Read(first, 1, first, bytesMax, result, metadataRefreshed));
                         } else {
+                            lastProblem = failure == null ? null : failure.getMessage();
                             onBookieFailed(bookie, String.valueOf(failure));
                         }
                     });
@@ -415,8 +419,8 @@ final class ReplicaReader {
         private LedgerException notFoundFailure() {
             if (!search.certain()) {
                 return new LedgerException.ReadFailed(
-                        "entry %s of ledger %s cannot be read now (bookies: %s); try again"
-                                .formatted(first, ledger, search),
+                        "entry %s of ledger %s cannot be read now (bookies: %s); %s"
+                                .formatted(first, ledger, search, lastProblem == null ? "try again" : lastProblem),
                         null);
             }
             if (first > tail.lastAddConfirmed()) {

@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -533,6 +534,11 @@ final class BookieConnection {
         }
         if (closeReason != null) {
             return closeReason;
+        }
+        // In TLS 1.3, a client learns only after its own part of the handshake that its certificate was rejected.
+        if (cause != null && cause.getCause() instanceof SSLHandshakeException rejected) {
+            return "the TLS handshake failed: %s; check that the bookie trusts the authority of tls.certificate"
+                    .formatted(rejected.getMessage());
         }
         return cause == null ? "the bookie closed it" : cause.getMessage();
     }

@@ -174,6 +174,24 @@ class SecuredProxyTest {
     }
 
     @Test
+    void namesTheSettingForAMissingClientCertificate() {
+        Map<String, String> anonymous = Map.of("client.proxy.tls.authorities", authority.file().toString());
+
+        assertThatThrownBy(() -> Daybook.connect(ClientKind.uriOf(url), anonymous))
+                .isInstanceOf(StreamException.Unavailable.class)
+                .hasMessageContaining("client.proxy.tls.certificate")
+                .hasMessageNotContaining("running");
+    }
+
+    @Test
+    void reportsThatTheAdminPortIsNotTheClientPort() {
+        assertThatThrownBy(() -> Daybook.connect(ClientKind.uriOf(proxies.admin(url))))
+                .isInstanceOf(StreamException.Unavailable.class)
+                .hasMessageContaining("is not a proxy's client port")
+                .hasMessageNotContaining("content-type");
+    }
+
+    @Test
     void neverConnectsInPlaintextWhenTlsIsRequired() {
         Map<String, String> required = Map.of(
                 "client.tls.mode",

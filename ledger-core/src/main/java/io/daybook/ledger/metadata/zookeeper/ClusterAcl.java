@@ -163,7 +163,7 @@ final class ClusterAcl {
                     return shared.isEmpty()
                             ? set(path, present, loop)
                                     .thenCompose(restored ->
-                                            loop.failed(ResultCodes.failure(Code.INVALIDACL, "protecting " + path)))
+                                            loop.failed(ResultCodes.failure(Code.INVALIDACL, "protecting " + path, uri)))
                             : set(path, shared, loop).thenApply(done -> shared);
                 });
     }

@@ -3,6 +3,7 @@ package io.daybook.ledger.metadata.zookeeper;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
+import io.daybook.ledger.metadata.MetadataUri;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.KeeperException.Code;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +25,8 @@ final class ResultCodes {
         };
     }
 
-    /** Returns the exception for a request that is not repeated. */
-    static MetaException failure(Code code, String operation) {
+    /** Returns the exception for a request of a client of {@code uri} that is not repeated. */
+    static MetaException failure(Code code, String operation, MetadataUri uri) {
         Kind kind = switch (code) {
             case NONODE -> Kind.NO_NODE;
             case NODEEXISTS -> Kind.NODE_EXISTS;
@@ -33,19 +34,29 @@ final class ResultCodes {
             case NOTEMPTY -> Kind.NOT_EMPTY;
             default -> isResponseLost(code) ? Kind.AMBIGUOUS : Kind.REFUSED;
         };
-        return new MetaException(kind, operation + ": " + reason(code), KeeperException.create(code));
+        return new MetaException(kind, operation + ": " + reason(code, uri), KeeperException.create(code));
     }
 
-    private static String reason(Code code) {
+    private static String accessAdvice(MetadataUri uri) {
+        if (uri.credentials() != null) {
+            return "the password in %s was not accepted; check that this file has the cluster's current credentials"
+                    .formatted(uri.credentials());
+        }
+        if (uri.security().sasl().on()) {
+            return "its SASL identity was not accepted; check that metadata.sasl.* has the cluster's credentials";
+        }
+        return "add the file with the cluster's credentials to the metadata URI, as in"
+                + " zk://HOST/ledgers?credentials=FILE, or set metadata.sasl.* if the cluster uses SASL";
+    }
+
+    private static String reason(Code code, MetadataUri uri) {
         return switch (code) {
             case NONODE -> "there is no such node";
             case NODEEXISTS -> "the node already exists";
             case BADVERSION -> "the node has a different version";
             case NOTEMPTY -> "the node has children";
             case NOAUTH ->
-                "the node's access list (ACL) excludes this client; add the file with the cluster's credentials to the"
-                        + " metadata URI, as in zk://HOST/ledgers?credentials=FILE, or set metadata.sasl.* if the"
-                        + " cluster uses SASL";
+                "the node's access list (ACL) excludes this client; " + accessAdvice(uri);
             case AUTHFAILED, SESSIONCLOSEDREQUIRESASLAUTH ->
                 "ZooKeeper requires clients to log in, or the login has failed; check metadata.sasl.user and"
                         + " metadata.sasl.password-file, or metadata.sasl.jaas-section for Kerberos";

@@ -84,7 +84,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
         NodeAccess access = new NodeAccess();
         this.session = new ZooKeeperSession(uri, sessionTimeout, logins, connector, access);
         this.acl = new ClusterAcl(uri, session, requests(), access);
-        this.watches = new ZooKeeperWatches(session);
+        this.watches = new ZooKeeperWatches(uri, session);
         this.barrier = new QuorumBarrier(session);
         this.requiredSession = ANY_SESSION;
     }
@@ -167,7 +167,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
             String operation = "connecting to ZooKeeper at " + uri.connectString();
             return loop.adopt(ZooKeeperConnector.findJaasFailure(uri.security().sasl()))
                     .thenApply(reason -> reason == null
-                            ? ResultCodes.failure(refusal, operation)
+                            ? ResultCodes.failure(refusal, operation, uri)
                             : new MetaException(Kind.REFUSED, operation + ": " + reason));
         }
         List<InetSocketAddress> plaintext = uri.security().tls().on() ? List.of() : session.addresses();
@@ -181,8 +181,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
             return session.connectionProblems().isEmpty()
                     ? new MetaException(
                             Kind.UNAVAILABLE,
-                            ("no ZooKeeper server responded at %s within %s s; check that one is running there, or start a"
-                                            + " whole cluster with './daybook dev' or only ZooKeeper with './daybook zookeeper'")
+                            "no ZooKeeper server responded at %s within %s s; check that one is running there"
                                     .formatted(uri.connectString(), seconds(connectTimeout)))
                     : cannotConnect(Kind.UNAVAILABLE);
         });
@@ -422,7 +421,7 @@ public final class ZooKeeperMetaStore implements MetaStore {
         if (failure instanceof IllegalArgumentException) {
             return new MetaException(Kind.REFUSED, operation + ": " + failure.getMessage(), failure);
         }
-        return failure instanceof KeeperException keeper ? ResultCodes.failure(keeper.code(), operation) : failure;
+        return failure instanceof KeeperException keeper ? ResultCodes.failure(keeper.code(), operation, uri) : failure;
     }
 
     // ---- conversions

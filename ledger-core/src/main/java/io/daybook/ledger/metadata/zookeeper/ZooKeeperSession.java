@@ -381,7 +381,7 @@ final class ZooKeeperSession {
     void onRefused(Code code) {
         if (code != refusal && code != Code.THROTTLEDOP) {
             refusal = code;
-            LOG.warn("{}", ResultCodes.failure(code, "opening a session").getMessage());
+            LOG.warn("{}", ResultCodes.failure(code, "opening a session", uri).getMessage());
         }
     }
 

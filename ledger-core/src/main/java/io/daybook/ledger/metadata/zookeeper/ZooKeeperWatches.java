@@ -6,6 +6,7 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.seam.MetaStore.Watch;
 import io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.Request;
+import io.daybook.ledger.metadata.MetadataUri;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,10 +30,12 @@ final class ZooKeeperWatches implements Watcher {
     private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperWatches.class);
     private static final Duration THROTTLE_BACKOFF = Duration.ofMillis(100);
 
+    private final MetadataUri uri;
     private final ZooKeeperSession session;
     private final SortedMap<String, List<Registration>> byPath = new TreeMap<>();
 
-    ZooKeeperWatches(ZooKeeperSession session) {
+    ZooKeeperWatches(MetadataUri uri, ZooKeeperSession session) {
+        this.uri = uri;
         this.session = session;
     }
 
@@ -82,7 +85,7 @@ final class ZooKeeperWatches implements Watcher {
                     } else if (code != null && !ResultCodes.isResponseLost(code)) {
                         LOG.warn(
                                 "{}",
-                                ResultCodes.failure(code, "watching " + path).getMessage());
+                                ResultCodes.failure(code, "watching " + path, uri).getMessage());
                         notifyListeners(path);
                     }
                     return null;

@@ -15,6 +15,9 @@ import io.grpc.StatusRuntimeException;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +31,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProxyCall<Q, R> extends ClientCall<Q, R> {
     private static final String FAILURE_TRAILER = "daybook-failure-bin";
+
+    /** How gRPC begins the description of a plain HTTP response. The headers and the body follow. */
+    private static final Pattern HTTP_RESPONSE = Pattern.compile("HTTP status code (\\d+)");
+
+    /** The TLS alerts with which a server rejects a client's certificate, or the lack of one. */
+    private static final Pattern CERTIFICATE_ALERT =
+            Pattern.compile("Received fatal alert: (\\w*certificate\\w*|unknown_ca)");
 
     private final HostPort address;
     private final BearerToken token;
@@ -94,16 +104,27 @@ final class ProxyCall<Q, R> extends ClientCall<Q, R> {
                 ? root.getMessage()
                 : Objects.requireNonNullElse(
                         status.getDescription(), status.getCode().name());
+        return new StreamException.Unavailable(
+                sent ? Outcome.UNKNOWN : Outcome.NOT_APPLIED, explain(status, root, reason), status.getCause());
+    }
+
+    private String explain(Status status, @Nullable Throwable root, String reason) {
+        if (root instanceof SSLException && CERTIFICATE_ALERT.matcher(reason).find()) {
+            return "the proxy at %s requires a client certificate that it trusts (%s); set client.proxy.tls.certificate to a valid one"
+                    .formatted(address, reason);
+        }
+        Matcher http = HTTP_RESPONSE.matcher(reason);
+        if (http.lookingAt()) {
+            // A load balancer responds with such a status while it has no working proxy.
+            return status.getCode() == Status.Code.UNAVAILABLE
+                    ? "the request to the proxy at %s failed with HTTP status %s".formatted(address, http.group(1))
+                    : "%s is not a proxy's client port: it responded with HTTP status %s instead of gRPC; use the client port (3180 by default), not the admin port"
+                            .formatted(address, http.group(1));
+        }
         return sent
-                ? new StreamException.Unavailable(
-                        Outcome.UNKNOWN,
-                        "the request to the proxy at %s failed: %s".formatted(address, reason),
-                        status.getCause())
-                : new StreamException.Unavailable(
-                        Outcome.NOT_APPLIED,
-                        "cannot connect to the proxy at %s: %s; check that it is running, and that both sides agree on TLS"
-                                .formatted(address, reason),
-                        status.getCause());
+                ? "the request to the proxy at %s failed: %s".formatted(address, reason)
+                : "cannot connect to the proxy at %s: %s; check that it is running, and that both sides agree on TLS"
+                        .formatted(address, reason);
     }
 
     private static void fail(Listener<?> listener, StreamException failure) {
