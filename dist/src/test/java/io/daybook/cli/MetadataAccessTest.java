@@ -52,7 +52,8 @@ class MetadataAccessTest {
                 }
                 read("after", open).assertFailed(ExitCode.FAILED, "credentials=FILE");
                 read("after", wrong)
-                        .assertFailed(ExitCode.FAILED, "the password in " + directory.resolve("wrong") + " was not accepted");
+                        .assertFailed(
+                                ExitCode.FAILED, "the password in " + directory.resolve("wrong") + " was not accepted");
             }
         }
     }

@@ -165,8 +165,8 @@ final class SecuredBookiesTest {
                                 .withSecurity(new SecurityConfig(bookie, null, null, false))));
                 LedgerClient trusted = client(single, TlsMode.REQUIRED, authority.peer("client/app"));
                 LedgerClient refused = client(single, TlsMode.REQUIRED, stranger)) {
-            LedgerWriter writer = OneLedger.get(
-                    trusted.create(LedgerOptions.DEFAULT.withReplication(new Replication(1, 1, 1))));
+            LedgerWriter writer =
+                    OneLedger.get(trusted.create(LedgerOptions.DEFAULT.withReplication(new Replication(1, 1, 1))));
             OneLedger.get(writer.append(Unpooled.buffer().writeInt(1)));
 
             assertThatThrownBy(() -> OneLedger.get(OneLedger.get(refused.open(writer.ledger(), OpenOptions.DEFAULT))

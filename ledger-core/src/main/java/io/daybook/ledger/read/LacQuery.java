@@ -102,7 +102,8 @@ final class LacQuery {
         responses++;
         if (response == null) {
             LOG.debug("ledger={} bookie={} did not return its LAC: {}", ledger, bookie, String.valueOf(failure));
-            problems.add(failure == null ? "bookie " + bookie + " did not respond" : String.valueOf(failure.getMessage()));
+            problems.add(
+                    failure == null ? "bookie " + bookie + " did not respond" : String.valueOf(failure.getMessage()));
         } else if (response.status() == Status.OK || response.status().isDefinitelyAbsent()) {
             if (verifyAndMerge(bookie, response)) {
                 covered |= 1L << slot;

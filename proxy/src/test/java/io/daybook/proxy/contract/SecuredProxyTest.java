@@ -175,7 +175,8 @@ class SecuredProxyTest {
 
     @Test
     void namesTheSettingForAMissingClientCertificate() {
-        Map<String, String> anonymous = Map.of("client.proxy.tls.authorities", authority.file().toString());
+        Map<String, String> anonymous =
+                Map.of("client.proxy.tls.authorities", authority.file().toString());
 
         assertThatThrownBy(() -> Daybook.connect(ClientKind.uriOf(url), anonymous))
                 .isInstanceOf(StreamException.Unavailable.class)

@@ -162,8 +162,8 @@ final class ClusterAcl {
                             .collect(Collectors.toCollection(ArrayList::new));
                     return shared.isEmpty()
                             ? set(path, present, loop)
-                                    .thenCompose(restored ->
-                                            loop.failed(ResultCodes.failure(Code.INVALIDACL, "protecting " + path, uri)))
+                                    .thenCompose(restored -> loop.failed(
+                                            ResultCodes.failure(Code.INVALIDACL, "protecting " + path, uri)))
                             : set(path, shared, loop).thenApply(done -> shared);
                 });
     }

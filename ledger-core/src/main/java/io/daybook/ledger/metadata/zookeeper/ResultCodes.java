@@ -55,8 +55,7 @@ final class ResultCodes {
             case NODEEXISTS -> "the node already exists";
             case BADVERSION -> "the node has a different version";
             case NOTEMPTY -> "the node has children";
-            case NOAUTH ->
-                "the node's access list (ACL) excludes this client; " + accessAdvice(uri);
+            case NOAUTH -> "the node's access list (ACL) excludes this client; " + accessAdvice(uri);
             case AUTHFAILED, SESSIONCLOSEDREQUIRESASLAUTH ->
                 "ZooKeeper requires clients to log in, or the login has failed; check metadata.sasl.user and"
                         + " metadata.sasl.password-file, or metadata.sasl.jaas-section for Kerberos";

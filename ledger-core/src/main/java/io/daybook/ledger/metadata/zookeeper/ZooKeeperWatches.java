@@ -5,8 +5,8 @@ import static io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.ANY_SESSION;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.seam.MetaStore.Watch;
-import io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.Request;
 import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.metadata.zookeeper.ZooKeeperSession.Request;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,7 +85,8 @@ final class ZooKeeperWatches implements Watcher {
                     } else if (code != null && !ResultCodes.isResponseLost(code)) {
                         LOG.warn(
                                 "{}",
-                                ResultCodes.failure(code, "watching " + path, uri).getMessage());
+                                ResultCodes.failure(code, "watching " + path, uri)
+                                        .getMessage());
                         notifyListeners(path);
                     }
                     return null;
