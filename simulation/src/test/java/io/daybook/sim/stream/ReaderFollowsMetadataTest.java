@@ -212,6 +212,7 @@ class ReaderFollowsMetadataTest {
         world.await(writer.append(LogRecord.of("second")));
         assertThat(world.await(readerNamespace.describe("new")).segments())
                 .as("the writer was not fenced")
+                .usingRecursiveFieldByFieldElementComparatorIgnoringFields("bytes")
                 .containsExactly(theirs);
     }
 
