@@ -85,8 +85,11 @@ class LosingABookieTest {
         EmbeddedBookies.Options options = EmbeddedBookies.Options.of(3)
                 .in(directory)
                 .tuned(chosen -> {
-                    secured.add(certificates.nextBookieSettings(chosen.layout()));
-                    Map<String, String> settings = new LinkedHashMap<>(secured.get(secured.size() - 1));
+                    Map<String, String> settings =
+                            new LinkedHashMap<>(certificates.nextBookieSettings(chosen.layout()));
+                    // Only the bookies use TLS in this cluster.
+                    settings.keySet().removeIf(key -> key.startsWith("metadata.tls."));
+                    secured.add(Map.copyOf(settings));
                     settings.put("metadata.uri", chosen.metadata().toString());
                     settings.put("memory", chosen.memory().toString());
                     settings.put("bookie.port", Integer.toString(chosen.bind().port()));

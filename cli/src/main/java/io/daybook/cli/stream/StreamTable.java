@@ -17,6 +17,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -136,6 +137,6 @@ final class StreamTable {
             return bytes + "B";
         }
         int power = (Long.SIZE - 1 - Long.numberOfLeadingZeros(bytes)) / 10;
-        return "%.1f%s".formatted((double) bytes / (1L << (10 * power)), SIZE_UNITS.get(power - 1));
+        return String.format(Locale.ROOT, "%.1f%s", (double) bytes / (1L << (10 * power)), SIZE_UNITS.get(power - 1));
     }
 }

@@ -28,7 +28,7 @@ final class PasswordLogins extends Configuration {
 
     /** Returns a section name that no other client uses, not even one from another class loader. */
     static String newSection() {
-        return "daybook-%x-%d".formatted(System.identityHashCode(SECTIONS), NEXT.incrementAndGet());
+        return "daybook-" + Integer.toHexString(System.identityHashCode(SECTIONS)) + "-" + NEXT.incrementAndGet();
     }
 
     /** Defines or replaces a section. Wraps the JVM's configuration again if the application has replaced it. */
