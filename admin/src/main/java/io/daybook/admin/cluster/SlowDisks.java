@@ -20,8 +20,8 @@ final class SlowDisks {
 
     /** The percentiles that are compared. Each has a minimum ratio to the other bookies, and a minimum latency. */
     enum Measure {
-        /** The median sync latency. */
-        MEDIAN(SyncTimes::p50, 3, 1),
+        /** The median sync latency. Its minimum is that of the alert DaybookSlowDisk. */
+        MEDIAN(SyncTimes::p50, 3, 5),
         /**
          * The 99th percentile. Its thresholds are higher, because occasional slow syncs are common on shared machines.
          */

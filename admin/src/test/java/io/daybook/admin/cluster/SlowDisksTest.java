@@ -33,6 +33,13 @@ final class SlowDisksTest {
     }
 
     @Test
+    void reportsNothingAboutAFastDiskAmongFasterOnes() {
+        assertThat(SlowDisks.findSlow(
+                        List.of(journal("b1", 0.2, 1.5), journal("b2", 1.0, 4.0), journal("b3", 0.2, 1.9))))
+                .isEmpty();
+    }
+
+    @Test
     void reportsNothingIfAllDisksAreEquallySlow() {
         assertThat(SlowDisks.findSlow(
                         List.of(journal("b1", 9.0, 40.0), journal("b2", 8.0, 60.0), journal("b3", 9.5, 50.0))))
