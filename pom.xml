@@ -30,6 +30,7 @@
     <module>proxy/protocol</module>
     <module>proxy/client</module>
     <module>proxy/server</module>
+    <module>proxy/kafka</module>
     <module>proxy</module>
     <module>simulation</module>
     <module>benchmarks</module>
@@ -65,6 +66,7 @@
     <caffeine.version>3.3.1</caffeine.version>
     <dropwizard.metrics.version>4.1.12.1</dropwizard.metrics.version>
     <snappy.version>1.1.10.8</snappy.version>
+    <kafka.version>4.3.1</kafka.version>
     <jctools.version>4.0.7</jctools.version>
     <micrometer.version>1.17.2</micrometer.version>
     <nimbus.version>10.11.1</nimbus.version>
@@ -228,6 +230,11 @@
       <dependency>
         <groupId>io.daybook</groupId>
         <artifactId>daybook-proxy-server</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-proxy-kafka</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -405,6 +412,36 @@
         <groupId>io.dropwizard.metrics</groupId>
         <artifactId>metrics-core</artifactId>
         <version>${dropwizard.metrics.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.kafka</groupId>
+        <artifactId>kafka-clients</artifactId>
+        <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.kafka</groupId>
+        <artifactId>kafka-group-coordinator</artifactId>
+        <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.kafka</groupId>
+        <artifactId>kafka-coordinator-common</artifactId>
+        <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.kafka</groupId>
+        <artifactId>kafka-server-common</artifactId>
+        <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.kafka</groupId>
+        <artifactId>kafka-metadata</artifactId>
+        <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.kafka</groupId>
+        <artifactId>kafka-storage</artifactId>
+        <version>${kafka.version}</version>
       </dependency>
       <dependency>
         <groupId>org.xerial.snappy</groupId>

@@ -67,6 +67,11 @@
       </dependency>
       <dependency>
         <groupId>io.daybook</groupId>
+        <artifactId>daybook-proxy-kafka</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
         <artifactId>daybook-proxy</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -39,6 +39,10 @@
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
+      <artifactId>daybook-proxy-kafka</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
       <artifactId>daybook-proxy-client-unshaded</artifactId>
     </dependency>
     <dependency>

@@ -63,5 +63,9 @@
       <artifactId>slf4j-simple</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
+      <artifactId>daybook-proxy-kafka</artifactId>
+    </dependency>
   </dependencies>
 </project>

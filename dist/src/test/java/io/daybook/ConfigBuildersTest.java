@@ -31,6 +31,7 @@ import io.daybook.proxy.access.AccessConfig;
 import io.daybook.proxy.client.ProxyClientConfig;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.server.AdminSettings;
+import io.daybook.proxy.server.KafkaPortConfig;
 import io.daybook.proxy.server.OriginConfig;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ServerTls;
@@ -158,7 +159,8 @@ final class ConfigBuildersTest {
                                 new ServerTls(files, ClientAuth.REQUIRE),
                                 new AdminSettings(bind, DIRECTORY, List.of()),
                                 new OriginConfig(List.of("logs.example"), List.of()),
-                                mib(64))));
+                                mib(64),
+                                KafkaPortConfig.at(9092))));
     }
 
     @ParameterizedTest(name = "{0}")

@@ -24,6 +24,7 @@ import org.slf4j.LoggerFactory;
  * @param admin the settings of the admin port
  * @param origins the accepted host names and CORS origins
  * @param memory the memory limit for requests, responses and readers; capped according to the JVM's limits
+ * @param kafka the settings of the port for Kafka clients
  */
 public record ProxyConfig(
         HostPort bind,
@@ -33,7 +34,8 @@ public record ProxyConfig(
         ServerTls tls,
         AdminSettings admin,
         OriginConfig origins,
-        DataSize memory) {
+        DataSize memory,
+        KafkaPortConfig kafka) {
     private static final DataSize MEMORY_MAX = DataSize.gibibytes(1024);
     private static final Logger LOG = LoggerFactory.getLogger(ProxyConfig.class);
     private static final int PORT = 3180;
@@ -48,7 +50,26 @@ public record ProxyConfig(
             ServerTls.OFF,
             AdminSettings.DEFAULT,
             OriginConfig.DEFAULT,
-            MEMORY_MAX);
+            MEMORY_MAX,
+            KafkaPortConfig.OFF);
+
+    /**
+     * Creates a configuration without a port for Kafka clients.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
+    public ProxyConfig(
+            HostPort bind,
+            String advertised,
+            Limits limits,
+            AccessConfig access,
+            ServerTls tls,
+            AdminSettings admin,
+            OriginConfig origins,
+            DataSize memory) {
+        this(bind, advertised, limits, access, tls, admin, origins, memory, KafkaPortConfig.OFF);
+    }
 
     /**
      * Creates a configuration without additional hosts or CORS origins.
@@ -136,7 +157,8 @@ public record ProxyConfig(
                 tls,
                 admin,
                 origins,
-                MEMORY_MAX);
+                MEMORY_MAX,
+                KafkaPortConfig.from(section.section("kafka")));
     }
 
     /** Returns the host name of this machine, or {@code fallback} if it cannot be resolved. */
@@ -198,6 +220,7 @@ public record ProxyConfig(
         private AdminSettings admin;
         private OriginConfig origins;
         private DataSize memory;
+        private KafkaPortConfig kafka;
 
         private Builder(ProxyConfig from) {
             bind = from.bind;
@@ -208,6 +231,7 @@ public record ProxyConfig(
             admin = from.admin;
             origins = from.origins;
             memory = from.memory;
+            kafka = from.kafka;
         }
 
         /** Sets the address to listen on; port 0 selects a free port. */
@@ -258,9 +282,20 @@ public record ProxyConfig(
             return this;
         }
 
+        /**
+         * Sets the settings of the port for Kafka clients.
+         *
+         * @param kafka the settings
+         * @return this builder
+         */
+        public Builder kafka(KafkaPortConfig kafka) {
+            this.kafka = kafka;
+            return this;
+        }
+
         /** Returns the configuration. The builder can be used again. */
         public ProxyConfig build() {
-            return new ProxyConfig(bind, advertised, limits, access, tls, admin, origins, memory);
+            return new ProxyConfig(bind, advertised, limits, access, tls, admin, origins, memory, kafka);
         }
     }
 }

@@ -24,6 +24,8 @@ import io.daybook.namespace.summary.ScanConfig;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A complete proxy: its connection to the cluster, its namespace and access rules, the client and admin ports, and a
@@ -60,10 +62,17 @@ public final class ProxyProcess implements AutoCloseable {
 
     private final ProxyServer server;
     private final HostPort adminAddress;
+    private final @Nullable HostPort kafkaAddress;
     private final AccessStore access;
     private final Closing closing;
 
-    private ProxyProcess(ProxyServer server, HostPort adminAddress, AccessStore access, Closing closing) {
+    private ProxyProcess(
+            ProxyServer server,
+            HostPort adminAddress,
+            @Nullable HostPort kafkaAddress,
+            AccessStore access,
+            Closing closing) {
+        this.kafkaAddress = kafkaAddress;
         this.server = server;
         this.adminAddress = adminAddress;
         this.access = access;
@@ -109,6 +118,7 @@ public final class ProxyProcess implements AutoCloseable {
         HostPort admin = server.openAdmin(
                 ledgers.metrics(),
                 ClusterApi.open(store, true, config.client().tls(), new NamespaceSurvey(namespaceConfig.streamRoot())));
+        HostPort kafka = server.openKafka();
         NamespaceConfig published = namespaceConfig
                 .withAddress(server.url())
                 .withAdminAddress(admin.toString())
@@ -132,7 +142,7 @@ public final class ProxyProcess implements AutoCloseable {
         closers.push(namespaceMetrics::close);
         namespaceMetrics.start();
         server.export(namespaceMetrics);
-        return new ProxyProcess(server, admin, access, new Closing("a proxy", List.copyOf(closers)));
+        return new ProxyProcess(server, admin, kafka, access, new Closing("a proxy", List.copyOf(closers)));
     }
 
     /** Returns the address for HTTP and gRPC clients. */
@@ -148,6 +158,11 @@ public final class ProxyProcess implements AutoCloseable {
     /** Returns the address of the console, the health checks and the metrics. */
     public HostPort adminAddress() {
         return adminAddress;
+    }
+
+    /** Returns the address for Kafka clients, or nothing if that port is off. */
+    public Optional<HostPort> kafkaAddress() {
+        return Optional.ofNullable(kafkaAddress);
     }
 
     /** Returns the access rules of the namespace, which can be used until the proxy is closed. */

@@ -41,6 +41,7 @@ import io.netty.handler.ssl.ClientAuth;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -81,6 +82,7 @@ public final class ProxyServer implements AutoCloseable {
     private volatile @Nullable HttpApi api;
     private volatile @Nullable RequestMetrics requests;
     private volatile @Nullable ProxyAdmin admin;
+    private volatile @Nullable KafkaPort kafka;
     private volatile boolean stopping;
 
     private ProxyServer(ProxyConfig config) {
@@ -179,6 +181,22 @@ public final class ProxyServer implements AutoCloseable {
         }
     }
 
+    /** Opens the port for Kafka clients, and returns its advertised address, or null if the port is off. */
+    @Nullable
+    HostPort openKafka() {
+        if (!config.kafka().on()) {
+            return null;
+        }
+        KafkaPort opened = ServiceLoader.load(KafkaPort.Provider.class, ProxyServer.class.getClassLoader())
+                .findFirst()
+                .orElseThrow(
+                        () -> new IllegalArgumentException(
+                                "proxy.kafka.port is set, but the artifact daybook-proxy-kafka is not on the class path; add it"))
+                .listen(config, authenticator, memory);
+        kafka = opened;
+        return opened.address();
+    }
+
     /** Adds the metrics of the janitor to the admin port, which must be open. */
     void export(NamespaceMetrics metrics) {
         Objects.requireNonNull(admin, "the admin port is not open").export(metrics);
@@ -209,6 +227,10 @@ public final class ProxyServer implements AutoCloseable {
         StreamService service = new StreamService(current, proxies);
         grpc.serve(service);
         api = new HttpApi(service, authenticator);
+        KafkaPort kafkaPort = kafka;
+        if (kafkaPort != null) {
+            kafkaPort.serve(service, current);
+        }
         ProxyAdmin adminServer = admin;
         if (adminServer != null) {
             adminServer.serve(new HttpApi(service, Authenticator.DISABLED), streams);
@@ -275,6 +297,10 @@ public final class ProxyServer implements AutoCloseable {
                     .join();
             active.owned().close();
             active.tails().close();
+        }
+        KafkaPort kafkaPort = kafka;
+        if (kafkaPort != null) {
+            kafkaPort.close();
         }
         grpc.shutDown();
         authenticator.close();

@@ -1,0 +1,19 @@
+package io.daybook.proxy.kafka.api;
+
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.jspecify.annotations.Nullable;
+
+/** Serves the requests of one Kafka API. */
+@FunctionalInterface
+public interface ApiHandler {
+
+    /**
+     * Serves a request. Runs on the connection's thread, in the order of arrival, and must not block. Earlier requests
+     * of the connection may still be in flight; their responses are sent first.
+     *
+     * @return the response, or null if the client expects none. The future may complete on any thread. If it fails, the
+     *     connection is closed. It is cancelled if the connection closes first.
+     */
+    CompletableFuture<? extends @Nullable AbstractResponse> handle(KafkaRequest request);
+}

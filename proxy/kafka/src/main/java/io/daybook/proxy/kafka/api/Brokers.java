@@ -1,0 +1,27 @@
+package io.daybook.proxy.kafka.api;
+
+import java.util.List;
+import java.util.Optional;
+import org.apache.kafka.common.Node;
+
+/**
+ * The proxies that have a port for Kafka clients.
+ *
+ * <p>Thread safety: thread-safe. The methods respond from memory.
+ */
+public interface Brokers {
+
+    /** Returns this proxy. */
+    Node self();
+
+    /** Returns all brokers, including this proxy. */
+    List<Node> all();
+
+    /**
+     * Returns the broker to which clients should send their writes to a stream: its owner, or else the proxy that
+     * should become the owner. Returns nothing if the owner is a proxy without a Kafka port.
+     *
+     * @param owner the address of the stream's owner, or empty if it has none
+     */
+    Optional<Node> leader(String stream, String owner);
+}

@@ -1,0 +1,43 @@
+package io.daybook.proxy.kafka.api;
+
+import io.netty.util.concurrent.EventExecutor;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * The state that handlers keep for one connection, such as its readers.
+ *
+ * <p>Thread safety: confined to the connection's {@link #executor}.
+ */
+public final class ConnectionState implements AutoCloseable {
+    private final EventExecutor executor;
+    private final Map<Class<?>, Attachment> attachments = new LinkedHashMap<>();
+
+    /** A part of the state. It is closed with the connection. */
+    public interface Attachment {
+        /** Releases what this part holds. */
+        void close();
+    }
+
+    /** Creates the empty state of a connection that runs on {@code executor}. */
+    public ConnectionState(EventExecutor executor) {
+        this.executor = executor;
+    }
+
+    /** Returns the connection's thread. */
+    public EventExecutor executor() {
+        return executor;
+    }
+
+    /** Returns the attachment of a type, which is created at its first use. */
+    public <T extends Attachment> T attachment(Class<T> type, Supplier<T> factory) {
+        return type.cast(attachments.computeIfAbsent(type, absent -> factory.get()));
+    }
+
+    @Override
+    public void close() {
+        attachments.values().forEach(Attachment::close);
+        attachments.clear();
+    }
+}

@@ -1,0 +1,32 @@
+package io.daybook.proxy.kafka.api;
+
+import io.daybook.stream.StreamException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * A cached view of the topics. It does not check permissions, and never opens a writer. A future fails with
+ * {@link StreamException.NotFound} if the topic does not exist, with {@link StreamException.Invalid} if Kafka does not
+ * allow its name, and with {@link StreamException.Unavailable} if the metadata is neither cached nor readable. The
+ * future of a cached topic is already complete.
+ *
+ * <p>Thread safety: thread-safe.
+ */
+public interface TopicCatalog {
+
+    /** Returns the topic with a name. */
+    CompletableFuture<Topic> topic(String name);
+
+    /** Returns the topic with an id. */
+    CompletableFuture<Topic> topic(Uuid id);
+
+    /** Returns all topics, sorted by name. */
+    CompletableFuture<List<Topic>> all();
+
+    /** Discards what is cached about a topic, after a change or after a failure that shows the entry to be outdated. */
+    void invalidate(String name);
+
+    /** Registers a callback that runs, on any thread, after topics may have been created, grown or deleted. */
+    void onChange(Runnable callback);
+}

@@ -1,0 +1,25 @@
+package io.daybook.proxy.kafka.server;
+
+import io.daybook.base.seam.HostPort;
+import io.daybook.proxy.kafka.api.ApiRegistry;
+import io.daybook.proxy.owned.ProxyComponents;
+import io.daybook.proxy.server.ProxyConfig;
+import io.daybook.proxy.service.StreamService;
+import java.util.ArrayDeque;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/** Creates the handlers of all APIs, and the components that they share. */
+final class KafkaApis implements AutoCloseable {
+    private final ArrayDeque<Runnable> closers = new ArrayDeque<>();
+
+    KafkaApis(
+            ApiRegistry apis, ProxyConfig config, HostPort address, StreamService service, ProxyComponents components) {
+        apis.add(ApiKeys.API_VERSIONS, 0, 4, new ApiVersionsHandler(apis));
+    }
+
+    /** Closes the components in the reverse order of their creation. */
+    @Override
+    public void close() {
+        closers.forEach(Runnable::run);
+    }
+}

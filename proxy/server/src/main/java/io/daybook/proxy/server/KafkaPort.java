@@ -1,0 +1,34 @@
+package io.daybook.proxy.server;
+
+import io.daybook.base.seam.HostPort;
+import io.daybook.proxy.access.Authenticator;
+import io.daybook.proxy.memory.ProxyMemory;
+import io.daybook.proxy.owned.ProxyComponents;
+import io.daybook.proxy.service.StreamService;
+
+/**
+ * A proxy's port for Kafka clients. The artifact {@code daybook-proxy-kafka} implements it, so that a proxy without
+ * this port neither needs nor loads Kafka's classes.
+ */
+public interface KafkaPort extends AutoCloseable {
+
+    /** Returns the address that clients are told to connect to. */
+    HostPort address();
+
+    /** Starts serving requests. */
+    void serve(StreamService service, ProxyComponents components);
+
+    /** Closes the port and its connections. */
+    @Override
+    void close();
+
+    /** The service that {@link java.util.ServiceLoader} finds. */
+    interface Provider {
+        /**
+         * Binds the port.
+         *
+         * @throws TransportException if it is in use
+         */
+        KafkaPort listen(ProxyConfig config, Authenticator authenticator, ProxyMemory memory);
+    }
+}
