@@ -38,6 +38,8 @@ public final class LogConfigurator extends ContextAwareBase implements Configura
         logs.getLogger("org.apache.zookeeper.server.quorum.LearnerSender").setLevel(Level.OFF);
         // Repeats the changes of the session, which Daybook logs itself.
         logs.getLogger("org.apache.curator").setLevel(Level.ERROR);
+        // Logs its whole configuration and every change of a consumer group at INFO.
+        logs.getLogger("org.apache.kafka").setLevel(root.getLevel() == Level.INFO ? Level.WARN : root.getLevel());
         // Logs a hex dump of plaintext sent to a TLS port, which may contain a token.
         logs.getLogger("com.linecorp.armeria.server.HttpServerPipelineConfigurator")
                 .setLevel(Level.ERROR);

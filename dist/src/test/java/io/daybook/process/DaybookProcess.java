@@ -211,7 +211,8 @@ final class DaybookProcess implements AutoCloseable {
 
     /** Returns the arguments of a {@code daybook dev} that does not try to use the standard ports. */
     static List<String> devOnFreePorts(String... options) {
-        List<String> arguments = new ArrayList<>(List.of("dev", "--zookeeper-port", "0", "--http-port", "0"));
+        List<String> arguments =
+                new ArrayList<>(List.of("dev", "--zookeeper-port", "0", "--http-port", "0", "--kafka-port", "0"));
         arguments.addAll(List.of(options));
         return arguments;
     }

@@ -34,6 +34,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -56,6 +57,7 @@ public final class DevCommand implements Callable<Integer> {
     // The standard ports, which the examples in the documentation use.
     private static final int ZOOKEEPER_PORT = 2181;
     private static final int PROXY_PORT = 3180;
+    private static final int KAFKA_PORT = 9092;
 
     @Option(
             names = "--data",
@@ -93,6 +95,13 @@ public final class DevCommand implements Callable<Integer> {
     private @Nullable Integer httpPort;
 
     @Option(
+            names = "--kafka-port",
+            paramLabel = "PORT",
+            description = "port for Kafka clients, or 0 for any free port (default: " + KAFKA_PORT
+                    + " if it is free, otherwise any free port)")
+    private @Nullable Integer kafkaPort;
+
+    @Option(
             names = "--tls",
             description = "use TLS for connections to bookies and ZooKeeper, with automatically generated certificates")
     private boolean tls;
@@ -114,10 +123,8 @@ public final class DevCommand implements Callable<Integer> {
                     ExitCode.USAGE, "--bookies is %d; one process runs 1 to 16 bookies".formatted(bookies));
         }
         Ports.check("--zookeeper-port", Objects.requireNonNullElse(zooKeeperPort, 0));
-        int requestedHttpPort = Ports.check("--http-port", Objects.requireNonNullElse(httpPort, 0));
-        if (requestedHttpPort != 0 && settings.containsKey("proxy.port")) {
-            throw new CommandFailure(ExitCode.USAGE, "--http-port and --set proxy.port are the same setting; keep one");
-        }
+        checkProxyPort("--http-port", httpPort, "proxy.port");
+        checkProxyPort("--kafka-port", kafkaPort, "proxy.kafka.port");
         Ports.check("--bookie-port", bookiePort == 0 ? 0 : bookiePort + bookies - 1);
         ClientOptions.Settings clientSettings = ClientOptions.of(selectSettings(true));
         boolean temporary = data == null;
@@ -134,12 +141,23 @@ public final class DevCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
+    private void checkProxyPort(String option, @Nullable Integer port, String setting) {
+        if (Ports.check(option, Objects.requireNonNullElse(port, 0)) != 0 && settings.containsKey(setting)) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "%s and --set %s are the same setting; keep one".formatted(option, setting));
+        }
+    }
+
+    /** Chooses a port of the proxy. If {@code --set} has the port's setting, the standard port does not apply. */
+    private PortChoice chooseProxyPort(@Nullable Integer requested, String setting, int standardPort) {
+        return PortChoice.of(settings.containsKey(setting) ? Integer.valueOf(0) : requested, standardPort);
+    }
+
     private void run(ShutdownSignal shutdown, Path directory, ClientOptions.Settings clientSettings) throws Exception {
         DevCertificates certificates = tls ? DevCertificates.openOrCreate(directory.resolve("certificates")) : null;
         PortChoice zooKeeperChoice = PortChoice.of(zooKeeperPort, ZOOKEEPER_PORT);
-        // If --set has proxy.port, then proxyConfig() uses that value and the standard port does not apply.
-        PortChoice proxyChoice =
-                PortChoice.of(settings.containsKey("proxy.port") ? Integer.valueOf(0) : httpPort, PROXY_PORT);
+        PortChoice proxyChoice = chooseProxyPort(httpPort, "proxy.port", PROXY_PORT);
+        PortChoice kafkaChoice = chooseProxyPort(kafkaPort, "proxy.kafka.port", KAFKA_PORT);
         EmbeddedBookies.Options options = EmbeddedBookies.Options.of(bookies)
                 .in(directory)
                 .ports(zooKeeperChoice.port(), bookiePort)
@@ -151,8 +169,11 @@ public final class DevCommand implements Callable<Integer> {
                         .metadataTls(DevCertificates.clientSettings(certificates.directory()))
                         .build();
         LastAddress lastAddress = new LastAddress(directory.resolve("proxy-endpoint"));
-        ProxyConfig proxyConfig =
-                proxyConfig(directory, proxyChoice.port() != 0 ? proxyChoice.port() : lastAddress.freePort());
+        LastAddress lastKafkaAddress = new LastAddress(directory.resolve("kafka-endpoint"));
+        ProxyConfig proxyConfig = proxyConfig(
+                directory,
+                proxyChoice.port() != 0 ? proxyChoice.port() : lastAddress.freePort(),
+                kafkaChoice.port() != 0 ? kafkaChoice.port() : lastKafkaAddress.freePort());
         try (AdminServers admins = new AdminServers();
                 EmbeddedBookies cluster = EmbeddedBookies.start(
                         options.tuned(admins::listen), certificates == null ? null : certificates.zooKeeperFiles());
@@ -163,17 +184,21 @@ public final class DevCommand implements Callable<Integer> {
                         proxyConfig)) {
             admins.serve(cluster);
             lastAddress.save(proxy.address());
+            Optional<HostPort> kafka = proxy.kafkaAddress();
+            kafka.ifPresent(lastKafkaAddress::save);
             List<String> addresses =
                     cluster.addresses().stream().map(HostPort::toString).toList();
             String uri = cluster.uri().toString();
             String http = proxy.address().toString();
             String proxyAdmin = proxy.adminAddress().toString();
             boolean published = publish(directory, uri, http, proxyAdmin, addresses, admins.addresses(), certificates);
-            new ReadyMessage(uri, http, addresses).print(output);
+            new ReadyMessage(uri, http, kafka.map(HostPort::toString).orElse(null), addresses).print(output);
             zooKeeperChoice
                     .notice("ZooKeeper", cluster.uri().servers().get(0).port())
                     .ifPresent(System.err::println);
             proxyChoice.notice("the proxy", proxy.address().port()).ifPresent(System.err::println);
+            kafka.flatMap(address -> kafkaChoice.notice("the proxy's server for Kafka clients", address.port()))
+                    .ifPresent(System.err::println);
             System.err.println(consoleNotice(proxyConfig.admin(), proxyAdmin));
             try {
                 shutdown.await(cluster.ended());
@@ -196,9 +221,12 @@ public final class DevCommand implements Callable<Integer> {
      * Returns the proxy's configuration. The {@code proxy.*} settings of the command line override this command's
      * defaults.
      */
-    private ProxyConfig proxyConfig(Path directory, int port) {
+    private ProxyConfig proxyConfig(Path directory, int port, int portForKafka) {
         Map<String, String> flags = new LinkedHashMap<>();
         flags.put("proxy.port", Integer.toString(port));
+        if (settings.keySet().stream().noneMatch(key -> key.matches("proxy\\.(tokens\\..*|tls\\..*|bind)"))) {
+            flags.put("proxy.kafka.port", Integer.toString(portForKafka));
+        }
         flags.put("proxy.idle-release", IDLE_RELEASE);
         flags.put("proxy.admin.folder", directory.toString());
         settings.forEach((key, value) -> {

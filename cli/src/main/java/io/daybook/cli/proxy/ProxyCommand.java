@@ -81,7 +81,7 @@ public final class ProxyCommand extends CommandGroup {
                 description = "port to listen on, or 0 for any free port (default: 3180)")
         private @Nullable Integer port;
 
-        record Ready(boolean ready, String http, String admin, long pid) {}
+        record Ready(boolean ready, String http, @Nullable String kafka, String admin, long pid) {}
 
         @Override
         public Integer call() {
@@ -121,10 +121,14 @@ public final class ProxyCommand extends CommandGroup {
                     JsonOutput.print(new Ready(
                             true,
                             proxy.address().toString(),
+                            proxy.kafkaAddress().map(HostPort::toString).orElse(null),
                             proxy.adminAddress().toString(),
                             ProcessHandle.current().pid()));
                 } else {
-                    System.out.println("ready http=" + proxy.address());
+                    System.out.println("ready http=" + proxy.address()
+                            + proxy.kafkaAddress()
+                                    .map(kafka -> " kafka=" + kafka)
+                                    .orElse(""));
                     System.err.println("the console is at %s://%s/"
                             .formatted(settings.admin().tls() ? "https" : "http", proxy.adminAddress()));
                 }

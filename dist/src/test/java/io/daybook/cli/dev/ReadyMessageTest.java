@@ -11,11 +11,12 @@ final class ReadyMessageTest {
 
     @Test
     void omitsProxyAddressFromJsonWithoutProxy() {
-        assertThat(JsonOutput.toBytes(new ReadyMessage("zk", "h:1", List.of("h:2"))))
+        assertThat(JsonOutput.toBytes(new ReadyMessage("zk", "h:1", "h:3", List.of("h:2"))))
                 .asString()
                 .isEqualTo(
-                        "{\"ready\":true,\"metadata\":\"zk\",\"http\":\"h:1\",\"bookies\":[\"h:2\"],\"pid\":%d}", PID);
-        assertThat(JsonOutput.toBytes(new ReadyMessage("zk", null, List.of())))
+                        "{\"ready\":true,\"metadata\":\"zk\",\"http\":\"h:1\",\"kafka\":\"h:3\",\"bookies\":[\"h:2\"],\"pid\":%d}",
+                        PID);
+        assertThat(JsonOutput.toBytes(new ReadyMessage("zk", null, null, List.of())))
                 .asString()
                 .isEqualTo("{\"ready\":true,\"metadata\":\"zk\",\"bookies\":[],\"pid\":%d}", PID);
     }
