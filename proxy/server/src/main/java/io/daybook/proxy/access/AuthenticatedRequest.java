@@ -62,6 +62,13 @@ public final class AuthenticatedRequest implements AutoCloseable {
         }
     }
 
+    /** Returns whether the rules give the caller all of {@code permissions} now. A ticket gives none. */
+    public boolean permits(List<RequiredPermission> permissions) {
+        StreamRules rules = authenticator.rules();
+        return credential.ticketStream() == null
+                && permissions.stream().allMatch(permission -> permission.isMet(rules, identity()));
+    }
+
     /**
      * Returns a hint for the error message, or an empty string. The hint names longer prefixes that the caller is
      * allowed to list.

@@ -74,6 +74,16 @@ public final class Caller implements AutoCloseable {
         }
     }
 
+    /**
+     * Returns whether this caller may perform an operation, for filtering a list. Unlike {@link #authorize}, this
+     * method neither audits a denial nor aborts the request if the permission is revoked later.
+     *
+     * @param stream as for {@link #authorize}
+     */
+    public boolean permits(Action action, String stream) {
+        return request == null || request.permits(action.requiredPermissions(stream));
+    }
+
     /** Returns a ticket for reading {@code stream}, or nothing if the port has no authentication. */
     Optional<Ticket> ticket(String stream) {
         return request == null ? Optional.empty() : Optional.of(request.issueTicket(stream));

@@ -11,6 +11,9 @@ import org.apache.kafka.common.Node;
  */
 public interface Brokers {
 
+    /** Returns the id by which clients recognize the cluster. Each namespace has its own. */
+    String clusterId();
+
     /** Returns this proxy. */
     Node self();
 

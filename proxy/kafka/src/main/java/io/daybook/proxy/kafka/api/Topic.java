@@ -2,6 +2,7 @@ package io.daybook.proxy.kafka.api;
 
 import io.daybook.proxy.service.StreamRef;
 import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamId;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,25 @@ import org.jspecify.annotations.Nullable;
  * @param partitions the partitions, by index
  */
 public record Topic(String name, Uuid id, StreamConfig config, List<Partition> partitions) {
+    /** The upper half of every topic id: "Daybook" in ASCII. */
+    private static final long ID_PREFIX = 0x44_61_79_62_6F_6F_6B_00L;
+
+    /** Returns the id of the topic whose partition 0 is {@code stream}. */
+    public static Uuid idOf(StreamId stream) {
+        return new Uuid(ID_PREFIX, stream.value());
+    }
+
+    /** Returns the stream of partition 0 of a topic, or null if {@code id} cannot be the id of a topic. */
+    public static @Nullable StreamId streamOf(Uuid id) {
+        return id.getMostSignificantBits() == ID_PREFIX && id.getLeastSignificantBits() != 0
+                ? new StreamId(id.getLeastSignificantBits())
+                : null;
+    }
+
+    /** Returns whether both Kafka and Daybook allow a name. */
+    public static boolean isValidName(String name) {
+        return !name.startsWith(".") && org.apache.kafka.common.internals.Topic.isValid(name);
+    }
 
     /**
      * A partition of a topic.

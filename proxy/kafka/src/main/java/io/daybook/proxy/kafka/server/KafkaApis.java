@@ -2,6 +2,7 @@ package io.daybook.proxy.kafka.server;
 
 import io.daybook.base.seam.HostPort;
 import io.daybook.proxy.kafka.api.ApiRegistry;
+import io.daybook.proxy.kafka.metadata.ClusterMetadata;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.service.StreamService;
@@ -15,6 +16,9 @@ final class KafkaApis implements AutoCloseable {
     KafkaApis(
             ApiRegistry apis, ProxyConfig config, HostPort address, StreamService service, ProxyComponents components) {
         apis.add(ApiKeys.API_VERSIONS, 0, 4, new ApiVersionsHandler(apis));
+        ClusterMetadata metadata =
+                new ClusterMetadata(apis, address, config.kafka().autoCreate(), service, components);
+        closers.push(metadata::close);
     }
 
     /** Closes the components in the reverse order of their creation. */

@@ -1,0 +1,206 @@
+package io.daybook.proxy.kafka.metadata;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import io.daybook.base.cache.Caches;
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loop;
+import io.daybook.proxy.kafka.api.Topic;
+import io.daybook.proxy.kafka.api.TopicCatalog;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Caches the topics. The absence of a topic is not cached, so a topic that was created through another proxy is found
+ * immediately.
+ *
+ * <p>Thread safety: thread-safe.
+ */
+final class CachingTopicCatalog implements TopicCatalog {
+    /** The maximum age of a topic that is requested by name or id. */
+    static final Duration MAX_AGE = Duration.ofSeconds(1);
+
+    /** The maximum age of a topic in a list of all topics. */
+    static final Duration LIST_MAX_AGE = Duration.ofSeconds(30);
+
+    /** How many topics one request reads concurrently. */
+    static final int READ_PARALLELISM = 32;
+
+    private static final Logger LOG = LoggerFactory.getLogger(CachingTopicCatalog.class);
+    private static final int TOPICS_MAX = 100_000;
+    private static final Duration IDLE_EXPIRY = Duration.ofHours(1);
+
+    private final TopicReader reader;
+    private final Loop loop;
+    private final Cache<String, CachedValue<Topic>> topics;
+    private final Cache<Uuid, String> namesById;
+    private final CachedValue<List<String>> names;
+    private final AtomicLong changes = new AtomicLong();
+    private final List<Runnable> callbacks = new CopyOnWriteArrayList<>();
+
+    CachingTopicCatalog(TopicReader reader, Loop loop) {
+        this.reader = reader;
+        this.loop = loop;
+        this.topics = newCache(loop);
+        this.namesById = newCache(loop);
+        this.names = new CachedValue<>(reader::names, loop);
+    }
+
+    private static <K, V> Cache<K, V> newCache(Loop loop) {
+        return Caches.builder(loop.clock())
+                .maximumSize(TOPICS_MAX)
+                .expireAfterAccess(IDLE_EXPIRY)
+                .build();
+    }
+
+    @Override
+    public CompletableFuture<Topic> topic(String name) {
+        return topic(name, MAX_AGE);
+    }
+
+    /** Returns a topic as it was at most {@code maxAge} ago, unless the metadata store is unavailable. */
+    CompletableFuture<Topic> topic(String name, Duration maxAge) {
+        CachedValue<Topic> cached = topics.getIfPresent(name);
+        if (cached == null) {
+            if (!Topic.isValidName(name)) {
+                return CompletableFuture.failedFuture(
+                        new StreamException.Invalid("a topic name has 1 to 249 letters, digits, dots, underscores"
+                                + " and hyphens, and does not start with a dot"));
+            }
+            cached = topics.get(name, absent -> new CachedValue<>(() -> read(name), loop));
+        }
+        return cached.get(maxAge, changes.get());
+    }
+
+    private CompletableFuture<Topic> read(String name) {
+        return reader.topic(name)
+                .thenApply(topic -> {
+                    namesById.put(topic.id(), name);
+                    return topic;
+                })
+                .exceptionallyCompose(failure -> {
+                    if (!isMissing(failure)) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    topics.invalidate(name);
+                    throw new StreamException.NotFound("there is no topic '%s'; create it first".formatted(name));
+                });
+    }
+
+    /** Returns the last known state of a topic, however old, or null. */
+    @Nullable
+    Topic peek(String name) {
+        CachedValue<Topic> cached = topics.getIfPresent(name);
+        return cached == null ? null : cached.peek();
+    }
+
+    @Override
+    public CompletableFuture<Topic> topic(Uuid id) {
+        StreamId stream = Topic.streamOf(id);
+        if (stream == null) {
+            return CompletableFuture.failedFuture(unknownId(id));
+        }
+        String known = namesById.getIfPresent(id);
+        // The stream can have another name by now.
+        CompletableFuture<Topic> found = known == null
+                ? find(id, stream)
+                : topicWithId(known, id)
+                        .exceptionallyCompose(failure ->
+                                isMissing(failure) ? find(id, stream) : CompletableFuture.failedFuture(failure));
+        return Futures.own(found);
+    }
+
+    private CompletableFuture<Topic> find(Uuid id, StreamId stream) {
+        // The value is used once, for its timeout.
+        return new CachedValue<>(() -> reader.name(stream), loop)
+                .get(MAX_AGE, 0)
+                .thenCompose(name -> {
+                    if (!Topic.isValidName(name)) {
+                        throw unknownId(id);
+                    }
+                    invalidate(name);
+                    return topicWithId(name, id);
+                })
+                .exceptionallyCompose(
+                        failure -> CompletableFuture.failedFuture(isMissing(failure) ? unknownId(id) : failure));
+    }
+
+    private CompletableFuture<Topic> topicWithId(String name, Uuid id) {
+        return topic(name).thenApply(topic -> {
+            if (!topic.id().equals(id)) {
+                throw unknownId(id);
+            }
+            return topic;
+        });
+    }
+
+    /** Returns the sorted names of all topics. */
+    CompletableFuture<List<String>> names() {
+        return names.get(LIST_MAX_AGE, changes.get());
+    }
+
+    @Override
+    public CompletableFuture<List<Topic>> all() {
+        return Futures.own(names().thenCompose(all -> Async.<String, @Nullable Topic>map(
+                        loop,
+                        all,
+                        READ_PARALLELISM,
+                        name -> topic(name, LIST_MAX_AGE)
+                                .exceptionallyCompose(failure -> omitUnlessRetriable(name, failure))))
+                .thenApply(found -> found.stream().filter(Objects::nonNull).toList()));
+    }
+
+    /** Omits a topic that was deleted after the listing, or is damaged. One such topic must not hide all others. */
+    private static CompletableFuture<Topic> omitUnlessRetriable(String name, Throwable thrown) {
+        Throwable failure = Futures.cause(thrown);
+        if (failure instanceof StreamException.Corrupt || failure instanceof StreamException.Unsupported) {
+            LOG.warn("omitting topic {} from the list of topics: {}", name, failure.getMessage());
+        } else if (!isMissing(failure)) {
+            return CompletableFuture.failedFuture(failure);
+        }
+        return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public void invalidate(String name) {
+        CachedValue<Topic> cached = topics.getIfPresent(name);
+        if (cached != null) {
+            cached.invalidate();
+        }
+    }
+
+    /** Makes the next request for each topic read the metadata store. */
+    void invalidateAll() {
+        changes.incrementAndGet();
+    }
+
+    /** Reports that streams may have been created, renamed or deleted. */
+    void onNamesChanged() {
+        invalidateAll();
+        callbacks.forEach(Runnable::run);
+    }
+
+    @Override
+    public void onChange(Runnable callback) {
+        callbacks.add(callback);
+    }
+
+    private static boolean isMissing(Throwable thrown) {
+        Throwable failure = Futures.cause(thrown);
+        return failure instanceof StreamException.NotFound || failure instanceof StreamException.Deleted;
+    }
+
+    private static StreamException unknownId(Uuid id) {
+        return new StreamException.NotFound("there is no topic with the id %s; look its name up again".formatted(id));
+    }
+}
