@@ -408,6 +408,16 @@ public interface Namespace extends AutoCloseable {
         return unsupported("serve a proxy");
     }
 
+    /**
+     * Returns the streams in which Daybook keeps its own state.
+     *
+     * @hidden
+     */
+    @Internal
+    default SystemStreams systemStreams() {
+        throw new StreamException.Unsupported("system streams need a direct connection to the metadata store", null);
+    }
+
     /** Returns the metrics of this connection; {@link Metrics#read} returns their current values. */
     default Metrics metrics() {
         return new Metrics();

@@ -74,6 +74,11 @@ final class RecoveringNamespace implements Namespace {
     }
 
     @Override
+    public SystemStreams systemStreams() {
+        return delegate.systemStreams();
+    }
+
+    @Override
     public CompletableFuture<List<String>> processes() {
         return delegate.processes();
     }

@@ -7,6 +7,7 @@ import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.namespace.StreamName;
+import io.daybook.namespace.SystemStreams;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.StreamMetadataFormat;
@@ -54,6 +55,7 @@ final class NamespaceBackup {
         out.accept(new BackupItem(Kind.NAMESPACE, layout.root(), new byte[0]));
         Set<String> savedWithStreams = Set.of(
                 layout.names(),
+                layout.systemNames(),
                 layout.streams(),
                 layout.root() + "/cursors",
                 layout.trashDirectory(),
@@ -137,10 +139,14 @@ final class NamespaceBackup {
         byte[] reference =
                 NameRecord.newBuilder().setStreamId(id.value()).build().toByteArray();
         items.add(new BackupItem(Kind.STREAM, layout.stream(id), named));
-        items.add(new BackupItem(Kind.NODE, namePath(new StreamName(name)), reference));
+        items.add(new BackupItem(Kind.NODE, namePath(name), reference));
     }
 
-    private String namePath(StreamName name) {
+    private String namePath(String stream) {
+        if (SystemStreams.isSystemName(stream)) {
+            return layout.systemName(stream);
+        }
+        StreamName name = new StreamName(stream);
         return layout.names() + "/" + name.bucket() + "/" + name.escaped();
     }
 

@@ -7,6 +7,7 @@ import io.daybook.ledger.metadata.ClusterClock;
 import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.namespace.metadata.NameListing;
 import io.daybook.namespace.metadata.StreamDirectory;
+import io.daybook.namespace.metadata.SystemDirectory;
 import io.daybook.namespace.ownership.Instances;
 import io.daybook.namespace.retention.RecordDeletion;
 import io.daybook.stream.reader.StreamReaders;
@@ -19,6 +20,7 @@ import java.util.List;
  * @param instances registers this process, and finds the others
  * @param directories create, find, change and delete streams; one for each loop
  * @param names lists stream names
+ * @param system creates and lists system streams
  * @param cursors stores cursors
  * @param deletion executes truncate and force-close
  * @param clock the local clock, checked against the clock of the metadata store
@@ -31,6 +33,7 @@ record NamespaceComponents(
         Instances instances,
         List<StreamDirectory> directories,
         NameListing names,
+        SystemDirectory system,
         CursorNodes cursors,
         RecordDeletion deletion,
         ClusterClock clock,

@@ -25,6 +25,7 @@ import io.daybook.namespace.metadata.NameListing;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.namespace.metadata.SystemDirectory;
 import io.daybook.namespace.ownership.Instances;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.retention.JanitorConfig;
@@ -310,6 +311,7 @@ public final class Namespaces {
                 instances,
                 directories,
                 new NameListing(store, layout, loop),
+                new SystemDirectory(store, layout, entropy, loop),
                 new CursorNodes(store, layout),
                 new RecordDeletion(
                         store, layout, streamNodes, ledgers, config.writer().upkeep(), clusterClock, loop),

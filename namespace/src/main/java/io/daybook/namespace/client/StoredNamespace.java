@@ -5,6 +5,7 @@ import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.StreamName;
+import io.daybook.namespace.SystemStreams;
 import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
@@ -93,7 +94,18 @@ final class StoredNamespace implements Namespace {
     @Override
     public CompletableFuture<LogStream> find(StreamId id) {
         Objects.requireNonNull(id, "id must not be null");
-        return lifecycle.call(() -> directory.metadata(id).thenApply(found -> handle(found.name(), id)));
+        return lifecycle.call(() -> directory.metadata(id).thenApply(found -> {
+            if (SystemStreams.isSystemName(found.name())) {
+                throw new StreamException.NotFound(
+                        "stream %s is a system stream, which clients cannot use".formatted(id));
+            }
+            return handle(found.name(), id);
+        }));
+    }
+
+    @Override
+    public SystemStreams systemStreams() {
+        return new StoredSystemStreams(components, lifecycle);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.daybook.namespace.metadata;
 
 import io.daybook.base.error.Check;
 import io.daybook.namespace.StreamName;
+import io.daybook.namespace.SystemStreams;
 import io.daybook.stream.StreamId;
 
 /**
@@ -65,6 +66,17 @@ public record NamespaceLayout(String root) {
 
     String name(StreamName name) {
         return nameBucket(name.bucket()) + "/" + name.escaped();
+    }
+
+    /** Returns the parent node of the names of system streams. */
+    public String systemNames() {
+        return root + "/system";
+    }
+
+    /** Returns the node of a system stream's name. The node omits the leading dot. */
+    public String systemName(String name) {
+        Check.argument(SystemStreams.isSystemName(name), "'%s' is not the name of a system stream", name);
+        return systemNames() + "/" + new StreamName(name.substring(1)).escaped();
     }
 
     String streamBucket(StreamId id) {

@@ -10,6 +10,7 @@ import io.daybook.proxy.wire.Redirects;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -37,6 +38,8 @@ public final class StreamTransfers {
     // Changed only on the main loop. Each table has a copy for its own loop.
     private volatile boolean draining;
     private volatile Consumer<Boolean> drainListener = next -> {};
+    // Confined to the main loop.
+    private final List<Supplier<Promise<Void>>> drainParticipants = new ArrayList<>();
 
     /** A stream, and the table on whose loop it may be accessed. */
     private record Entry(OwnershipTable table, OwnedStream stream) {}
@@ -151,13 +154,15 @@ public final class StreamTransfers {
     public Promise<Void> drain() {
         return run(() -> {
             setDraining(true);
+            Promise<Void> participants = notifyParticipants();
             return placement
                     .refresh()
                     .thenCompose(refreshed -> tables.collect(table -> table.owned().stream()
                             .map(stream -> new Entry(table, stream))
                             .toList()))
                     .thenCompose(owned ->
-                            Async.forEachWhile(loop, owned, DRAIN_PARALLELISM, () -> draining, this::handOverIfOwned));
+                            Async.forEachWhile(loop, owned, DRAIN_PARALLELISM, () -> draining, this::handOverIfOwned))
+                    .thenCompose(handedOver -> participants);
         });
     }
 
@@ -188,11 +193,27 @@ public final class StreamTransfers {
         drainListener = listener;
     }
 
+    /**
+     * Adds a component that owns streams without this service. Must be called on the main loop.
+     *
+     * @param participant called on the main loop after {@link #isDraining} may have changed; a drain waits for the
+     *     returned promise
+     */
+    public void addDrainParticipant(Supplier<Promise<Void>> participant) {
+        drainParticipants.add(participant);
+    }
+
+    private Promise<Void> notifyParticipants() {
+        return drainParticipants.isEmpty()
+                ? loop.completed(null)
+                : Async.forEach(loop, List.copyOf(drainParticipants), Integer.MAX_VALUE, Supplier::get);
+    }
+
     /** Ends a drain, and accepts streams again. */
     public Promise<Void> resume() {
         return run(() -> {
             setDraining(false);
-            return loop.completed(null);
+            return notifyParticipants();
         });
     }
 

@@ -1,0 +1,46 @@
+package io.daybook.namespace.client;
+
+import io.daybook.namespace.SystemStreams;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamOwner;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** The system streams of a {@link StoredNamespace}. Thread-safe; the calls run on the main loop. */
+record StoredSystemStreams(NamespaceComponents components, NamespaceLifecycle lifecycle) implements SystemStreams {
+
+    @Override
+    public CompletableFuture<LogStream> openOrCreate(String name, StreamConfig config) {
+        return lifecycle.call(
+                () -> components.system().findOrCreate(name, config).thenApply(id -> handle(name, id)));
+    }
+
+    @Override
+    public CompletableFuture<List<LogStream>> list() {
+        return lifecycle.call(() -> components
+                .system()
+                .list()
+                .thenApply(ids -> ids.entrySet().stream()
+                        .map(each -> handle(each.getKey(), each.getValue()))
+                        .toList()));
+    }
+
+    @Override
+    public CompletableFuture<Optional<StreamOwner>> owner(StreamId id) {
+        return lifecycle.call(
+                () -> components.directory().metadata(id).thenApply(found -> Optional.ofNullable(found.owner())));
+    }
+
+    @Override
+    public Runnable watch(Runnable changed) {
+        return components.system().watch(changed)::close;
+    }
+
+    private LogStream handle(String name, StreamId id) {
+        return new NamedStream(components, lifecycle, name, id, OptionalLong.empty());
+    }
+}

@@ -1,0 +1,231 @@
+package io.daybook.proxy.kafka.grouplog;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Loops;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.time.Deadline;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.SystemStreams;
+import io.daybook.proxy.owned.ProxyComponents;
+import io.daybook.proxy.owned.StreamTransfers;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamOwner;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The system streams that hold the state of all consumer groups. The proxy that owns a stream coordinates its groups.
+ * A stream is created when a client first looks for its coordinator. Its owner keeps the stream until that proxy is
+ * drained, stops or fails.
+ *
+ * <p>Thread safety: all methods may be called from any thread. The state is confined to the main loop.
+ */
+public final class GroupLogs implements AutoCloseable {
+    /** The number of streams. It can never change, because it determines the stream of each group. */
+    public static final int COUNT = 16;
+
+    // A watch reports new streams. The interval only bounds the delay after a failed listing.
+    private static final Duration DISCOVERY_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration OWNER_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration OWNER_POLL_INTERVAL = Duration.ofMillis(50);
+
+    /**
+     * Receives the changes of ownership, on the main loop. For each stream the two calls alternate. They must neither
+     * block nor throw.
+     */
+    public interface Listener {
+        /**
+         * Reports that this proxy has become the owner of a stream.
+         *
+         * @param log the stream, which the listener must load
+         */
+        void onAcquired(GroupLog log);
+
+        /**
+         * Reports that this proxy no longer owns a stream.
+         *
+         * @param log the log that was passed to {@link #onAcquired}
+         */
+        void onLost(GroupLog log);
+    }
+
+    private final Namespace namespace;
+    private final SystemStreams system;
+    private final StreamTransfers transfers;
+    private final Loops loops;
+    private final Loop loop;
+    private final String self;
+    private final SnapshotPolicy policy;
+    private final Listener listener;
+    private final PeriodicTask discovery;
+
+    // The streams that are known to exist, by index.
+    private final TreeMap<Integer, GroupLogOwnership> streams = new TreeMap<>();
+
+    // The lookups in flight, which concurrent requests share.
+    private final TreeMap<Integer, Promise<String>> lookups = new TreeMap<>();
+
+    private @Nullable Runnable stopWatch;
+    private boolean started;
+    private boolean closed;
+
+    /**
+     * Creates the group logs of a proxy, with the default snapshot policy.
+     *
+     * @param components the components of the proxy
+     * @param self the URL of the proxy
+     * @param listener receives the streams that the proxy acquires after {@link #start}
+     */
+    public GroupLogs(ProxyComponents components, String self, Listener listener) {
+        this(components, self, SnapshotPolicy.DEFAULT, listener);
+    }
+
+    /**
+     * Creates the group logs of a proxy.
+     *
+     * @param components the components of the proxy
+     * @param self the URL of the proxy
+     * @param policy when to write snapshots
+     * @param listener receives the streams that the proxy acquires after {@link #start}
+     */
+    public GroupLogs(ProxyComponents components, String self, SnapshotPolicy policy, Listener listener) {
+        this.namespace = components.namespace();
+        this.system = namespace.systemStreams();
+        this.transfers = components.owned().transfers();
+        this.loops = components.loops();
+        this.loop = components.loop();
+        this.self = self;
+        this.policy = policy;
+        this.listener = listener;
+        this.discovery = new PeriodicTask(loop, "the search for group streams", DISCOVERY_INTERVAL, this::discover);
+    }
+
+    /** Starts to acquire the streams that have no owner. */
+    public void start() {
+        loop.execute(() -> {
+            if (!closed && !started) {
+                started = true;
+                transfers.addDrainParticipant(this::applyAcceptance);
+                stopWatch = system.watch(discovery::trigger);
+                discovery.start(Duration.ZERO);
+                applyAcceptance();
+            }
+        });
+    }
+
+    /**
+     * Finds the coordinator of the groups in a stream, and creates the stream if it does not exist.
+     *
+     * @param index the number of the stream
+     * @return a future with the URL of the owning proxy, which may still be loading, or may have crashed less than a
+     *     session timeout ago. It fails with Unavailable if no proxy acquires the stream soon.
+     * @throws IndexOutOfBoundsException unless {@code index} is from 0 to {@link #COUNT} - 1
+     */
+    public CompletableFuture<String> coordinator(int index) {
+        Objects.checkIndex(index, COUNT);
+        return Async.on(loop, () -> {
+            Promise<String> running = lookups.get(index);
+            if (running != null) {
+                return running.copy();
+            }
+            Promise<String> lookup = openOrCreate(index)
+                    .thenCompose(stream -> awaitOwner(stream, Deadline.after(loop.clock(), OWNER_TIMEOUT)));
+            lookups.put(index, lookup);
+            return lookup.whenComplete((owner, failure) -> lookups.remove(index));
+        });
+    }
+
+    private Promise<GroupLogOwnership> openOrCreate(int index) {
+        GroupLogOwnership known = streams.get(index);
+        if (known != null) {
+            return loop.completed(known);
+        }
+        return loop.<LogStream>adopt(namespace
+                        .defaults()
+                        .thenCompose(defaults -> system.openOrCreate(
+                                GroupLogFormat.streamName(index), GroupLogFormat.streamConfig(defaults))))
+                .thenApply(stream -> add(index, stream));
+    }
+
+    private Promise<String> awaitOwner(GroupLogOwnership ownership, Deadline deadline) {
+        if (ownership.isOwned()) {
+            return loop.completed(self);
+        }
+        LogStream stream = ownership.stream();
+        return loop.<Optional<StreamOwner>>adopt(system.owner(stream.id())).thenCompose(owner -> {
+            // If the metadata names this proxy, the writer is being opened or closed.
+            if (owner.isPresent() && !owner.get().address().equals(self)) {
+                return loop.completed(owner.get().address());
+            }
+            if (closed || deadline.expired(loop.clock())) {
+                throw new StreamException.Unavailable(
+                        Outcome.NOT_APPLIED,
+                        "no proxy owns stream %s at the moment; retry shortly".formatted(stream.name()),
+                        null);
+            }
+            return Async.delay(loop, OWNER_POLL_INTERVAL).thenCompose(waited -> awaitOwner(ownership, deadline));
+        });
+    }
+
+    private Promise<Void> discover() {
+        if (streams.size() == COUNT) {
+            return loop.completed(null);
+        }
+        return loop.<List<LogStream>>adopt(system.list()).thenAccept(found -> {
+            for (LogStream stream : found) {
+                int index = GroupLogFormat.indexOf(stream.name());
+                if (index >= 0) {
+                    add(index, stream);
+                }
+            }
+        });
+    }
+
+    private GroupLogOwnership add(int index, LogStream stream) {
+        GroupLogOwnership ownership = streams.get(index);
+        if (ownership == null) {
+            ownership = new GroupLogOwnership(index, stream, policy, listener, loops);
+            streams.put(index, ownership);
+            if (isAccepting()) {
+                ownership.accept();
+            }
+        }
+        return ownership;
+    }
+
+    private boolean isAccepting() {
+        return started && !closed && !transfers.isDraining();
+    }
+
+    /** Competes for all streams, or releases them. In the second case, the promise completes after the release. */
+    private Promise<Void> applyAcceptance() {
+        List<GroupLogOwnership> all = List.copyOf(streams.values());
+        if (isAccepting()) {
+            all.forEach(GroupLogOwnership::accept);
+            return loop.completed(null);
+        }
+        return Async.forEach(loop, all, COUNT, GroupLogOwnership::decline);
+    }
+
+    /** Starts to release all streams. A proxy that stops gracefully has already released them in its drain. */
+    @Override
+    public void close() {
+        discovery.close();
+        loop.execute(() -> {
+            closed = true;
+            if (stopWatch != null) {
+                stopWatch.run();
+            }
+            applyAcceptance();
+        });
+    }
+}

@@ -1,0 +1,29 @@
+package io.daybook.sim.stream;
+
+import io.daybook.sim.Scenario;
+import io.daybook.sim.ScenarioResult;
+import io.daybook.sim.SimFaults;
+import io.daybook.sim.SimMode;
+import io.daybook.sim.SimRandom;
+import io.daybook.sim.SimWorld;
+
+/** The {@code groups} scenario: proxies store the state of consumer groups in system streams. See {@link GroupRun}. */
+public final class GroupScenario implements Scenario {
+    @Override
+    public String name() {
+        return "groups";
+    }
+
+    @Override
+    public String layer() {
+        return "proxy";
+    }
+
+    @Override
+    public ScenarioResult run(long seed, Options options) {
+        SimRandom random = new SimRandom(seed).split("group mode");
+        SimMode mode = SimMode.values()[random.below(SimMode.values().length)];
+        SimWorld world = new SimWorld(seed, mode, SimFaults.none());
+        return ScenarioResult.of(world, options, () -> new GroupRun(world).run());
+    }
+}

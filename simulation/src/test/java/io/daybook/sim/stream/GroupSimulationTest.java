@@ -1,0 +1,34 @@
+package io.daybook.sim.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.time.SystemClock;
+import io.daybook.sim.Scenario.Options;
+import io.daybook.sim.SimRunner;
+import io.daybook.sim.SimRunner.Summary;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs group streams under random schedules. {@code ./daybook simulate --scenario groups --seed S} replays one. */
+class GroupSimulationTest {
+    private static final int RUNS = Integer.getInteger("group.runs", 60);
+
+    @Test
+    void keepsAllInvariants() {
+        assertInvariantsHold(1, RUNS);
+    }
+
+    @Test
+    @Tag("long")
+    void keepsAllInvariantsInManyMoreSchedules() {
+        assertInvariantsHold(1 + RUNS, 3_000);
+    }
+
+    private static void assertInvariantsHold(long first, int runs) {
+        Summary summary = new SimRunner(SystemClock.INSTANCE, System.out, 2)
+                .run(new GroupScenario(), first, runs, new Options(0, false));
+
+        System.out.println(summary);
+        assertThat(summary.failedSeeds()).isEmpty();
+    }
+}
