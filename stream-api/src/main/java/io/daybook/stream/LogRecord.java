@@ -8,8 +8,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record to append to a stream. It has a value, and optionally a key, headers and a transaction id (txid). A record
- * whose value is null is a <em>tombstone</em>, which differs from a record with an empty value.
+ * A record to append to a stream. It has a value, and optionally a key, headers, a transaction id (txid) and an event
+ * time. A record whose value is null is a <em>tombstone</em>, which differs from a record with an empty value.
  *
  * <p>Instances are immutable, but byte arrays are not copied. Do not modify an array after passing it to this class, or
  * one that this class returns.
@@ -19,16 +19,22 @@ public final class LogRecord {
     /** The {@link #txid} of a record for which the application has set none. */
     public static final long NO_TXID = -1;
 
+    /** The {@link #eventTime} of a record for which the application has set none. */
+    public static final long NO_EVENT_TIME = -1;
+
     private final byte @Nullable [] key;
     private final List<RecordHeader> headers;
     private final byte @Nullable [] value;
     private final long txid;
+    private final long eventTime;
 
-    private LogRecord(byte @Nullable [] key, List<RecordHeader> headers, byte @Nullable [] value, long txid) {
+    private LogRecord(
+            byte @Nullable [] key, List<RecordHeader> headers, byte @Nullable [] value, long txid, long eventTime) {
         this.key = key;
         this.headers = headers;
         this.value = value;
         this.txid = txid;
+        this.eventTime = eventTime;
     }
 
     /**
@@ -38,7 +44,7 @@ public final class LogRecord {
      * @return the record
      */
     public static LogRecord of(byte[] value) {
-        return new LogRecord(null, List.of(), value, NO_TXID);
+        return new LogRecord(null, List.of(), value, NO_TXID, NO_EVENT_TIME);
     }
 
     /**
@@ -58,7 +64,7 @@ public final class LogRecord {
      * @return the record
      */
     public static LogRecord tombstone(byte[] key) {
-        return new LogRecord(key, List.of(), null, NO_TXID);
+        return new LogRecord(key, List.of(), null, NO_TXID, NO_EVENT_TIME);
     }
 
     /**
@@ -70,7 +76,7 @@ public final class LogRecord {
      * @return the record
      */
     public static LogRecord read(byte @Nullable [] key, List<RecordHeader> headers, byte @Nullable [] value) {
-        return new LogRecord(key, headers.isEmpty() ? List.of() : List.copyOf(headers), value, NO_TXID);
+        return new LogRecord(key, headers.isEmpty() ? List.of() : List.copyOf(headers), value, NO_TXID, NO_EVENT_TIME);
     }
 
     /**
@@ -80,7 +86,7 @@ public final class LogRecord {
      * @return a copy of this record with that key
      */
     public LogRecord withKey(byte[] next) {
-        return new LogRecord(next, headers, value, txid);
+        return new LogRecord(next, headers, value, txid, eventTime);
     }
 
     /**
@@ -93,7 +99,7 @@ public final class LogRecord {
         Objects.requireNonNull(header, "the header must not be null");
         List<RecordHeader> next = new ArrayList<>(headers);
         next.add(header);
-        return new LogRecord(key, List.copyOf(next), value, txid);
+        return new LogRecord(key, List.copyOf(next), value, txid, eventTime);
     }
 
     /**
@@ -108,7 +114,22 @@ public final class LogRecord {
         if (next < 0) {
             throw new IllegalArgumentException("a txid must not be negative, but is " + next);
         }
-        return new LogRecord(key, headers, value, next);
+        return new LogRecord(key, headers, value, next, eventTime);
+    }
+
+    /**
+     * Sets the event time: when the event occurred, according to the application. Event times may be in any order. Only
+     * streams with {@link StreamConfig#eventTimes} accept them.
+     *
+     * @param next the time in milliseconds since the epoch
+     * @return a copy of this record with that event time
+     * @throws IllegalArgumentException if {@code next} is negative
+     */
+    public LogRecord withEventTime(long next) {
+        if (next < 0) {
+            throw new IllegalArgumentException("an event time must not be negative, but is " + next);
+        }
+        return new LogRecord(key, headers, value, txid, next);
     }
 
     /** Returns the key, or null if the record has none. Do not modify the array. */
@@ -131,6 +152,21 @@ public final class LogRecord {
         return txid;
     }
 
+    /** Returns the event time in milliseconds since the epoch, or {@link #NO_EVENT_TIME}. */
+    public long eventTime() {
+        return eventTime;
+    }
+
+    /** Returns whether any header has a null value. */
+    public boolean hasNullHeaderValue() {
+        for (int i = 0; i < headers.size(); i++) {
+            if (!headers.get(i).hasValue()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Returns the total size in bytes of the key, the headers and the value. */
     public long contentBytes() {
         long bytes = (key == null ? 0 : key.length) + (value == null ? 0 : (long) value.length);
@@ -147,7 +183,8 @@ public final class LogRecord {
                 && Arrays.equals(key, r.key)
                 && headers.equals(r.headers)
                 && Arrays.equals(value, r.value)
-                && txid == r.txid;
+                && txid == r.txid
+                && eventTime == r.eventTime;
     }
 
     @Override

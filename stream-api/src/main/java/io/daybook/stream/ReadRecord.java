@@ -9,9 +9,14 @@ import java.nio.charset.StandardCharsets;
  * @param timestamp the time of the append on the writer's clock, in milliseconds since the epoch. It is never less than
  *     that of the previous record.
  * @param txid the transaction id (see {@link TxidMode}). It is never less than that of the previous record.
- * @param content the key, headers and value that were appended
+ * @param content the key, headers, value and event time that were appended
  */
 public record ReadRecord(long offset, long timestamp, long txid, LogRecord content) {
+
+    /** Returns the event time, or the time of the append if the record has no event time. */
+    public long eventTimeOrTimestamp() {
+        return content.eventTime() == LogRecord.NO_EVENT_TIME ? timestamp : content.eventTime();
+    }
 
     /** Returns the value, or an empty array for a tombstone. */
     public byte[] value() {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param kind how the position is specified
  * @param value an offset for {@code OFFSET} and {@code TOKEN}, a number of records for {@code LAST}, milliseconds since
- *     the epoch for {@code TIME}, a transaction id for {@code TXID}, and otherwise 0
+ *     the epoch for {@code TIME} and {@code EVENT_TIME}, a transaction id for {@code TXID}, and otherwise 0
  * @param token the token for {@code TOKEN}, and otherwise null
  * @param cursor the name of the cursor for {@code CURSOR}, and otherwise null
  */
@@ -92,6 +92,19 @@ public record StartPosition(
     }
 
     /**
+     * Returns the position of the first record whose event time is at or after a time, or the tail if there is none. A
+     * record without an event time counts with the time of its append. Event times may be in any order, so later
+     * records can have earlier times.
+     *
+     * @param millis the earliest event time, in milliseconds since the epoch
+     * @return the position
+     * @throws IllegalArgumentException if {@code millis} is negative
+     */
+    public static StartPosition eventTime(long millis) {
+        return new StartPosition(Kind.EVENT_TIME, millis, null);
+    }
+
+    /**
      * Returns the position of the first record with at least the given transaction id, or the tail if there is none.
      *
      * @param txid the smallest transaction id
@@ -123,6 +136,7 @@ public record StartPosition(
         TOKEN,
         TIME,
         TXID,
-        CURSOR
+        CURSOR,
+        EVENT_TIME
     }
 }

@@ -24,6 +24,8 @@ import java.util.Objects;
  *     {@code recordSizeMax}, and at most 4 MiB + 64 KiB
  * @param retention when old records are deleted
  * @param fenceRequired whether every append must have a {@linkplain StreamWriter#fence fencing token}
+ * @param eventTimes whether records may have {@linkplain LogRecord#withEventTime event times} and
+ *     {@linkplain RecordHeader#withoutValue null header values}; cannot be changed after creation
  */
 public record StreamConfig(
         Replication replication,
@@ -36,7 +38,8 @@ public record StreamConfig(
         DataSize recordSizeMax,
         DataSize batchSizeMax,
         Retention retention,
-        boolean fenceRequired) {
+        boolean fenceRequired,
+        boolean eventTimes) {
 
     /**
      * The default configuration: three copies of which two must acknowledge, CRC32C, LZ4, segments of 1 GiB or 4 hours,
@@ -53,6 +56,7 @@ public record StreamConfig(
             DataSize.mebibytes(1),
             DataSize.mebibytes(4),
             Retention.FOREVER,
+            false,
             false);
 
     // The same limit as for ledgers.
@@ -100,6 +104,39 @@ public record StreamConfig(
                 batchSizeMax,
                 recordSizeMax,
                 batchSizeMin);
+    }
+
+    /**
+     * Creates a configuration without event times. The parameters are the components of this record.
+     *
+     * @deprecated use {@link #builder}
+     */
+    @Deprecated
+    public StreamConfig(
+            Replication replication,
+            DigestType digestType,
+            Codec codec,
+            TxidMode txidMode,
+            long initialOffset,
+            DataSize segmentSizeMax,
+            Duration segmentAgeMax,
+            DataSize recordSizeMax,
+            DataSize batchSizeMax,
+            Retention retention,
+            boolean fenceRequired) {
+        this(
+                replication,
+                digestType,
+                codec,
+                txidMode,
+                initialOffset,
+                segmentSizeMax,
+                segmentAgeMax,
+                recordSizeMax,
+                batchSizeMax,
+                retention,
+                fenceRequired,
+                false);
     }
 
     /**
@@ -227,6 +264,17 @@ public record StreamConfig(
         return toBuilder().fenceRequired(next).build();
     }
 
+    /**
+     * Sets whether records may have event times and null header values. This cannot be changed after the stream is
+     * created. Releases of Daybook without this setting cannot open such a stream.
+     *
+     * @param next true to store the stream in version 2 of the batch format, which has both
+     * @return a copy of this configuration with that value
+     */
+    public StreamConfig withEventTimes(boolean next) {
+        return toBuilder().eventTimes(next).build();
+    }
+
     /** Returns a builder that starts from {@link #DEFAULT}. */
     public static Builder builder() {
         return DEFAULT.toBuilder();
@@ -250,6 +298,7 @@ public record StreamConfig(
         private DataSize batchSizeMax;
         private Retention retention;
         private boolean fenceRequired;
+        private boolean eventTimes;
 
         private Builder(StreamConfig from) {
             replication = from.replication;
@@ -263,6 +312,7 @@ public record StreamConfig(
             batchSizeMax = from.batchSizeMax;
             retention = from.retention;
             fenceRequired = from.fenceRequired;
+            eventTimes = from.eventTimes;
         }
 
         /**
@@ -387,6 +437,18 @@ public record StreamConfig(
         }
 
         /**
+         * Sets whether records may have event times and null header values. This cannot be changed after the stream is
+         * created.
+         *
+         * @param eventTimes true to accept both
+         * @return this builder
+         */
+        public Builder eventTimes(boolean eventTimes) {
+            this.eventTimes = eventTimes;
+            return this;
+        }
+
+        /**
          * Returns the configuration. The builder can be used again.
          *
          * @throws IllegalArgumentException if a value is out of range
@@ -403,7 +465,8 @@ public record StreamConfig(
                     recordSizeMax,
                     batchSizeMax,
                     retention,
-                    fenceRequired);
+                    fenceRequired,
+                    eventTimes);
         }
     }
 }

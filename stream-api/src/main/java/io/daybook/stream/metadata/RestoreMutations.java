@@ -6,7 +6,6 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.proto.AllowedWriters;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import io.daybook.stream.metadata.proto.StreamState;
-import io.daybook.stream.record.TailState;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -71,8 +70,7 @@ public final class RestoreMutations {
                             0, SegmentInfo.next(seq, ledger, epoch, nowMillis).opened(offset));
                     next.nextSeq = Math.max(current.nextSeq(), seq + 1);
                     next.head = Math.max(current.head(), offset);
-                    TailState tail = current.tail();
-                    next.tail = new TailState(offset, tail.timestamp(), tail.txid(), tail.fence());
+                    next.tail = current.tail().at(offset);
                 }));
     }
 

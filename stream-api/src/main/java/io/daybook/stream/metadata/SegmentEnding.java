@@ -14,6 +14,7 @@ package io.daybook.stream.metadata;
  * @param byRecovery whether recovery determined the end
  * @param appendedByMillis see {@link SegmentInfo}; 0 to use the time at which the end is recorded
  * @param controlBytes see {@link SegmentInfo}
+ * @param maxEventTime see {@link SegmentInfo}
  */
 public record SegmentEnding(
         long seq,
@@ -26,9 +27,10 @@ public record SegmentEnding(
         long maxTxid,
         boolean byRecovery,
         long appendedByMillis,
-        long controlBytes) {
+        long controlBytes,
+        long maxEventTime) {
 
-    /** Creates an ending without an append time and without control bytes. */
+    /** Creates an ending without an append time, control bytes or event times. */
     public SegmentEnding(
             long seq,
             long startOffset,
@@ -39,7 +41,7 @@ public record SegmentEnding(
             long maxTimestamp,
             long maxTxid,
             boolean byRecovery) {
-        this(seq, startOffset, endOffset, lastEntry, bytes, startTimestamp, maxTimestamp, maxTxid, byRecovery, 0, 0);
+        this(seq, startOffset, endOffset, lastEntry, bytes, startTimestamp, maxTimestamp, maxTxid, byRecovery, 0, 0, 0);
     }
 
     /** Returns whether the segment has no records. */

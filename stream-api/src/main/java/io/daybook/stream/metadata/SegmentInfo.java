@@ -25,6 +25,8 @@ import io.daybook.ledger.LedgerId;
  * @param appendedByMillis an upper bound of the time of the last append, from a checked clock. Unlike the timestamps,
  *     it is a safe basis for retention. It is 0 until the segment has ended, or if an earlier release ended it.
  * @param controlBytes the part of {@code bytes} that is known not to hold records, such as producer snapshots
+ * @param maxEventTime the largest event time in this or an earlier segment; 0 until the segment is closed, and in a
+ *     stream without event times
  * @hidden
  */
 @Internal
@@ -44,7 +46,8 @@ public record SegmentInfo(
         long closedMillis,
         boolean closedByRecovery,
         long appendedByMillis,
-        long controlBytes) {
+        long controlBytes,
+        long maxEventTime) {
 
     /** The value of an offset or entry id that is not known yet. */
     public static final long UNKNOWN = -1;
@@ -60,7 +63,7 @@ public record SegmentInfo(
         Check.argument(!state.ended() || endOffset >= startOffset, "segment %s ends before it starts", seq);
     }
 
-    /** Creates a segment without an append time and without control bytes. */
+    /** Creates a segment without an append time, control bytes or event times. */
     public SegmentInfo(
             long seq,
             LedgerId ledger,
@@ -91,6 +94,7 @@ public record SegmentInfo(
                 createdMillis,
                 closedMillis,
                 closedByRecovery,
+                0,
                 0,
                 0);
     }
@@ -123,7 +127,8 @@ public record SegmentInfo(
                 nowMillis,
                 end.byRecovery(),
                 end.appendedByMillis() == 0 ? nowMillis : end.appendedByMillis(),
-                end.controlBytes());
+                end.controlBytes(),
+                end.maxEventTime());
     }
 
     /** Returns this segment with its remaining records in another ledger, which has the given {@code content}. */
@@ -144,7 +149,8 @@ public record SegmentInfo(
                 closedMillis,
                 false,
                 appendedByMillis,
-                content.controlBytes());
+                content.controlBytes(),
+                content.maxEventTime());
     }
 
     SegmentInfo appendedBy(long millis) {
@@ -164,7 +170,8 @@ public record SegmentInfo(
                 closedMillis,
                 closedByRecovery,
                 millis,
-                controlBytes);
+                controlBytes,
+                maxEventTime);
     }
 
     /** Returns this segment in state LOST, covering the offsets up to {@code end}. */
@@ -185,7 +192,8 @@ public record SegmentInfo(
                 nowMillis,
                 true,
                 ended() ? appendedByMillis : nowMillis,
-                controlBytes);
+                controlBytes,
+                maxEventTime);
     }
 
     /** Returns the stored size of the records that can be read. */

@@ -89,8 +89,7 @@ final class SegmentPages {
             addPage(all.subList(from, from + segmentsMax / 2), streamRecord, created);
             from += segmentsMax / 2;
         }
-        // Format 2 makes older releases reject the metadata, instead of silently missing the pages.
-        streamRecord.setFormat(streamRecord.getPagesCount() == 0 ? 1 : 2);
+        streamRecord.setFormat(StreamRecordFormats.required(streamRecord));
         return new Split(
                 streamRecord.addAllSegments(all.subList(from, all.size())).build(), created, removed);
     }
@@ -107,6 +106,7 @@ final class SegmentPages {
                         .setEndOffset(last.getEndOffset())
                         .setMaxTimestamp(last.getMaxTimestamp())
                         .setMaxTxid(last.getMaxTxid())
+                        .setMaxEventTime(last.getMaxEventTime())
                         .setCount(segments.size())
                         .setBytes(segments.stream()
                                 .mapToLong(SegmentDescriptor::getBytes)

@@ -37,14 +37,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts stream metadata to and from its stored protobuf form: format 1, or format 2 if it has pages. Fields that
- * this release does not know are preserved when metadata is read and written back.
+ * Converts stream metadata to and from its stored protobuf form. Fields that this release does not know are preserved
+ * when metadata is read and written back.
  */
 public final class StreamMetadataFormat {
     /** The maximum size of a stream's node. A change that would exceed it is rejected. */
     public static final int RECORD_BYTES_MAX = 512 << 10;
-
-    private static final int FORMAT_MAX = 2;
 
     /**
      * The template for new garbage entries. This release takes deletion times from a {@code CheckedClock}, and records
@@ -89,10 +87,13 @@ public final class StreamMetadataFormat {
     /** Decodes a parsed node together with its pages. Throws the same exceptions as {@link #decode(byte[], List)}. */
     public static StreamMetadata decode(StreamRecord message, List<SegmentPage> pages) {
         return decodeOrThrow(() -> {
-            if (message.getFormat() > FORMAT_MAX) {
+            if (message.getFormat() > StreamRecordFormats.LATEST) {
                 throw new StreamException.Unsupported(
-                        "the metadata of stream %s has format %d, but this release reads only formats 1 and 2"
-                                .formatted(new StreamId(message.getStreamId()), message.getFormat()),
+                        "the metadata of stream %s has format %d, but this release reads only formats 1 to %d"
+                                .formatted(
+                                        new StreamId(message.getStreamId()),
+                                        message.getFormat(),
+                                        StreamRecordFormats.LATEST),
                         null);
             }
             Check.argument(
@@ -194,7 +195,12 @@ public final class StreamMetadataFormat {
                 message.getNextSeq(),
                 segments,
                 message.getHead(),
-                new TailState(tail.getNextOffset(), tail.getTimestamp(), tail.getTxid(), tail.getFence()),
+                new TailState(
+                        tail.getNextOffset(),
+                        tail.getTimestamp(),
+                        tail.getTxid(),
+                        tail.getFence(),
+                        tail.getMaxEventTime()),
                 garbage,
                 message.hasSealedOffset() ? message.getSealedOffset() : -1,
                 message);
@@ -220,7 +226,8 @@ public final class StreamMetadataFormat {
                         .setNextOffset(metadata.tail().nextOffset())
                         .setTimestamp(metadata.tail().timestamp())
                         .setTxid(metadata.tail().txid())
-                        .setFence(metadata.tail().fence()))
+                        .setFence(metadata.tail().fence())
+                        .setMaxEventTime(metadata.tail().maxEventTime()))
                 .clearSegments()
                 .clearGarbage();
         @Nullable StreamOwner owner = metadata.owner();
@@ -281,7 +288,8 @@ public final class StreamMetadataFormat {
                 descriptor.getClosedMs(),
                 descriptor.getClosedBy() == ClosedBy.BY_RECOVERY,
                 descriptor.getAppendedByMs(),
-                descriptor.getControlBytes());
+                descriptor.getControlBytes(),
+                descriptor.getMaxEventTime());
     }
 
     private static SegmentDescriptor.Builder descriptor(SegmentInfo segment, SegmentDescriptor stored) {
@@ -303,7 +311,8 @@ public final class StreamMetadataFormat {
                 .setCreatedMs(segment.createdMillis())
                 .setClosedMs(segment.closedMillis())
                 .setAppendedByMs(segment.appendedByMillis())
-                .setControlBytes(segment.controlBytes());
+                .setControlBytes(segment.controlBytes())
+                .setMaxEventTime(segment.maxEventTime());
         if (segment.startOffset() != SegmentInfo.UNKNOWN) {
             builder.setStartOffset(segment.startOffset());
         }
@@ -335,7 +344,8 @@ public final class StreamMetadataFormat {
                 .setSegmentAgeMs(config.segmentAgeMax().toMillis())
                 .setMaxRecordBytes(config.recordSizeMax().bytes())
                 .setMaxBatchBytes(config.batchSizeMax().bytes())
-                .setRequireFence(config.fenceRequired());
+                .setRequireFence(config.fenceRequired())
+                .setEventTimes(config.eventTimes());
         if (stored.hasRetention() || !config.retention().equals(Retention.FOREVER)) {
             builder.setRetention(retention(config.retention(), stored.getRetention()));
         }
@@ -375,7 +385,8 @@ public final class StreamMetadataFormat {
                         DataSize.bytes(s.getRetention().getMaxBytes()),
                         s.getRetention().getInterest(),
                         DataSize.bytes(s.getRetention().getHardCapBytes())),
-                s.getRequireFence());
+                s.getRequireFence(),
+                s.getEventTimes());
     }
 
     private static DigestType digest(int number) {

@@ -201,10 +201,9 @@ public final class StreamReaders {
         long value = start.value();
         switch (start.kind()) {
             case HEAD -> found.complete(new ResolvedOffset(metadata, metadata.head()));
-            case TIME, TXID -> {
-                boolean byTxid = start.kind() == StartPosition.Kind.TXID;
+            case TIME, TXID, EVENT_TIME -> {
                 Futures.whenDone(
-                        TimeOrTxidSearch.find(metadata, byTxid, value, ledgers, loop),
+                        TimeOrTxidSearch.find(metadata, start, ledgers, loop),
                         loop,
                         (offset, failure) ->
                                 complete(found, offset == null ? null : new ResolvedOffset(metadata, offset), failure));

@@ -8,6 +8,8 @@ import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.ReadRecord;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StartPosition.Kind;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -18,24 +20,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the first record whose timestamp or transaction id (txid) is at least a given value. Both never decrease within
- * a stream, so the metadata identifies the segment, and a binary search finds the entry. The search does not fence the
- * writer.
+ * Finds the first record whose timestamp, transaction id (txid) or event time is at least a given value. Timestamps,
+ * txids and the largest event time so far never decrease within a stream, so the metadata identifies the segment, and a
+ * binary search finds the entry. The search does not fence the writer.
+ *
+ * <p>The largest event time so far also covers truncated records. If one of those matches, the binary search ends at the
+ * head, and an {@link EventTimeScan} reads on from there until a record matches.
  *
  * <p>Thread safety: confined to the reader's loop.
  */
 final class TimeOrTxidSearch {
     private final StreamMetadata metadata;
-    private final boolean byTxid;
+    private final Kind kind;
     private final long value;
     private final LedgerClient ledgers;
     private final Loop loop;
     private final Promise<Long> result;
 
-    private TimeOrTxidSearch(StreamMetadata metadata, boolean byTxid, long value, LedgerClient ledgers, Loop loop) {
+    private TimeOrTxidSearch(StreamMetadata metadata, StartPosition position, LedgerClient ledgers, Loop loop) {
         this.metadata = metadata;
-        this.byTxid = byTxid;
-        this.value = value;
+        // In a stream without event times, every record counts with its timestamp.
+        this.kind = position.kind() == Kind.EVENT_TIME && !metadata.config().eventTimes() ? Kind.TIME : position.kind();
+        this.value = position.value();
         this.ledgers = ledgers;
         this.loop = loop;
         this.result = loop.promise();
@@ -45,25 +51,33 @@ final class TimeOrTxidSearch {
      * Returns the offset of the first matching record. That is the head if all records match, and the committed tail if
      * none does.
      *
-     * @param byTxid true if {@code value} is a txid, false if it is a time in milliseconds since the epoch
+     * @param position a position of kind TIME, TXID or EVENT_TIME
      */
-    static Promise<Long> find(StreamMetadata metadata, boolean byTxid, long value, LedgerClient ledgers, Loop loop) {
-        TimeOrTxidSearch search = new TimeOrTxidSearch(metadata, byTxid, value, ledgers, loop);
+    static Promise<Long> find(StreamMetadata metadata, StartPosition position, LedgerClient ledgers, Loop loop) {
+        TimeOrTxidSearch search = new TimeOrTxidSearch(metadata, position, ledgers, loop);
         List<SegmentInfo> segments = metadata.segments();
         int from = 0;
-        while (from < segments.size() && segments.get(from).ended() && search.last(segments.get(from)) < value) {
+        while (from < segments.size() && segments.get(from).ended() && search.precedesMatch(segments.get(from))) {
             from++;
         }
         search.searchSegments(segments.subList(from, segments.size()), metadata.endOfEnded());
         return search.result;
     }
 
-    private long last(SegmentInfo segment) {
-        return byTxid ? segment.maxTxid() : segment.maxTimestamp();
+    private boolean precedesMatch(SegmentInfo segment) {
+        return switch (kind) {
+            case TXID -> segment.maxTxid() < value;
+            case EVENT_TIME -> segment.maxEventTime() < value || segment.endOffset() <= metadata.head();
+            default -> segment.maxTimestamp() < value;
+        };
     }
 
-    private long last(BatchHeader header) {
-        return byTxid ? header.lastTxid() : header.timestamp();
+    private boolean precedesMatch(BatchHeader header) {
+        return switch (kind) {
+            case TXID -> header.lastTxid() < value;
+            case EVENT_TIME -> header.maxEventTime() < value || header.endOffset() <= metadata.head();
+            default -> header.timestamp() < value;
+        };
     }
 
     /**
@@ -93,6 +107,8 @@ final class TimeOrTxidSearch {
                             // No record in this segment matches.
                             reader.close();
                             searchSegments(segments.subList(1, segments.size()), segmentEnd);
+                        } else if (kind == Kind.EVENT_TIME) {
+                            scanEventTimes(segments, reader, entry, last, segmentEnd);
                         } else {
                             Futures.whenDone(scan(reader, entry), loop, (offset, scanFailure) -> {
                                 reader.close();
@@ -104,6 +120,21 @@ final class TimeOrTxidSearch {
                             });
                         }
                     });
+                });
+    }
+
+    /** Scans the entries {@code first} to {@code last} of the first segment, and then searches the other segments. */
+    private void scanEventTimes(List<SegmentInfo> segments, LedgerReader reader, long first, long last, long end) {
+        Futures.whenDone(
+                EventTimeScan.run(reader, first, last, metadata.head(), value, loop), loop, (stop, failure) -> {
+                    reader.close();
+                    if (stop == null) {
+                        fail(failure);
+                    } else if (stop.matches()) {
+                        complete(stop.offset());
+                    } else {
+                        searchSegments(segments.subList(1, segments.size()), Math.max(end, stop.offset()));
+                    }
                 });
     }
 
@@ -142,7 +173,7 @@ final class TimeOrTxidSearch {
                 fail(invalid);
                 return;
             }
-            if (last(header) < value) {
+            if (precedesMatch(header)) {
                 binarySearch(reader, middle + 1, high, entryCount, Math.max(end, header.endOffset()), callback);
             } else {
                 binarySearch(reader, low, middle, entryCount, end, callback);
@@ -162,7 +193,7 @@ final class TimeOrTxidSearch {
                     RecordBatch batch =
                             RecordBatch.parse(entries.entries().get(0).payload().retainedSlice())) {
                 long first = batch.header().baseOffset();
-                if (byTxid && !batch.header().control()) {
+                if (kind == Kind.TXID && !batch.header().control()) {
                     for (ReadRecord each : batch.records(first)) {
                         if (each.txid() >= value) {
                             first = each.offset();

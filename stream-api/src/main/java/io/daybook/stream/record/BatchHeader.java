@@ -2,6 +2,7 @@ package io.daybook.stream.record;
 
 import io.daybook.base.Internal;
 import io.daybook.stream.Codec;
+import io.daybook.stream.LogRecord;
 import java.util.List;
 
 /**
@@ -24,6 +25,8 @@ import java.util.List;
  * @param firstTxid the transaction id of the first record
  * @param lastTxid the transaction id of the last record; in a control batch, that of the preceding record
  * @param fence the application's fence value after this batch
+ * @param maxEventTime the largest event time in this and all earlier batches, where a record without one counts with
+ *     its timestamp; {@link LogRecord#NO_EVENT_TIME} in format version 1
  * @param frames the producer of each range of records, in record order
  * @hidden
  */
@@ -46,6 +49,7 @@ public record BatchHeader(
         long firstTxid,
         long lastTxid,
         long fence,
+        long maxEventTime,
         List<ProducerFrame> frames) {
 
     public BatchHeader {
@@ -55,6 +59,11 @@ public record BatchHeader(
     /** Returns the offset after the last record. */
     public long endOffset() {
         return baseOffset + recordCount;
+    }
+
+    /** Returns whether the batch has format version 2, whose records may have event times and null header values. */
+    public boolean eventTimes() {
+        return maxEventTime != LogRecord.NO_EVENT_TIME;
     }
 
     /** Returns whether the records have transaction ids that the application assigned. */

@@ -1,5 +1,7 @@
 package io.daybook.stream.record;
 
+import io.daybook.stream.LogRecord;
+
 /**
  * The header fields that are assigned when a batch is sent, not when it is filled.
  *
@@ -13,6 +15,8 @@ package io.daybook.stream.record;
  * @param txid the last transaction id before this batch; a data batch without application txids uses the timestamp
  *     instead
  * @param fence the application's fencing token after this batch
+ * @param maxEventTime the largest event time before this batch, or {@link LogRecord#NO_EVENT_TIME} for a batch of format
+ *     version 1
  */
 public record BatchStamp(
         long streamId,
@@ -22,7 +26,34 @@ public record BatchStamp(
         boolean producersSinceSnapshot,
         long timestamp,
         long txid,
-        long fence) {
+        long fence,
+        long maxEventTime) {
+
+    /** Creates the stamp of a batch of format version 1. */
+    public BatchStamp(
+            long streamId,
+            long seq,
+            long epoch,
+            int snapshotEntry,
+            boolean producersSinceSnapshot,
+            long timestamp,
+            long txid,
+            long fence) {
+        this(
+                streamId,
+                seq,
+                epoch,
+                snapshotEntry,
+                producersSinceSnapshot,
+                timestamp,
+                txid,
+                fence,
+                LogRecord.NO_EVENT_TIME);
+    }
+
+    boolean eventTimes() {
+        return maxEventTime != LogRecord.NO_EVENT_TIME;
+    }
 
     int flags() {
         return producersSinceSnapshot ? RecordFormat.FLAG_PRODUCERS_SINCE_SNAPSHOT : 0;

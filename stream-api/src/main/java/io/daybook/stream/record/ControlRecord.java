@@ -95,14 +95,15 @@ public sealed interface ControlRecord {
     static RecordBatch encode(ControlRecord control, long nextOffset, BatchStamp stamp, ByteBufAllocator allocator) {
         byte[] message = message(control).toByteArray();
         int bodyLength = 1 + message.length;
-        ByteBuf bytes = allocator.directBuffer(RecordFormat.HEADER_BYTES + bodyLength);
-        bytes.writeZero(RecordFormat.HEADER_BYTES).writeByte(control.type()).writeBytes(message);
+        int headerLength = RecordFormat.headerBytes(stamp.eventTimes());
+        ByteBuf bytes = allocator.directBuffer(headerLength + bodyLength);
+        bytes.writeZero(headerLength).writeByte(control.type()).writeBytes(message);
         BatchHeader header = new BatchHeader(
                 true,
                 Codec.NONE,
                 stamp.flags(),
-                RecordFormat.HEADER_BYTES,
-                RecordFormat.crc(bytes, RecordFormat.HEADER_BYTES, bodyLength),
+                headerLength,
+                RecordFormat.crc(bytes, headerLength, bodyLength),
                 stamp.streamId(),
                 stamp.seq(),
                 stamp.epoch(),
@@ -115,6 +116,7 @@ public sealed interface ControlRecord {
                 stamp.txid(),
                 stamp.txid(),
                 stamp.fence(),
+                stamp.maxEventTime(),
                 List.of());
         RecordFormat.writeHeader(bytes, header);
         return new RecordBatch(header, bytes);
@@ -132,7 +134,12 @@ public sealed interface ControlRecord {
                             b.getStreamId(),
                             b.getSeq(),
                             b.getEpoch(),
-                            new TailState(b.getStartOffset(), b.getTimestamp(), b.getTxid(), b.getFence()),
+                            new TailState(
+                                    b.getStartOffset(),
+                                    b.getTimestamp(),
+                                    b.getTxid(),
+                                    b.getFence(),
+                                    b.getMaxEventTime()),
                             b.getProducersList());
                 }
                 case 2: {
@@ -170,6 +177,7 @@ public sealed interface ControlRecord {
                     .setTimestamp(s.from().timestamp())
                     .setTxid(s.from().txid())
                     .setFence(s.from().fence())
+                    .setMaxEventTime(s.from().maxEventTime())
                     .addAllProducers(s.producers())
                     .build();
         }

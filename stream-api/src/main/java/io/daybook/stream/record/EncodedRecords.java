@@ -1,5 +1,6 @@
 package io.daybook.stream.record;
 
+import io.daybook.base.error.Check;
 import io.daybook.stream.Codec;
 import io.daybook.stream.ImmutableRecords;
 import io.daybook.stream.LogRecord;
@@ -23,17 +24,20 @@ import org.jspecify.annotations.Nullable;
  * <p>Immutable and thread-safe.
  */
 public final class EncodedRecords extends AbstractList<LogRecord> implements RandomAccess, ImmutableRecords {
-    private static final BatchStamp PLACEHOLDER_STAMP = new BatchStamp(1, 0, 0, 0, false, 0, 0, 0);
+    /** The decompressed size from which a writer stores a body unchanged, instead of merging it with other appends. */
+    public static final int STORED_UNCHANGED_BYTES_MIN = 16 << 10;
+
+    // Has format version 2, which can hold any record. A body does not depend on the version of its batch.
+    private static final BatchStamp PLACEHOLDER_STAMP = new BatchStamp(1, 0, 0, 0, false, 0, 0, 0, 0);
 
     private final EncodedBody body;
-    private final long contentBytes;
-    private final int recordBytesMax;
+    private final RecordSummary summary;
     private volatile @Nullable List<LogRecord> decoded;
 
-    private EncodedRecords(EncodedBody body, long contentBytes, int recordBytesMax) {
+    /** Takes ownership of {@code summary}, which must not change afterwards. */
+    EncodedRecords(EncodedBody body, RecordSummary summary) {
         this.body = body;
-        this.contentBytes = contentBytes;
-        this.recordBytesMax = recordBytesMax;
+        this.summary = summary;
     }
 
     /**
@@ -41,15 +45,13 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
      * transaction id, or all have, in ascending order.
      */
     public static EncodedRecords encode(List<LogRecord> records, Codec codec) {
-        long bytes = 0;
-        long largest = 0;
+        RecordSummary summary = new RecordSummary();
         for (LogRecord record : records) {
-            bytes += record.contentBytes();
-            largest = Math.max(largest, record.contentBytes());
+            summary.add(record.contentBytes(), record.eventTime(), record.hasNullHeaderValue());
         }
         boolean txids = records.get(0).txid() != LogRecord.NO_TXID;
-        int sizeHint = (int) Math.min(RecordFormat.BODY_BYTES_MAX, bytes + 8L * records.size()) + 256;
-        OpenBatch open = new OpenBatch(ByteBufAllocator.DEFAULT, 0, txids, false, sizeHint);
+        int sizeHint = (int) Math.min(RecordFormat.BODY_BYTES_MAX, summary.contentBytes() + 8L * records.size()) + 256;
+        OpenBatch open = new OpenBatch(ByteBufAllocator.DEFAULT, 0, txids, true, false, sizeHint);
         records.forEach(open::add);
         try (RecordBatch batch = open.seal(PLACEHOLDER_STAMP, codec)) {
             BatchHeader header = batch.header();
@@ -61,7 +63,7 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
                     header.bodyLengthUncompressed(),
                     txids ? header.firstTxid() : LogRecord.NO_TXID,
                     txids ? header.lastTxid() : LogRecord.NO_TXID);
-            return new EncodedRecords(body, bytes, (int) largest);
+            return new EncodedRecords(body, summary);
         }
     }
 
@@ -101,12 +103,13 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
         }
         ByteBuf plainBytes = plainBytes(body);
         try {
-            RecordScan scan = new RecordScan(
-                    plainBytes.array(),
-                    plainBytes.arrayOffset() + plainBytes.readerIndex(),
-                    plainBytes.readableBytes());
-            scan.run(body);
-            return new EncodedRecords(body, scan.contentBytes(), scan.recordBytesMax());
+            RecordCursor cursor =
+                    RecordCursor.of(body, plainBytes.array(), plainBytes.arrayOffset() + plainBytes.readerIndex());
+            RecordSummary summary = new RecordSummary();
+            while (cursor.next()) {
+                summary.add(cursor.contentBytes(), cursor.eventTime(), cursor.hasNullableHeaderValues());
+            }
+            return new EncodedRecords(body, summary);
         } finally {
             plainBytes.release();
         }
@@ -135,12 +138,21 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
 
     /** Returns the total size of all keys, headers and values. */
     public long contentBytes() {
-        return contentBytes;
+        return summary.contentBytes();
     }
 
     /** Returns the size of the largest record: its key, headers and value. */
     public int recordBytesMax() {
-        return recordBytesMax;
+        return summary.recordBytesMax();
+    }
+
+    /** Returns whether a record has an event time or a null header value, which only some streams accept. */
+    public boolean needsEventTimes() {
+        return summary.needsEventTimes();
+    }
+
+    RecordSummary summary() {
+        return summary;
     }
 
     /** Appends the decompressed records to {@code to}, which is borrowed. */
@@ -162,7 +174,8 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
                 ? List.of()
                 : List.of(
                         new ProducerFrame(producer.producer(), producer.epoch(), producer.sequence(), 0, body.count()));
-        int headerLength = RecordFormat.HEADER_BYTES + RecordFormat.FRAME_BYTES * frames.size();
+        Check.state(stamp.eventTimes() || !needsEventTimes(), "records of format version 2 in a batch of version 1");
+        int headerLength = RecordFormat.headerBytes(stamp.eventTimes()) + RecordFormat.FRAME_BYTES * frames.size();
         BatchHeader header = new BatchHeader(
                 false,
                 body.codec(),
@@ -184,6 +197,7 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
                 body.hasTxids() ? body.firstTxid() : stamp.timestamp(),
                 body.hasTxids() ? body.lastTxid() : stamp.timestamp(),
                 stamp.fence(),
+                stamp.eventTimes() ? summary.eventTimes().maxAfter(stamp) : LogRecord.NO_EVENT_TIME,
                 frames);
         ByteBuf bytes = allocator.directBuffer(headerLength + body.bytes().length);
         bytes.writerIndex(headerLength).writeBytes(body.bytes());

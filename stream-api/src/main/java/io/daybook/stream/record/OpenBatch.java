@@ -24,6 +24,8 @@ public final class OpenBatch {
     private final ByteBufAllocator allocator;
     private final long baseOffset;
     private final boolean applicationTxids;
+    // Null in a batch of format version 1.
+    private final @Nullable EventTimes eventTimes;
     // The index of the body in the buffer. The header is written directly before it.
     private final int bodyStart;
     private final ByteBuf bytes;
@@ -34,20 +36,34 @@ public final class OpenBatch {
     private long firstTxid;
     private long lastTxid;
 
+    /** Creates an empty batch of format version 1. */
+    public OpenBatch(
+            ByteBufAllocator allocator, long baseOffset, boolean applicationTxids, boolean idempotent, int sizeHint) {
+        this(allocator, baseOffset, applicationTxids, false, idempotent, sizeHint);
+    }
+
     /**
      * Creates an empty batch.
      *
      * @param baseOffset the offset of the first record
      * @param applicationTxids whether every record has an application-assigned transaction id
+     * @param eventTimes whether the batch has format version 2, with event times and null header values
      * @param idempotent whether the first append is from an idempotent producer
      * @param sizeHint the expected size of the batch in bytes
      */
     public OpenBatch(
-            ByteBufAllocator allocator, long baseOffset, boolean applicationTxids, boolean idempotent, int sizeHint) {
+            ByteBufAllocator allocator,
+            long baseOffset,
+            boolean applicationTxids,
+            boolean eventTimes,
+            boolean idempotent,
+            int sizeHint) {
         this.allocator = allocator;
         this.baseOffset = baseOffset;
         this.applicationTxids = applicationTxids;
-        this.bodyStart = RecordFormat.HEADER_BYTES + (idempotent ? RESERVED_FRAMES * RecordFormat.FRAME_BYTES : 0);
+        this.eventTimes = eventTimes ? new EventTimes() : null;
+        this.bodyStart =
+                RecordFormat.headerBytes(eventTimes) + (idempotent ? RESERVED_FRAMES * RecordFormat.FRAME_BYTES : 0);
         this.bytes = allocator.directBuffer(Math.max(sizeHint, 2 * bodyStart));
         // Leave space for the header, which seal() writes.
         bytes.writerIndex(bodyStart);
@@ -58,6 +74,9 @@ public final class OpenBatch {
         List<RecordHeader> headers = record.headers();
         // The maximum sizes of the length, attributes, txid, key length, header count and header lengths.
         long size = record.contentBytes() + 5 + 1 + 10 + 5 + 5 + 10L * headers.size();
+        if (record.eventTime() != LogRecord.NO_EVENT_TIME) {
+            size += Uvarint.size(record.eventTime());
+        }
         return (int) Math.min(size, Integer.MAX_VALUE);
     }
 
@@ -95,23 +114,33 @@ public final class OpenBatch {
         byte[] key = record.key();
         byte[] value = record.value();
         List<RecordHeader> headers = record.headers();
+        long eventTime = record.eventTime();
+        boolean timed = eventTime != LogRecord.NO_EVENT_TIME;
+        boolean nullValues = record.hasNullHeaderValue();
+        if (eventTimes != null) {
+            eventTimes.add(eventTime);
+        } else if (timed || nullValues) {
+            throw new IllegalArgumentException("a batch of format version 1 has no event times or null header values");
+        }
         int attrs = (key == null ? 0 : RecordFormat.ATTR_KEY)
                 | (headers.isEmpty() ? 0 : RecordFormat.ATTR_HEADERS)
-                | (value == null ? RecordFormat.ATTR_TOMBSTONE : 0);
-        Uvarint.write(bytes, bodySize(key, value, headers, txidDelta));
+                | (value == null ? RecordFormat.ATTR_TOMBSTONE : 0)
+                | (timed ? RecordFormat.ATTR_EVENT_TIME : 0)
+                | (nullValues ? RecordFormat.ATTR_NULL_HEADER_VALUES : 0);
+        Uvarint.write(
+                bytes, bodySize(key, value, headers, nullValues, txidDelta) + (timed ? Uvarint.size(eventTime) : 0));
         bytes.writeByte(attrs);
         if (applicationTxids) {
             Uvarint.write(bytes, txidDelta);
+        }
+        if (timed) {
+            Uvarint.write(bytes, eventTime);
         }
         if (key != null) {
             writeField(key);
         }
         if (!headers.isEmpty()) {
-            Uvarint.write(bytes, headers.size());
-            for (int i = 0; i < headers.size(); i++) {
-                writeField(headers.get(i).name());
-                writeField(headers.get(i).value());
-            }
+            HeaderFields.write(bytes, headers, nullValues);
         }
         if (value != null) {
             bytes.writeBytes(value);
@@ -126,6 +155,11 @@ public final class OpenBatch {
      */
     public void add(EncodedRecords records) {
         Check.state(!applicationTxids, "encoded records with txids at offset %s", baseOffset + count);
+        if (eventTimes != null) {
+            eventTimes.add(records.summary().eventTimes());
+        } else if (records.needsEventTimes()) {
+            throw new IllegalArgumentException("a batch of format version 1 has no event times or null header values");
+        }
         records.writePlain(bytes);
         count += records.size();
     }
@@ -159,8 +193,9 @@ public final class OpenBatch {
      */
     public RecordBatch seal(BatchStamp stamp, Codec codec) {
         Check.state(count > 0, "a data batch without records at offset %s", baseOffset);
+        Check.state(stamp.eventTimes() == (eventTimes != null), "a stamp of another format version than its batch");
         List<ProducerFrame> frames = producers == null ? List.of() : producers.frames();
-        int headerLength = RecordFormat.HEADER_BYTES + RecordFormat.FRAME_BYTES * frames.size();
+        int headerLength = RecordFormat.headerBytes(stamp.eventTimes()) + RecordFormat.FRAME_BYTES * frames.size();
         int plainLength = bytes.readableBytes() - bodyStart;
         Codec used = Codec.NONE;
         ByteBuf stored = null;
@@ -199,6 +234,7 @@ public final class OpenBatch {
                 applicationTxids ? firstTxid : stamp.timestamp(),
                 applicationTxids ? lastTxid : stamp.timestamp(),
                 stamp.fence(),
+                eventTimes == null ? LogRecord.NO_EVENT_TIME : eventTimes.maxAfter(stamp),
                 frames);
         RecordFormat.writeHeader(stored, header);
         return new RecordBatch(header, stored);
@@ -218,7 +254,12 @@ public final class OpenBatch {
         bytes.release();
     }
 
-    private int bodySize(byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers, long txidDelta) {
+    private int bodySize(
+            byte @Nullable [] key,
+            byte @Nullable [] value,
+            List<RecordHeader> headers,
+            boolean nullValues,
+            long txidDelta) {
         int size = 1 + (value == null ? 0 : value.length);
         if (applicationTxids) {
             size += Uvarint.size(txidDelta);
@@ -227,14 +268,7 @@ public final class OpenBatch {
             size += Uvarint.size(key.length) + key.length;
         }
         if (!headers.isEmpty()) {
-            size += Uvarint.size(headers.size());
-            for (int i = 0; i < headers.size(); i++) {
-                RecordHeader header = headers.get(i);
-                size += Uvarint.size(header.name().length)
-                        + header.name().length
-                        + Uvarint.size(header.value().length)
-                        + header.value().length;
-            }
+            size += HeaderFields.size(headers, nullValues);
         }
         return size;
     }

@@ -95,6 +95,7 @@ public final class RecordBatch implements AutoCloseable {
                 h.firstTxid(),
                 h.lastTxid(),
                 h.fence(),
+                h.maxEventTime(),
                 h.frames());
         ByteBuf copy = allocator.directBuffer(bytes.readableBytes()).writeBytes(bytes, bytes.readerIndex(), size());
         RecordFormat.writeHeader(copy, moved);
@@ -114,14 +115,17 @@ public final class RecordBatch implements AutoCloseable {
                 end += body.readerIndex();
                 RecordFormat.corruptUnless(body.readerIndex() < end, "an empty record");
                 int attrs = body.readUnsignedByte();
-                RecordFormat.corruptUnless(attrs <= 0b111, "a record with attributes %s", attrs);
+                RecordFormat.corruptUnless(
+                        RecordFormat.validAttributes(attrs, header.eventTimes()), "a record with attributes %s", attrs);
                 if (header.hasTxids()) {
                     long next = header.firstTxid() + Uvarint.read(body);
                     RecordFormat.corruptUnless(
                             next >= txid && next <= header.lastTxid(), "transaction ids that decrease");
                     txid = next;
                 }
-                LogRecord content = content(body, end, attrs);
+                LogRecord content = (attrs & RecordFormat.ATTR_EVENT_TIME) == 0
+                        ? content(body, end, attrs)
+                        : timedContent(body, end, attrs);
                 if (i >= skip) {
                     records.add(new ReadRecord(
                             header.baseOffset() + i,
@@ -175,6 +179,14 @@ public final class RecordBatch implements AutoCloseable {
                 ByteBufAllocator.DEFAULT);
     }
 
+    private LogRecord timedContent(ByteBuf body, int end, int attrs) {
+        long eventTime = Uvarint.read(body);
+        RecordFormat.corruptUnless(
+                eventTime >= 0 && eventTime <= header.maxEventTime(),
+                "an event time above the largest one of its batch");
+        return content(body, end, attrs).withEventTime(eventTime);
+    }
+
     private static LogRecord content(ByteBuf body, int end, int attrs) {
         byte @Nullable [] key = (attrs & RecordFormat.ATTR_KEY) == 0 ? null : field(body, end);
         List<RecordHeader> headers = List.of();
@@ -185,7 +197,10 @@ public final class RecordBatch implements AutoCloseable {
             headers = new ArrayList<>(count);
             for (int i = 0; i < count; i++) {
                 byte[] name = field(body, end);
-                headers.add(new RecordHeader(name, field(body, end)));
+                headers.add(
+                        (attrs & RecordFormat.ATTR_NULL_HEADER_VALUES) == 0
+                                ? new RecordHeader(name, field(body, end))
+                                : nullableHeader(name, body, end));
             }
         }
         int rest = end - body.readerIndex();
@@ -200,11 +215,23 @@ public final class RecordBatch implements AutoCloseable {
         return LogRecord.read(key, headers, value);
     }
 
+    private static RecordHeader nullableHeader(byte[] name, ByteBuf body, int end) {
+        long lengthPlusOne = Uvarint.read(body);
+        return lengthPlusOne == 0
+                ? RecordHeader.withoutValue(name)
+                : new RecordHeader(name, field(body, end, lengthPlusOne - 1));
+    }
+
     private static byte[] field(ByteBuf body, int end) {
-        int length = Uvarint.readLength(body);
+        return field(body, end, Uvarint.readLength(body));
+    }
+
+    private static byte[] field(ByteBuf body, int end, long length) {
         RecordFormat.corruptUnless(
-                length <= end - body.readerIndex(), "a field of %s bytes that reaches past its record", length);
-        byte[] field = new byte[length];
+                length >= 0 && length <= end - body.readerIndex(),
+                "a field of %s bytes that reaches past its record",
+                length);
+        byte[] field = new byte[(int) length];
         body.readBytes(field);
         return field;
     }

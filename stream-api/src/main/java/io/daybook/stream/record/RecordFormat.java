@@ -1,6 +1,7 @@
 package io.daybook.stream.record;
 
 import io.daybook.stream.Codec;
+import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.record.BatchHeader.ProducerFrame;
 import io.netty.buffer.ByteBuf;
@@ -10,17 +11,18 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The constants of batch format version 1, and the encoding and decoding of its header. The format is described in
- * docs/formats/batch.md.
+ * The constants of batch format versions 1 and 2, and the encoding and decoding of the header. The format is described
+ * in docs/formats/batch.md.
  */
 public final class RecordFormat {
-    /** The size of the header without producer frames. */
+    /** The size of a version 1 header without producer frames. */
     public static final int HEADER_BYTES = 100;
     /** The maximum size of a body after decompression. */
     public static final int BODY_BYTES_MAX = 16 << 20;
 
     static final int MAGIC = 0x4459;
-    static final int VERSION = 1;
+    static final int VERSION_PLAIN = 1;
+    static final int VERSION_EVENT_TIMES = 2;
     static final int KIND_DATA = 0;
     static final int KIND_CONTROL = 1;
     /** The size of one producer frame in the header. */
@@ -38,14 +40,42 @@ public final class RecordFormat {
     static final int ATTR_KEY = 1;
     static final int ATTR_HEADERS = 1 << 1;
     static final int ATTR_TOMBSTONE = 1 << 2;
+    static final int ATTR_EVENT_TIME = 1 << 3;
+    static final int ATTR_NULL_HEADER_VALUES = 1 << 4;
 
     static final int AT_FLAGS = 4;
     static final int AT_HEADER_LENGTH = 6;
     static final int AT_HEADER_CRC = 8;
     static final int AT_SEQ = 24;
     static final int AT_SNAPSHOT_ENTRY = 60;
+    static final int AT_MAX_EVENT_TIME = 100;
 
     private RecordFormat() {}
+
+    /** Returns the size of the header without producer frames, in version 2 if {@code eventTimes} is true. */
+    public static int headerBytes(boolean eventTimes) {
+        return eventTimes ? HEADER_BYTES + Long.BYTES : HEADER_BYTES;
+    }
+
+    /** Returns whether {@code record} has an event time or a null header value, which version 1 cannot store. */
+    public static boolean needsEventTimes(LogRecord record) {
+        return record.eventTime() != LogRecord.NO_EVENT_TIME || record.hasNullHeaderValue();
+    }
+
+    /** Returns the failure of an append that needs version 2 to a stream that has version 1. */
+    public static StreamException noEventTimes(String stream) {
+        return new StreamException.Invalid(
+                "stream %s was created without event times, so it accepts neither event times nor null header values; remove them, or create a stream with event times"
+                        .formatted(stream));
+    }
+
+    /** Returns whether a record may have these attributes, in version 2 if {@code eventTimes} is true. */
+    static boolean validAttributes(int attrs, boolean eventTimes) {
+        return attrs < ATTR_EVENT_TIME
+                || eventTimes
+                        && attrs < ATTR_NULL_HEADER_VALUES << 1
+                        && (attrs & (ATTR_HEADERS | ATTR_NULL_HEADER_VALUES)) != ATTR_NULL_HEADER_VALUES;
+    }
 
     /** Decodes and validates the header, including the body length. Does not read the body. Borrows {@code entry}. */
     public static BatchHeader readHeader(ByteBuf entry) {
@@ -63,8 +93,13 @@ public final class RecordFormat {
                 entry.getInt(at + AT_HEADER_CRC) == headerCrc(entry, headerLength),
                 "a batch header whose checksum does not match");
         int version = entry.getUnsignedByte(at + 2);
-        unsupportedUnless(version == VERSION, "a batch of format version %s; this version reads 1", version);
-        corruptUnless(headerLength >= HEADER_BYTES, "a batch header of %s bytes", headerLength);
+        boolean eventTimes = version == VERSION_EVENT_TIMES;
+        unsupportedUnless(
+                version == VERSION_PLAIN || eventTimes,
+                "a batch of format version %s; this version reads 1 and 2",
+                version);
+        int fixedBytes = headerBytes(eventTimes);
+        corruptUnless(headerLength >= fixedBytes, "a batch header of %s bytes", headerLength);
         int kind = entry.getUnsignedByte(at + 3);
         unsupportedUnless(kind <= KIND_CONTROL, "a batch of kind %s", kind);
         int flags = entry.getUnsignedShort(at + AT_FLAGS);
@@ -73,11 +108,13 @@ public final class RecordFormat {
         unsupportedUnless(codec < CODECS.length, "a batch with codec %s", codec);
         int frameCount = entry.getUnsignedShort(at + 96);
         corruptUnless(
-                frameCount <= FRAMES_MAX && headerLength == HEADER_BYTES + FRAME_BYTES * frameCount,
+                frameCount <= FRAMES_MAX && headerLength == fixedBytes + FRAME_BYTES * frameCount,
                 "a batch header of %s bytes with %s producer frames",
                 headerLength,
                 frameCount);
         corruptUnless(entry.getUnsignedShort(at + 98) == 0, "a batch with reserved bytes in use");
+        long maxEventTime = eventTimes ? entry.getLong(at + AT_MAX_EVENT_TIME) : LogRecord.NO_EVENT_TIME;
+        corruptUnless(!eventTimes || maxEventTime >= 0, "a batch with a negative event time");
         BatchHeader header = new BatchHeader(
                 kind == KIND_CONTROL,
                 CODECS[codec],
@@ -96,7 +133,8 @@ public final class RecordFormat {
                 entry.getLong(at + 72),
                 entry.getLong(at + 80),
                 entry.getLong(at + 88),
-                frames(entry, at + HEADER_BYTES, frameCount));
+                maxEventTime,
+                frames(entry, at + fixedBytes, frameCount));
         check(header, size);
         return header;
     }
@@ -109,7 +147,7 @@ public final class RecordFormat {
         ByteBuffer bytes = to.internalNioBuffer(to.readerIndex(), header.headerLength());
         int at = bytes.position();
         bytes.putShort(at, (short) MAGIC);
-        bytes.put(at + 2, (byte) VERSION);
+        bytes.put(at + 2, (byte) (header.eventTimes() ? VERSION_EVENT_TIMES : VERSION_PLAIN));
         bytes.put(at + 3, (byte) (header.control() ? KIND_CONTROL : KIND_DATA));
         bytes.putShort(at + AT_FLAGS, (short) header.flags());
         bytes.putShort(at + AT_HEADER_LENGTH, (short) header.headerLength());
@@ -128,7 +166,10 @@ public final class RecordFormat {
         bytes.putLong(at + 88, header.fence());
         bytes.putShort(at + 96, (short) header.frames().size());
         bytes.putShort(at + 98, (short) 0);
-        int frameAt = at + HEADER_BYTES;
+        if (header.eventTimes()) {
+            bytes.putLong(at + AT_MAX_EVENT_TIME, header.maxEventTime());
+        }
+        int frameAt = at + headerBytes(header.eventTimes());
         for (ProducerFrame frame : header.frames()) {
             bytes.putLong(frameAt, frame.producerId());
             bytes.putInt(frameAt + 8, frame.producerEpoch());

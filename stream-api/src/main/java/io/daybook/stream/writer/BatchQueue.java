@@ -23,7 +23,6 @@ final class BatchQueue {
     private static final int SIZE_HINT_MAX = 1 << 18;
     // Extra buffer capacity for the header and framing of a batch.
     private static final int OVERHEAD_BYTES = 256;
-    private static final int PREENCODED_BYTES_MIN = 16 << 10;
 
     private final WriterEnvironment env;
     private final boolean applicationTxids;
@@ -98,7 +97,14 @@ final class BatchQueue {
             ProducerSequence producer = request.options.producer();
             int size = Math.max(sizeHint, request.size + OVERHEAD_BYTES);
             batch = new PendingBatch(
-                    new OpenBatch(env.allocator(), offset, applicationTxids, producer != null, size), fence);
+                    new OpenBatch(
+                            env.allocator(),
+                            offset,
+                            applicationTxids,
+                            env.config().eventTimes(),
+                            producer != null,
+                            size),
+                    fence);
             open = batch;
             newest = batch;
         }
@@ -112,7 +118,7 @@ final class BatchQueue {
      * a client must not override the stream's codec.
      */
     private boolean canStoreUnchanged(EncodedBody body) {
-        return body.plainLength() >= PREENCODED_BYTES_MIN
+        return body.plainLength() >= EncodedRecords.STORED_UNCHANGED_BYTES_MIN
                 && body.codec() == env.config().codec();
     }
 

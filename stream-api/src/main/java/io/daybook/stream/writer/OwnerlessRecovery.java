@@ -29,11 +29,8 @@ public final class OwnerlessRecovery {
     private long sealedOffset = -1;
 
     private OwnerlessRecovery(SegmentRecovery recovery, StreamMetadata stream) {
-        TailState recordedTail = stream.tail();
         this.recovery = recovery;
-        long endOfClosedSegments = stream.endOfEnded();
-        this.tail =
-                new TailState(endOfClosedSegments, recordedTail.timestamp(), recordedTail.txid(), recordedTail.fence());
+        this.tail = stream.tail().at(stream.endOfEnded());
     }
 
     /** Fences and closes the ledgers, and completes with the mutation that records how the segments ended. */

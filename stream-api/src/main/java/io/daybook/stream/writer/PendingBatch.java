@@ -48,6 +48,8 @@ final class PendingBatch {
     private @Nullable RecordBatch sealed;
     // The state of the stream after this batch. Set when the batch is sealed.
     private @Nullable TailState after;
+    // The largest event time before this batch, from which the parts of a split continue.
+    private long maxEventTimeBefore;
     // The head of the linked list of requests.
     private @Nullable AppendRequest first;
     private @Nullable AppendRequest last;
@@ -143,6 +145,7 @@ final class PendingBatch {
 
     /** Seals the batch. {@code compression} decides whether to try to compress it. */
     void seal(BatchStamp stamp, AdaptiveCompression compression) {
+        maxEventTimeBefore = stamp.maxEventTime();
         Function<BatchStamp, RecordBatch> factory = fixedContent;
         if (factory != null) {
             fixedContent = null;
@@ -231,6 +234,7 @@ final class PendingBatch {
                                 allocator,
                                 request.firstOffset,
                                 original.hasTxids(),
+                                original.eventTimes(),
                                 request.options.producer() != null,
                                 request.size + 128),
                         fence);
@@ -249,18 +253,23 @@ final class PendingBatch {
             part.addRequest(request);
             request = following;
         }
-        BatchStamp stamp = new BatchStamp(
-                original.streamId(),
-                original.seq(),
-                original.epoch(),
-                original.snapshotEntry(),
-                original.producersSinceSnapshot(),
-                original.timestamp(),
-                original.firstTxid(),
-                original.fence());
-        parts.forEach(each -> each.seal(stamp, original.codec()));
+        for (PendingBatch each : parts) {
+            each.maxEventTimeBefore = maxEventTimeBefore;
+            BatchStamp stamp = new BatchStamp(
+                    original.streamId(),
+                    original.seq(),
+                    original.epoch(),
+                    original.snapshotEntry(),
+                    original.producersSinceSnapshot(),
+                    original.timestamp(),
+                    original.firstTxid(),
+                    original.fence(),
+                    maxEventTimeBefore);
+            maxEventTimeBefore = each.seal(stamp, original.codec()).maxEventTime();
+        }
         PendingBatch end = parts.set(parts.size() - 1, this);
         sealed = end.sealed;
+        maxEventTimeBefore = end.maxEventTimeBefore;
         first = end.first;
         last = end.last;
         return parts;

@@ -11,16 +11,20 @@ import io.daybook.stream.record.RecordFormat;
 import java.util.List;
 
 /**
- * Validates the sizes and txids of an append, and computes its size. These checks do not depend on earlier appends, so
+ * Validates the sizes, txids and event times of an append, and computes its size. These checks do not depend on earlier appends, so
  * they run on the caller's thread. Thread-safe.
  */
 final class RecordLimits {
     private final WriterEnvironment env;
     private final boolean applicationTxids;
+    private final boolean eventTimes;
+    private final int headerBytes;
 
     RecordLimits(WriterEnvironment env) {
         this.env = env;
         this.applicationTxids = env.config().txidMode() == TxidMode.APPLICATION;
+        this.eventTimes = env.config().eventTimes();
+        this.headerBytes = RecordFormat.headerBytes(eventTimes);
     }
 
     /**
@@ -37,7 +41,7 @@ final class RecordLimits {
             }
         }
         int batchBytesMax = env.batchBytesMax();
-        if (size + RecordFormat.HEADER_BYTES > batchBytesMax) {
+        if (size + headerBytes > batchBytesMax) {
             throw new StreamException.TooLarge(
                     "an append of %d bytes to stream %s is over the limit of %d for one batch; append fewer records at a time"
                             .formatted(size, env.name(), batchBytesMax));
@@ -49,6 +53,9 @@ final class RecordLimits {
     private long size(EncodedRecords records) {
         EncodedBody body = records.body();
         checkRecord(records.recordBytesMax(), body.hasTxids());
+        if (!eventTimes && records.needsEventTimes()) {
+            throw RecordFormat.noEventTimes(env.name());
+        }
         // The txids may be encoded again, with up to ten bytes each.
         long txids = body.hasTxids() ? 10L * body.count() : 0;
         return Math.max(body.plainLength() + txids, body.bytes().length);
@@ -58,9 +65,12 @@ final class RecordLimits {
     int size(LogRecord record) {
         long content = record.contentBytes();
         checkRecord(content, record.txid() != LogRecord.NO_TXID);
+        if (!eventTimes && RecordFormat.needsEventTimes(record)) {
+            throw RecordFormat.noEventTimes(env.name());
+        }
         int size = OpenBatch.sizeMax(record);
         int batchBytesMax = env.batchBytesMax();
-        if (size + RecordFormat.HEADER_BYTES > batchBytesMax) {
+        if (size + headerBytes > batchBytesMax) {
             throw new StreamException.TooLarge(
                     "a record of %d bytes for stream %s does not fit into a batch: the stream and its bookies (frame-size-max) accept at most %d bytes; nothing was sent"
                             .formatted(content, env.name(), batchBytesMax));

@@ -173,7 +173,7 @@ final class SegmentChain implements OwnerLease.Listener {
     /** Seals and sends a batch, and takes ownership of it. Requires {@link #canSend}. */
     void send(PendingBatch batch) {
         SegmentWriter to = segment();
-        batch.seal(to.stamp(Math.max(sent.timestamp(), env.clock().millis()), sent.txid(), batch.fence()), compression);
+        batch.seal(to.stamp(sent, Math.max(sent.timestamp(), env.clock().millis()), batch.fence()), compression);
         sent = batch.after();
         env.metrics().sent(batch);
         to.send(batch);

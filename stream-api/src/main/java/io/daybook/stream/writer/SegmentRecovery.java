@@ -151,9 +151,7 @@ final class SegmentRecovery {
     }
 
     private Tail recordedTail(ProducerTable producers) {
-        TailState known = metadata.tail();
-        return new Tail(
-                new TailState(metadata.endOfEnded(), known.timestamp(), known.txid(), known.fence()), producers);
+        return new Tail(metadata.tail().at(metadata.endOfEnded()), producers);
     }
 
     /**
@@ -211,7 +209,8 @@ final class SegmentRecovery {
                     state.nextOffset(),
                     Math.max(state.timestamp(), segment.maxTimestamp()),
                     state.txid(),
-                    Math.max(state.fence(), metadata.tail().fence()));
+                    Math.max(state.fence(), metadata.tail().fence()),
+                    state.maxEventTime());
             return ProducerReplay.read(reader, loop, clock, header, entry)
                     .thenApply(producers -> new Tail(fenced, producers));
         }
@@ -282,7 +281,8 @@ final class SegmentRecovery {
                     state.txid(),
                     true,
                     0,
-                    startBytes);
+                    startBytes,
+                    state.maxEventTime());
             long sealed = sealedOffset;
             return ProducerReplay.read(reader, loop, clock, header, lastEntry)
                     .thenApply(producers -> new RecoveredSegment(ending, new Tail(state, producers), sealed));

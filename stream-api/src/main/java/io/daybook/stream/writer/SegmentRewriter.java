@@ -15,6 +15,7 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.OpenOptions;
+import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.SegmentEnding;
@@ -254,7 +255,8 @@ public final class SegmentRewriter {
                                 end.txid(),
                                 false,
                                 0,
-                                controlBytes);
+                                controlBytes,
+                                end.maxEventTime());
                     });
         }
 
@@ -271,7 +273,8 @@ public final class SegmentRewriter {
                     false,
                     state.timestamp(),
                     state.txid(),
-                    state.fence());
+                    state.fence(),
+                    stream.config().eventTimes() ? state.maxEventTime() : LogRecord.NO_EVENT_TIME);
             return append(ControlRecord.encode(control, state.nextOffset(), stamp, ALLOCATOR));
         }
 

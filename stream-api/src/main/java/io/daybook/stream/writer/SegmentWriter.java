@@ -5,6 +5,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerWriter;
+import io.daybook.stream.LogRecord;
 import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.BatchStamp;
@@ -144,8 +145,8 @@ final class SegmentWriter {
         return !failed && awaitingLease == 0 && unsent == null && ledger.writable();
     }
 
-    /** Returns the header fields for a batch that is sent now. */
-    BatchStamp stamp(long timestamp, long txid, long fence) {
+    /** Returns the header fields for a batch that is sent now, and that continues from {@code before}. */
+    BatchStamp stamp(TailState before, long timestamp, long fence) {
         return new BatchStamp(
                 env.stream().value(),
                 seq,
@@ -153,8 +154,9 @@ final class SegmentWriter {
                 snapshotEntry,
                 producersSinceSnapshot,
                 timestamp,
-                txid,
-                fence);
+                before.txid(),
+                fence,
+                env.config().eventTimes() ? before.maxEventTime() : LogRecord.NO_EVENT_TIME);
     }
 
     /** Sends the start marker, which is the first entry of every segment. */
@@ -209,10 +211,7 @@ final class SegmentWriter {
 
     private void sendControl(ControlRecord control, TailState before) {
         append(new PendingBatch(ControlRecord.encode(
-                control,
-                before.nextOffset(),
-                stamp(before.timestamp(), before.txid(), before.fence()),
-                env.allocator())));
+                control, before.nextOffset(), stamp(before, before.timestamp(), before.fence()), env.allocator())));
     }
 
     /** Sends a sealed batch, and takes ownership of it. */
@@ -415,7 +414,8 @@ final class SegmentWriter {
                 committed.txid(),
                 recovered,
                 appendedByMillis,
-                committedControlBytes);
+                committedControlBytes,
+                committed.maxEventTime());
     }
 
     private void enqueue(PendingBatch batch) {

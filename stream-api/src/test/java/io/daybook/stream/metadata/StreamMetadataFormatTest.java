@@ -95,7 +95,7 @@ class StreamMetadataFormatTest {
     @Test
     void rejectsALaterFormatAndInvalidData() {
         byte[] later =
-                StreamRecord.newBuilder().setFormat(3).setStreamId(1).build().toByteArray();
+                StreamRecord.newBuilder().setFormat(4).setStreamId(1).build().toByteArray();
 
         assertThatThrownBy(() -> StreamMetadataFormat.decode(later)).isInstanceOf(StreamException.Unsupported.class);
         assertThatThrownBy(() -> StreamMetadataFormat.decode(new byte[] {(byte) 0xFF, 1, 2}))

@@ -76,7 +76,7 @@ class EncodedRecordsTest {
             EncodedBody whole =
                     EncodedRecords.encode(records(12, txids), Codec.NONE).body();
             for (int at = 0; at < whole.bytes().length; at++) {
-                for (int value : new int[] {0, 1, 2, 4, 7, 8, 0x7F, 0x80, 0xFF}) {
+                for (int value : new int[] {0, 1, 2, 4, 7, 8, 16, 18, 26, 32, 0x7F, 0x80, 0xFF}) {
                     byte[] bytes = whole.bytes().clone();
                     bytes[at] = (byte) value;
                     EncodedBody changed = with(whole, bytes, whole.count(), bytes.length);
@@ -105,7 +105,7 @@ class EncodedRecordsTest {
                 false,
                 body.codec(),
                 body.codec().number() | (body.hasTxids() ? RecordFormat.FLAG_TXIDS : 0),
-                RecordFormat.HEADER_BYTES,
+                RecordFormat.headerBytes(true),
                 body.crc(),
                 1,
                 0,
@@ -119,8 +119,9 @@ class EncodedRecordsTest {
                 Math.max(0, body.firstTxid()),
                 Math.max(0, body.lastTxid()),
                 0,
+                Long.MAX_VALUE,
                 List.of());
-        var entry = Unpooled.buffer().writeZero(RecordFormat.HEADER_BYTES).writeBytes(body.bytes());
+        var entry = Unpooled.buffer().writeZero(header.headerLength()).writeBytes(body.bytes());
         RecordFormat.writeHeader(entry, header);
         try (RecordBatch batch = RecordBatch.parse(entry)) {
             return batch.records(0).size() == body.count();

@@ -140,7 +140,7 @@ class RecordBatchTest {
     @Test
     void rejectsAnUnknownVersionWithAnIntactHeader() {
         ByteBuf entry = Unpooled.copiedBuffer(GOLDEN.get("data-plain"));
-        entry.setByte(2, 2);
+        entry.setByte(2, 3);
         entry.setInt(8, RecordFormat.headerCrc(entry, 100));
 
         assertThatThrownBy(() -> RecordBatch.parse(entry)).isInstanceOf(StreamException.Unsupported.class);

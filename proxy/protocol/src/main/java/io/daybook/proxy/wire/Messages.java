@@ -96,7 +96,13 @@ public final class Messages {
             message.setKey(wrap(key));
         }
         for (RecordHeader header : record.headers()) {
-            message.addHeaders(Header.newBuilder().setName(wrap(header.name())).setValue(wrap(header.value())));
+            message.addHeaders(Header.newBuilder()
+                    .setName(wrap(header.name()))
+                    .setValue(wrap(header.value()))
+                    .setNullValue(!header.hasValue()));
+        }
+        if (record.eventTime() != LogRecord.NO_EVENT_TIME) {
+            message.setEventTime(record.eventTime());
         }
         if (record.txid() != LogRecord.NO_TXID) {
             message.setTxid(record.txid());
@@ -115,13 +121,17 @@ public final class Messages {
     private static LogRecord content(Record message) {
         List<RecordHeader> headers = new ArrayList<>(message.getHeadersCount());
         for (Header header : message.getHeadersList()) {
+            if (header.getNullValue() && !header.getValue().isEmpty()) {
+                throw new StreamException.Invalid("a header has both a value and null_value; set only one of them");
+            }
             headers.add(new RecordHeader(
-                    header.getName().toByteArray(), header.getValue().toByteArray()));
+                    header.getName().toByteArray(), header.getValue().toByteArray(), !header.getNullValue()));
         }
-        return LogRecord.read(
+        LogRecord record = LogRecord.read(
                 message.hasKey() ? message.getKey().toByteArray() : null,
                 headers,
                 message.hasValue() ? message.getValue().toByteArray() : null);
+        return message.hasEventTime() ? record.withEventTime(unsigned("event_time", message.getEventTime())) : record;
     }
 
     /**
@@ -329,6 +339,7 @@ public final class Messages {
             case OFFSET -> StartPosition.offset(unsigned("offset", position.getOffset()));
             case LAST -> StartPosition.last(unsigned("last", position.getLast()));
             case TIME -> StartPosition.time(Instant.ofEpochMilli(unsigned("time", position.getTime())));
+            case EVENT_TIME -> StartPosition.eventTime(unsigned("event_time", position.getEventTime()));
             case TXID -> StartPosition.txid(unsigned("txid", position.getTxid()));
             case CURSOR -> StartPosition.cursor(position.getCursor());
             case TOKEN -> StartPosition.token(buildOrReject(() -> PositionToken.parse(position.getToken())));
@@ -381,6 +392,7 @@ public final class Messages {
             case TOKEN -> position.setToken(String.valueOf(start.token())).build();
             case LAST -> position.setLast(start.value()).build();
             case TIME -> position.setTime(start.value()).build();
+            case EVENT_TIME -> position.setEventTime(start.value()).build();
             case TXID -> position.setTxid(start.value()).build();
             case CURSOR -> position.setCursor(String.valueOf(start.cursor())).build();
         };
@@ -454,6 +466,7 @@ public final class Messages {
                 .setRetentionWaits(retention.unread())
                 .setRetentionWaitsSizeMax(retention.unreadSizeMax().bytes())
                 .setFenceRequired(config.fenceRequired())
+                .setEventTimes(config.eventTimes())
                 .build();
     }
 
@@ -479,7 +492,8 @@ public final class Messages {
                             DataSize.bytes(config.getRetentionSize()),
                             config.getRetentionWaits(),
                             DataSize.bytes(config.getRetentionWaitsSizeMax())),
-                    config.getFenceRequired());
+                    config.getFenceRequired(),
+                    config.getEventTimes());
         } catch (IllegalArgumentException invalid) {
             throw new StreamException.Invalid(String.valueOf(invalid.getMessage()));
         }

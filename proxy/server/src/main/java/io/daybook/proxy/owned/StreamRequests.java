@@ -100,7 +100,7 @@ public final class StreamRequests {
                         .thenCompose(offset -> fixedPositionOnly
                                 ? resolvedTo(offset, name)
                                 : stream.truncate(StartPosition.offset(offset)));
-            case TAIL, LAST, TXID, CURSOR ->
+            case TAIL, LAST, TXID, EVENT_TIME, CURSOR ->
                 !fixedPositionOnly
                         ? stream.truncate(before)
                         : stream.openReader(before, ReaderOptions.skipping(Gap.Reason.TRUNCATED))

@@ -149,10 +149,11 @@ public final class StreamOperations {
         AtomicBoolean mayRetry = new AtomicBoolean();
         return stream.configure(current -> {
                     StreamConfig next = change.apply(current);
-                    // Changing either of these two settings also fails with Invalid. That failure is permanent, so it
+                    // Changing one of these settings also fails with Invalid. That failure is permanent, so it
                     // must not be retried.
-                    mayRetry.set(
-                            next.txidMode() == current.txidMode() && next.initialOffset() == current.initialOffset());
+                    mayRetry.set(next.txidMode() == current.txidMode()
+                            && next.initialOffset() == current.initialOffset()
+                            && next.eventTimes() == current.eventTimes());
                     return next;
                 })
                 .exceptionallyCompose(failure -> {

@@ -1,0 +1,22 @@
+package io.daybook.stream.metadata;
+
+import io.daybook.stream.metadata.proto.StreamRecordOrBuilder;
+
+/**
+ * Chooses the format number of a stream's node. A release rejects formats that it does not know, so a stream gets the
+ * lowest format that describes it, and older releases can open all streams that use no newer feature.
+ */
+final class StreamRecordFormats {
+    static final int LATEST = 3;
+
+    private StreamRecordFormats() {}
+
+    static int required(StreamRecordOrBuilder stream) {
+        // An older writer would append batches of version 1, which lack the largest event time.
+        if (stream.getConfig().getEventTimes()) {
+            return 3;
+        }
+        // An older reader would miss the segments in the pages.
+        return stream.getPagesCount() == 0 ? 1 : 2;
+    }
+}

@@ -1,0 +1,315 @@
+package io.daybook.stream.record;
+
+import io.daybook.stream.Codec;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.StoredBatch;
+import io.daybook.stream.StreamException;
+import io.netty.buffer.Unpooled;
+import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Iterates over encoded records in place, without creating an object for each record. The fields of the current record
+ * are ranges of {@link #bytes}, and a length of -1 stands for null. The cursor validates each record by the same rules
+ * as {@link RecordBatch#records}. Not thread-safe.
+ */
+public final class RecordCursor {
+    // Null for the body of an append request, which has no batch yet.
+    private final @Nullable BatchHeader header;
+    private final byte[] bytes;
+    private final int end;
+    private final int count;
+    private final boolean eventTimes;
+    private final long maxEventTime;
+    // Both are NO_TXID if the records have no transaction ids.
+    private final long firstTxid;
+    private final long lastTxid;
+
+    // The index in bytes at which parsing continues.
+    private int index;
+    private int record = -1;
+    private int recordEnd;
+    private int attrs;
+    private long txid;
+    private long eventTime;
+    private int keyIndex;
+    private int keyLength;
+    private int valueIndex;
+    private int valueLength;
+    private int contentBytes;
+    private int headersIndex;
+    private int headerCount;
+    private int headersLeft;
+    private int headerNameIndex;
+    private int headerNameLength;
+    private int headerValueIndex;
+    private int headerValueLength;
+
+    private RecordCursor(
+            @Nullable BatchHeader header,
+            byte[] bytes,
+            int from,
+            int length,
+            int count,
+            long firstTxid,
+            long lastTxid) {
+        this.header = header;
+        this.bytes = bytes;
+        this.recordEnd = from;
+        this.end = from + length;
+        this.count = count;
+        this.eventTimes = header == null || header.eventTimes();
+        this.maxEventTime = header == null ? Long.MAX_VALUE : header.maxEventTime();
+        this.firstTxid = firstTxid;
+        this.lastTxid = lastTxid;
+        this.txid = firstTxid;
+    }
+
+    /**
+     * Verifies the checksums of a batch, decompresses its body, and returns a cursor before its first record.
+     *
+     * @param batch the batch, which is not copied unless it is compressed
+     * @throws StreamException.Corrupt if the batch is damaged
+     * @throws StreamException.Unsupported if a later release wrote the batch
+     */
+    public static RecordCursor of(StoredBatch batch) {
+        BatchHeader header;
+        try (RecordBatch parsed = RecordBatch.parse(Unpooled.wrappedBuffer(batch.bytes()))) {
+            header = parsed.header();
+        }
+        RecordFormat.unsupportedUnless(!header.sparse(), "a batch of a compacted segment");
+        byte[] plain = batch.bytes();
+        int from = header.headerLength();
+        int length = header.control() ? 0 : header.bodyLengthUncompressed();
+        if (header.codec() != Codec.NONE && length > 0) {
+            plain = new byte[length];
+            byte[] compressed = Arrays.copyOfRange(batch.bytes(), from, batch.bytes().length);
+            Compression.decompress(header.codec(), compressed, plain, 0, length);
+            from = 0;
+        }
+        long firstTxid = header.hasTxids() ? header.firstTxid() : LogRecord.NO_TXID;
+        long lastTxid = header.hasTxids() ? header.lastTxid() : LogRecord.NO_TXID;
+        return new RecordCursor(header, plain, from, length, header.recordCount(), firstTxid, lastTxid);
+    }
+
+    /** Returns a cursor over the decompressed form of {@code body}. It throws Invalid where others throw Corrupt. */
+    static RecordCursor of(EncodedBody body, byte[] plain, int from) {
+        return new RecordCursor(null, plain, from, body.plainLength(), body.count(), body.firstTxid(), body.lastTxid());
+    }
+
+    /**
+     * Moves to the next record. Returns false after the last one.
+     *
+     * @throws StreamException.Corrupt if the record is malformed, or the body does not end after its last record
+     */
+    public boolean next() {
+        index = recordEnd;
+        if (record + 1 == count) {
+            checkEnd();
+            return false;
+        }
+        record++;
+        int length = length(number(), end);
+        if (length == 0) {
+            throw malformedRecord("is empty");
+        }
+        recordEnd = index + length;
+        attrs = bytes[index++] & 0xFF;
+        if (!RecordFormat.validAttributes(attrs, eventTimes)) {
+            throw malformedRecord("has unknown attributes");
+        }
+        if (firstTxid != LogRecord.NO_TXID) {
+            long next = firstTxid + number();
+            if (next < txid || next > lastTxid) {
+                throw malformedRecord("has a txid out of order");
+            }
+            txid = next;
+        }
+        eventTime = LogRecord.NO_EVENT_TIME;
+        if (has(RecordFormat.ATTR_EVENT_TIME)) {
+            eventTime = number();
+            if (eventTime < 0 || eventTime > maxEventTime) {
+                throw malformedRecord("has an event time out of range");
+            }
+        }
+        readContent();
+        return true;
+    }
+
+    private void readContent() {
+        keyLength = has(RecordFormat.ATTR_KEY) ? length(number(), recordEnd) : -1;
+        keyIndex = index;
+        contentBytes = Math.max(0, keyLength);
+        index += contentBytes;
+        headerCount = 0;
+        if (has(RecordFormat.ATTR_HEADERS)) {
+            headerCount = length(number(), recordEnd);
+            // Each header takes at least two bytes.
+            if (headerCount < 1 || headerCount > (recordEnd - index) / 2) {
+                throw malformedRecord("has a wrong number of headers");
+            }
+        }
+        headersIndex = index;
+        for (int i = 0; i < headerCount; i++) {
+            readHeader();
+            contentBytes += headerNameLength + Math.max(0, headerValueLength);
+        }
+        int rest = recordEnd - index;
+        if (rest < 0 || rest > 0 && has(RecordFormat.ATTR_TOMBSTONE)) {
+            throw malformedRecord(rest < 0 ? "reaches past its end" : "is a tombstone with a value");
+        }
+        valueIndex = index;
+        valueLength = has(RecordFormat.ATTR_TOMBSTONE) ? -1 : rest;
+        contentBytes += rest;
+        rewindHeaders();
+    }
+
+    private void readHeader() {
+        headerNameLength = length(number(), recordEnd);
+        headerNameIndex = index;
+        index += headerNameLength;
+        long stored = number();
+        if (hasNullableHeaderValues()) {
+            headerValueLength = stored == 0 ? -1 : length(stored - 1, recordEnd);
+        } else {
+            headerValueLength = length(stored, recordEnd);
+        }
+        headerValueIndex = index;
+        index += Math.max(0, headerValueLength);
+    }
+
+    /** Moves to the next header of the current record. Returns false after the last one. */
+    public boolean nextHeader() {
+        if (headersLeft == 0) {
+            return false;
+        }
+        headersLeft--;
+        readHeader();
+        return true;
+    }
+
+    /** Moves before the first header of the current record. */
+    public void rewindHeaders() {
+        index = headersIndex;
+        headersLeft = headerCount;
+    }
+
+    /** Returns the header of the batch. */
+    public BatchHeader header() {
+        return Objects.requireNonNull(header, "the records are not in a batch");
+    }
+
+    /** Returns the array that holds the fields of all records. It must not be modified. */
+    public byte[] bytes() {
+        return bytes;
+    }
+
+    public long offset() {
+        return header().baseOffset() + record;
+    }
+
+    /** Returns the event time, or {@link LogRecord#NO_EVENT_TIME}. */
+    public long eventTime() {
+        return eventTime;
+    }
+
+    /** Returns the event time, or the time of the append if the record has no event time. */
+    public long eventTimeOrTimestamp() {
+        return eventTime == LogRecord.NO_EVENT_TIME ? header().timestamp() : eventTime;
+    }
+
+    public int keyIndex() {
+        return keyIndex;
+    }
+
+    public int keyLength() {
+        return keyLength;
+    }
+
+    public int valueIndex() {
+        return valueIndex;
+    }
+
+    public int valueLength() {
+        return valueLength;
+    }
+
+    public int headerCount() {
+        return headerCount;
+    }
+
+    public int headerNameIndex() {
+        return headerNameIndex;
+    }
+
+    public int headerNameLength() {
+        return headerNameLength;
+    }
+
+    public int headerValueIndex() {
+        return headerValueIndex;
+    }
+
+    public int headerValueLength() {
+        return headerValueLength;
+    }
+
+    /** Returns the total size of the record's key, headers and value. */
+    public int contentBytes() {
+        return contentBytes;
+    }
+
+    boolean hasNullableHeaderValues() {
+        return has(RecordFormat.ATTR_NULL_HEADER_VALUES);
+    }
+
+    private boolean has(int attribute) {
+        return (attrs & attribute) != 0;
+    }
+
+    private void checkEnd() {
+        if (index != end) {
+            throw malformed("encoded records have %d bytes after the last record".formatted(end - index));
+        }
+        if (txid != lastTxid) {
+            throw malformed(
+                    "encoded records end with txid %d, but the %s declares %d".formatted(txid, source(), lastTxid));
+        }
+    }
+
+    /** Checks that {@code length} bytes from the current index end at or before {@code limit}. */
+    private int length(long length, int limit) {
+        if (length < 0 || length > limit - index) {
+            throw malformedRecord("reaches past its end");
+        }
+        return (int) length;
+    }
+
+    private long number() {
+        long number = 0;
+        for (int shift = 0; index < end; shift += 7) {
+            int b = bytes[index++];
+            if (shift == 63 && (b & 0xFE) != 0 || b == 0 && shift > 0) {
+                throw malformedRecord("has a number that is too long");
+            }
+            number |= (b & 0x7FL) << shift;
+            if (b >= 0) {
+                return number;
+            }
+        }
+        throw malformedRecord("ends inside a number");
+    }
+
+    private StreamException malformedRecord(String what) {
+        return malformed("encoded record %d of the %s %s".formatted(record, source(), what));
+    }
+
+    private StreamException malformed(String message) {
+        return header == null ? new StreamException.Invalid(message) : new StreamException.Corrupt(message, null);
+    }
+
+    private String source() {
+        return header == null ? "request" : "batch at offset " + header.baseOffset();
+    }
+}
