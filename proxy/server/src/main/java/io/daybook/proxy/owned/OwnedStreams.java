@@ -239,6 +239,11 @@ public final class OwnedStreams implements AutoCloseable {
         return shards.get(loops.indexOf(stream.id())).submit(stream, bytes, mayRetry, step);
     }
 
+    /** Returns the URL of this proxy, which is recorded as the owner of its streams. */
+    public String self() {
+        return self;
+    }
+
     /** Returns the operations that move streams between this proxy and others. */
     public StreamTransfers transfers() {
         return transfers;

@@ -1,0 +1,62 @@
+package io.daybook.proxy.kafka.group;
+
+import io.daybook.proxy.kafka.api.Topic;
+import io.daybook.proxy.kafka.grouplog.GroupRecord;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.group.generated.CoordinatorRecordType;
+import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
+import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
+
+/**
+ * The durable offsets of one shard's groups, by partition. The coordinator can only look them up by group.
+ *
+ * <p>Thread safety: thread-safe. The log's loop writes, and {@link OffsetCursors} reads.
+ */
+final class CommittedOffsets {
+    private record Committed(Uuid topicId, long offset) {}
+
+    private final Map<TopicPartition, Map<String, Committed>> partitions = new HashMap<>();
+
+    /** Applies a record of any type. Returns its partition if the record adds or removes the offset of a group. */
+    synchronized Optional<TopicPartition> apply(GroupRecord stored) {
+        if (ByteBuffer.wrap(stored.key()).getShort() != CoordinatorRecordType.OFFSET_COMMIT.id()) {
+            return Optional.empty();
+        }
+        CoordinatorRecord record = GroupShard.decode(stored);
+        OffsetCommitKey key = (OffsetCommitKey) record.key();
+        TopicPartition partition = new TopicPartition(key.topic(), key.partition());
+        Map<String, Committed> groups = partitions.computeIfAbsent(partition, absent -> new HashMap<>());
+        boolean addedOrRemoved;
+        if (record.value() == null) {
+            addedOrRemoved = groups.remove(key.group()) != null;
+            if (groups.isEmpty()) {
+                partitions.remove(partition);
+            }
+        } else {
+            OffsetCommitValue value = (OffsetCommitValue) record.value().message();
+            Committed previous = groups.put(key.group(), new Committed(value.topicId(), value.offset()));
+            addedOrRemoved = previous == null || !previous.topicId().equals(value.topicId());
+        }
+        return addedOrRemoved ? Optional.of(partition) : Optional.empty();
+    }
+
+    /** Returns the offsets of a partition by group, without those of an earlier topic with the same name. */
+    synchronized Map<String, Long> of(Topic topic, int partition) {
+        Map<String, Long> offsets = new TreeMap<>();
+        partitions
+                .getOrDefault(new TopicPartition(topic.name(), partition), Map.of())
+                .forEach((group, committed) -> {
+                    if (committed.topicId().equals(topic.id())) {
+                        offsets.put(group, committed.offset());
+                    }
+                });
+        return offsets;
+    }
+}

@@ -1,0 +1,146 @@
+package io.daybook.proxy.kafka.group;
+
+import io.daybook.base.metrics.Metrics;
+import io.daybook.base.metrics.Timer;
+import io.daybook.proxy.kafka.api.TopicCatalog;
+import io.daybook.proxy.kafka.grouplog.GroupLog;
+import io.daybook.proxy.kafka.grouplog.GroupLogs;
+import io.daybook.proxy.service.CursorOperations;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.coordinator.group.GroupCoordinator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes this proxy the coordinator of the groups whose logs it owns. No thread is started until a request or a log
+ * needs the coordinator.
+ *
+ * <p>Thread safety: thread-safe. Elections and resignations run on the executor.
+ */
+final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(CoordinatorElections.class);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
+
+    private final int nodeId;
+    private final TopicCatalog catalog;
+    private final Timer loadTime;
+    private final OffsetCursors cursors;
+
+    // Callbacks of the logs and the catalog can arrive after close, and then have nothing left to do.
+    private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(
+            1, new DefaultThreadFactory("db-kafka-groups", true), new ThreadPoolExecutor.DiscardPolicy());
+
+    private final AtomicBoolean starting = new AtomicBoolean();
+    private final CompletableFuture<RunningCoordinator> started = new CompletableFuture<>();
+
+    /** The shard of the latest election of each index. */
+    private final Map<Integer, GroupShard> shards = new ConcurrentHashMap<>();
+
+    /** The latest election or resignation of each index. */
+    private final Map<Integer, CompletableFuture<?>> transitions = new ConcurrentHashMap<>();
+
+    CoordinatorElections(int nodeId, TopicCatalog catalog, CursorOperations cursorOperations, Metrics metrics) {
+        this.nodeId = nodeId;
+        this.catalog = catalog;
+        this.cursors = new OffsetCursors(catalog, cursorOperations, shards.values(), executor);
+        this.loadTime = metrics.timer("daybook.proxy.kafka.groups.load.seconds");
+        metrics.gauge(
+                "daybook.proxy.kafka.groups.shards",
+                () -> shards.values().stream().filter(GroupShard::isActive).count());
+        for (String protocol : List.of("classic", "consumer")) {
+            metrics.gauge(
+                    "daybook.proxy.kafka.groups",
+                    () -> running()
+                            .map(coordinator -> coordinator.countGroups(protocol))
+                            .orElse(0L),
+                    "protocol",
+                    protocol);
+        }
+        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    }
+
+    /** Returns the coordinator, which the first call starts. */
+    CompletableFuture<RunningCoordinator> coordinator() {
+        if (!starting.getAndSet(true)) {
+            started.completeAsync(this::start, executor);
+        }
+        return started;
+    }
+
+    private RunningCoordinator start() {
+        cursors.start();
+        return new RunningCoordinator(nodeId, catalog, this::shard, executor, loadTime);
+    }
+
+    private Optional<RunningCoordinator> running() {
+        return started.isDone() && !started.isCompletedExceptionally() ? Optional.of(started.join()) : Optional.empty();
+    }
+
+    private GroupShard shard(TopicPartition partition) {
+        return Objects.requireNonNull(shards.get(partition.partition()), "the shard has had no election");
+    }
+
+    @Override
+    public void onAcquired(GroupLog log) {
+        transition(log, coordinator -> {
+            shards.put(log.index(), new GroupShard(log, cursors::copySoon));
+            coordinator.onElection(log.index(), log.epoch());
+            return CompletableFuture.completedFuture(null);
+        });
+    }
+
+    @Override
+    public void onLost(GroupLog log) {
+        transition(log, coordinator -> {
+            Objects.requireNonNull(shards.get(log.index())).markLost();
+            coordinator.onResignation(log.index(), OptionalInt.empty());
+            // The coordinator resigns asynchronously, and identifies a shard only by its index. The next election must
+            // wait, or records that result from the old state would be appended to the new log. A listing is queued
+            // behind the resignation; its filter matches no group.
+            return coordinator.listGroups(null, new ListGroupsRequestData().setStatesFilter(List.of("none")));
+        });
+    }
+
+    private void transition(GroupLog log, Function<GroupCoordinator, CompletableFuture<?>> step) {
+        transitions.put(
+                log.index(),
+                transitions
+                        .getOrDefault(log.index(), started)
+                        .thenCompose(previous -> started)
+                        .thenComposeAsync(coordinator -> step.apply(coordinator.service()), executor)
+                        .exceptionally(failure -> {
+                            LOG.error("cannot change the coordinator of Kafka groups: log={}", log.index(), failure);
+                            return null;
+                        }));
+        coordinator();
+    }
+
+    /** Stops the coordinator, and blocks until its threads have ended. Requests in flight fail with NOT_COORDINATOR. */
+    @Override
+    public void close() {
+        executor.shutdown();
+        try {
+            if (!executor.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+                LOG.warn("the thread of the Kafka groups did not end within {} s", CLOSE_TIMEOUT.toSeconds());
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
+        started.thenAccept(RunningCoordinator::close);
+    }
+}

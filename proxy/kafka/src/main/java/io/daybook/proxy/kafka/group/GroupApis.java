@@ -1,0 +1,77 @@
+package io.daybook.proxy.kafka.group;
+
+import io.daybook.proxy.kafka.api.ApiHandler;
+import io.daybook.proxy.kafka.api.ApiRegistry;
+import io.daybook.proxy.kafka.api.Brokers;
+import io.daybook.proxy.kafka.api.TopicCatalog;
+import io.daybook.proxy.kafka.grouplog.GroupLogs;
+import io.daybook.proxy.owned.ProxyComponents;
+import io.daybook.proxy.service.StreamService;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.AbstractResponse;
+
+/**
+ * The APIs for consumer groups, and the coordinator that serves them.
+ *
+ * <p>Thread safety: thread-safe.
+ */
+public final class GroupApis implements AutoCloseable {
+    private final CoordinatorElections elections;
+    private final GroupLogs logs;
+
+    /**
+     * Adds the group APIs, and starts to coordinate this proxy's share of the groups.
+     *
+     * @param apis the registry of the port
+     * @param catalog the topics that groups consume
+     * @param brokers the proxies that can be coordinators
+     * @param service the operations of this proxy
+     * @param components the components of this proxy
+     */
+    public GroupApis(
+            ApiRegistry apis,
+            TopicCatalog catalog,
+            Brokers brokers,
+            StreamService service,
+            ProxyComponents components) {
+        this.elections = new CoordinatorElections(
+                brokers.self().id(),
+                catalog,
+                service.cursors(),
+                components.namespace().metrics());
+        this.logs = new GroupLogs(components, components.owned().self(), elections);
+        MembershipHandlers members = new MembershipHandlers(catalog);
+        OffsetWriteHandlers offsets = new OffsetWriteHandlers(catalog);
+        apis.add(ApiKeys.FIND_COORDINATOR, 0, 4, new FindCoordinatorHandler(logs, brokers));
+        apis.add(ApiKeys.JOIN_GROUP, 0, 9, inOrder(members::join));
+        apis.add(ApiKeys.SYNC_GROUP, 0, 5, inOrder(members::sync));
+        apis.add(ApiKeys.HEARTBEAT, 0, 4, inOrder(members::heartbeat));
+        apis.add(ApiKeys.LEAVE_GROUP, 0, 5, inOrder(members::leave));
+        apis.add(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 0, 1, inOrder(members::consumerHeartbeat));
+        apis.add(ApiKeys.OFFSET_COMMIT, 2, 9, inOrder(offsets::commit));
+        apis.add(ApiKeys.OFFSET_DELETE, 0, 0, inOrder(offsets::delete));
+        apis.add(ApiKeys.OFFSET_FETCH, 1, 9, inOrder(new OffsetFetchHandler(catalog)::fetch));
+        apis.add(ApiKeys.LIST_GROUPS, 0, 5, inOrder(GroupAdminHandlers::list));
+        apis.add(ApiKeys.DESCRIBE_GROUPS, 0, 5, inOrder(GroupAdminHandlers::describe));
+        apis.add(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, inOrder(GroupAdminHandlers::describeConsumerGroups));
+        apis.add(ApiKeys.DELETE_GROUPS, 0, 2, inOrder(GroupAdminHandlers::delete));
+        logs.start();
+    }
+
+    private ApiHandler inOrder(Function<GroupRequest, CompletableFuture<AbstractResponse>> handler) {
+        return request -> request.connection()
+                .attachment(GroupRequestOrder.class, GroupRequestOrder::new)
+                .serve(() -> elections
+                        .coordinator()
+                        .thenCompose(coordinator -> handler.apply(new GroupRequest(request, coordinator))));
+    }
+
+    /** Gives up this proxy's groups and stops the coordinator. Blocks until its threads have ended. */
+    @Override
+    public void close() {
+        logs.close();
+        elections.close();
+    }
+}

@@ -1,0 +1,133 @@
+package io.daybook.proxy.kafka.group;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.proxy.kafka.api.TopicCatalog;
+import io.daybook.proxy.service.Action;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponsePartitions;
+import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.OffsetFetchRequest;
+import org.apache.kafka.common.requests.OffsetFetchResponse;
+
+/**
+ * Serves OffsetFetch. Offsets are looked up with the current id of their topic. The coordinator can still hold offsets
+ * of a deleted topic, if their shard was not loaded at the time of the deletion.
+ */
+final class OffsetFetchHandler {
+    private final TopicCatalog catalog;
+
+    OffsetFetchHandler(TopicCatalog catalog) {
+        this.catalog = catalog;
+    }
+
+    CompletableFuture<AbstractResponse> fetch(GroupRequest request) {
+        List<CompletableFuture<OffsetFetchResponseGroup>> groups =
+                request.message(OffsetFetchRequest.class).groups().stream()
+                        .map(group -> fetch(request, group))
+                        .toList();
+        return CompletableFuture.allOf(groups.toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> new OffsetFetchResponse.Builder(
+                                groups.stream().map(CompletableFuture::join).toList())
+                        .build(request.version()));
+    }
+
+    private CompletableFuture<OffsetFetchResponseGroup> fetch(GroupRequest request, OffsetFetchRequestGroup group) {
+        if (!GroupAccess.mayUse(request.caller(), group.groupId())) {
+            return fail(request, group, Errors.GROUP_AUTHORIZATION_FAILED);
+        }
+        return OffsetFetchRequest.requestAllOffsets(group) ? fetchAll(request, group) : fetchNamed(request, group);
+    }
+
+    /** The coordinator does not compare topic ids when it lists all offsets, so they are fetched again by name. */
+    private CompletableFuture<OffsetFetchResponseGroup> fetchAll(GroupRequest request, OffsetFetchRequestGroup group) {
+        return read(request, group).thenCompose(all -> {
+            if (all.errorCode() != Errors.NONE.code()) {
+                return CompletableFuture.completedFuture(all);
+            }
+            List<OffsetFetchRequestTopics> visible = all.topics().stream()
+                    .filter(topic -> request.caller().permits(Action.DESCRIBE, topic.name()))
+                    .map(topic -> new OffsetFetchRequestTopics()
+                            .setName(topic.name())
+                            .setPartitionIndexes(topic.partitions().stream()
+                                    .map(OffsetFetchResponsePartitions::partitionIndex)
+                                    .toList()))
+                    .toList();
+            return fetchNamed(request, group.duplicate().setTopics(visible))
+                    .thenApply(OffsetFetchHandler::withoutMissing);
+        });
+    }
+
+    private CompletableFuture<OffsetFetchResponseGroup> fetchNamed(
+            GroupRequest request, OffsetFetchRequestGroup group) {
+        Stream<String> names = group.topics().stream().map(OffsetFetchRequestTopics::name);
+        return NamedTopics.lookUp(catalog, request.caller(), Action.DESCRIBE, names)
+                .thenCompose(topics -> {
+                    // To report no offset instead would make consumers start over.
+                    if (topics.any(Errors.COORDINATOR_NOT_AVAILABLE)) {
+                        return fail(request, group, Errors.COORDINATOR_NOT_AVAILABLE);
+                    }
+                    List<OffsetFetchRequestTopics> found = new ArrayList<>();
+                    List<OffsetFetchResponseTopics> others = new ArrayList<>();
+                    for (OffsetFetchRequestTopics topic : group.topics()) {
+                        Errors error = topics.error(topic.name());
+                        if (error == Errors.NONE) {
+                            found.add(topic.setTopicId(topics.id(topic.name())));
+                        } else {
+                            others.add(
+                                    noOffsets(topic, error == Errors.UNKNOWN_TOPIC_OR_PARTITION ? Errors.NONE : error));
+                        }
+                    }
+                    return read(request, group.duplicate().setTopics(found))
+                            .thenCompose(offsets -> offsets.errorCode() != Errors.NONE.code()
+                                    ? fail(request, group, Errors.forCode(offsets.errorCode()))
+                                    : CompletableFuture.completedFuture(
+                                            offsets.setTopics(Stream.concat(offsets.topics().stream(), others.stream())
+                                                    .toList())));
+                });
+    }
+
+    private static CompletableFuture<OffsetFetchResponseGroup> read(
+            GroupRequest request, OffsetFetchRequestGroup group) {
+        boolean stable = request.message(OffsetFetchRequest.class).requireStable();
+        return request.coordinator()
+                .fetchOffsets(request.context(), group, stable)
+                .exceptionallyCompose(
+                        failure -> Futures.cause(failure) instanceof org.apache.kafka.common.errors.ApiException refused
+                                ? fail(request, group, Errors.forException(refused))
+                                : CompletableFuture.failedFuture(failure));
+    }
+
+    private static CompletableFuture<OffsetFetchResponseGroup> fail(
+            GroupRequest request, OffsetFetchRequestGroup group, Errors error) {
+        return CompletableFuture.completedFuture(OffsetFetchResponse.groupError(group, error, request.version()));
+    }
+
+    private static OffsetFetchResponseTopics noOffsets(OffsetFetchRequestTopics topic, Errors error) {
+        return new OffsetFetchResponseTopics()
+                .setName(topic.name())
+                .setPartitions(topic.partitionIndexes().stream()
+                        .map(index -> new OffsetFetchResponsePartitions()
+                                .setPartitionIndex(index)
+                                .setCommittedOffset(OffsetFetchResponse.INVALID_OFFSET)
+                                .setMetadata(OffsetFetchResponse.NO_METADATA)
+                                .setErrorCode(error.code()))
+                        .toList());
+    }
+
+    private static OffsetFetchResponseGroup withoutMissing(OffsetFetchResponseGroup group) {
+        return group.setTopics(group.topics().stream()
+                .map(topic -> topic.setPartitions(topic.partitions().stream()
+                        .filter(partition -> partition.committedOffset() != OffsetFetchResponse.INVALID_OFFSET)
+                        .toList()))
+                .filter(topic -> !topic.partitions().isEmpty())
+                .toList());
+    }
+}
