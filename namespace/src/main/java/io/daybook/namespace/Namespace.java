@@ -418,6 +418,16 @@ public interface Namespace extends AutoCloseable {
         throw new StreamException.Unsupported("system streams need a direct connection to the metadata store", null);
     }
 
+    /**
+     * Returns the view of the streams as Kafka topics.
+     *
+     * @hidden
+     */
+    @Internal
+    default Topics topics() {
+        throw new StreamException.Unsupported("topics need a direct connection to the metadata store", null);
+    }
+
     /** Returns the metrics of this connection; {@link Metrics#read} returns their current values. */
     default Metrics metrics() {
         return new Metrics();

@@ -180,6 +180,11 @@ final class RecoveringNamespace implements Namespace {
     }
 
     @Override
+    public Topics topics() {
+        return delegate.topics();
+    }
+
+    @Override
     public void close() {
         committers.forEach(Committer::prepareClose);
         delegate.close();

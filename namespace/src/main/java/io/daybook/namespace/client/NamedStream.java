@@ -283,7 +283,7 @@ record NamedStream(
     }
 
     /** Fences the open ledgers of a deleted stream, so that the bookies reject further appends by its last owner. */
-    private Promise<StreamInfo> fenceAll(StreamMetadata deleted) {
+    Promise<StreamInfo> fenceAll(StreamMetadata deleted) {
         Deadline deadline = Deadline.after(loop().clock(), FENCE_TIMEOUT);
         return Async.forEach(loop(), deleted.unended(), 1, segment -> fence(segment, deadline))
                 .thenApply(fenced -> info(new Tail(deleted, deleted.endOfEnded(), Map.of())));

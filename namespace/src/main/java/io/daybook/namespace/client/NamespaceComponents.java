@@ -8,6 +8,8 @@ import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.namespace.metadata.NameListing;
 import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.namespace.metadata.SystemDirectory;
+import io.daybook.namespace.metadata.TopicDirectory;
+import io.daybook.namespace.metadata.TopicLookups;
 import io.daybook.namespace.ownership.Instances;
 import io.daybook.namespace.retention.RecordDeletion;
 import io.daybook.stream.reader.StreamReaders;
@@ -19,6 +21,8 @@ import java.util.List;
  *
  * @param instances registers this process, and finds the others
  * @param directories create, find, change and delete streams; one for each loop
+ * @param topicLookups reads topics
+ * @param topics creates, changes and deletes topics
  * @param names lists stream names
  * @param system creates and lists system streams
  * @param cursors stores cursors
@@ -32,6 +36,8 @@ import java.util.List;
 record NamespaceComponents(
         Instances instances,
         List<StreamDirectory> directories,
+        TopicLookups topicLookups,
+        TopicDirectory topics,
         NameListing names,
         SystemDirectory system,
         CursorNodes cursors,

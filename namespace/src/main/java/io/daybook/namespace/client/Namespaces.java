@@ -26,6 +26,8 @@ import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.metadata.SystemDirectory;
+import io.daybook.namespace.metadata.TopicDirectory;
+import io.daybook.namespace.metadata.TopicLookups;
 import io.daybook.namespace.ownership.Instances;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.retention.JanitorConfig;
@@ -303,6 +305,7 @@ public final class Namespaces {
         List<StreamDirectory> directories = loops.all().stream()
                 .map(each -> new StreamDirectory(store, layout, streamNodes, entropy, each))
                 .toList();
+        TopicLookups topicLookups = new TopicLookups(streamNodes, directories.get(0), loop);
         ClusterClock clusterClock = ClusterClock.create(store, layout.root(), "writer", clock, loop, ledgers.metrics());
         StreamWriters writers = new StreamWriters(
                 streamNodes, ledgers, instances, config.writer(), loops, entropy, clusterClock, allocator);
@@ -310,6 +313,8 @@ public final class Namespaces {
         NamespaceComponents components = new NamespaceComponents(
                 instances,
                 directories,
+                topicLookups,
+                new TopicDirectory(store, layout, streamNodes, topicLookups, entropy, loop),
                 new NameListing(store, layout, loop),
                 new SystemDirectory(store, layout, entropy, loop),
                 new CursorNodes(store, layout),

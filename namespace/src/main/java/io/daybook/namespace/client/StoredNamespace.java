@@ -6,6 +6,7 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.SystemStreams;
+import io.daybook.namespace.Topics;
 import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
@@ -80,6 +81,11 @@ final class StoredNamespace implements Namespace {
     @Override
     public LogStream stream(String name, StreamId id, OptionalLong nameVersion) {
         return new NamedStream(components, lifecycle, name, id, nameVersion);
+    }
+
+    @Override
+    public Topics topics() {
+        return new StoredTopics(components, lifecycle);
     }
 
     @Override

@@ -8,7 +8,6 @@ import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaException.Kind;
 import io.daybook.base.seam.MetaStore;
-import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.ledger.metadata.Versioned;
 import io.daybook.namespace.StreamName;
@@ -20,10 +19,10 @@ import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
 import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.TopicMetadata;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.metadata.proto.NameRecord;
 import io.daybook.stream.metadata.proto.NamespacePolicy;
-import io.daybook.stream.metadata.proto.TrashRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -46,6 +45,7 @@ public final class StreamDirectory {
     private final NamespaceLayout layout;
     private final StreamNodes streams;
     private final CursorNodes cursors;
+    private final StreamTrash trash;
     private final Entropy entropy;
     private final Loop loop;
     private final NameLookups lookups;
@@ -55,6 +55,7 @@ public final class StreamDirectory {
         this.layout = layout;
         this.streams = streams;
         this.cursors = new CursorNodes(store, layout);
+        this.trash = new StreamTrash(store, layout, streams, loop);
         this.entropy = entropy;
         this.loop = loop;
         this.lookups = new NameLookups(name -> read("look up stream '%s'".formatted(name), () -> readName(name)), loop);
@@ -105,7 +106,8 @@ public final class StreamDirectory {
 
     /**
      * Frees the name and marks the stream as deleted, after which its owner can no longer change it. Also succeeds if
-     * the stream is already marked. Fails with NotFound if the stream has another name or has been purged.
+     * the stream is already marked. Fails with NotFound if the stream has another name or has been purged, and with
+     * Invalid if it belongs to a topic with several partitions.
      *
      * @return a promise of the marked metadata
      */
@@ -118,9 +120,8 @@ public final class StreamDirectory {
                                     if (found == null || !found.value().name().equals(name.value())) {
                                         throw wrongName(name, id);
                                     }
-                                    return found.value().state() == LifeState.DELETING
-                                            ? loop.completed(found.value())
-                                            : markDeleted(name, found);
+                                    checkStandalone("delete", found.value());
+                                    return isLive(found) ? trash.add(found) : loop.completed(found.value());
                                 }))
                 .thenApply(deleted -> {
                     Deletions.LOG.info("deleted a stream on request: stream={} id={}", name, id);
@@ -128,24 +129,23 @@ public final class StreamDirectory {
                 });
     }
 
-    private Promise<StreamMetadata> markDeleted(StreamName name, Versioned<StreamMetadata> found) {
-        StreamMetadata marked = found.value().deleting();
-        byte[] trash = TrashRecord.newBuilder()
-                .setStreamId(marked.id().value())
-                .setName(name.value())
-                .setDeletedMs(loop.clock().millis())
-                .build()
-                .toByteArray();
-        List<Op> all = new ArrayList<>(streams.writeOps(marked, found.version()));
-        all.add(new Op.Delete(layout.name(name), MetaStore.ANY_VERSION));
-        all.add(new Op.Create(layout.trash(marked.id()), trash, Mode.PERSISTENT));
-        all.add(NameGuard.raise(layout, name));
-        return store.multi(all, loop).thenApply(done -> marked);
+    /** Throws Invalid if the stream is a partition of a larger topic, whose partitions are named and deleted together. */
+    private static void checkStandalone(String verb, StreamMetadata stream) {
+        if (TopicMetadata.hasSiblings(stream)) {
+            throw new StreamException.Invalid(
+                    "cannot %s stream '%s': it is partition %d of topic '%s'; such a topic cannot be renamed, and is deleted as a whole through the Kafka port"
+                            .formatted(
+                                    verb,
+                                    stream.name(),
+                                    TopicMetadata.partition(stream),
+                                    TopicMetadata.topicName(stream)));
+        }
     }
 
     /**
      * Renames a stream. Also succeeds if the stream already has the new name. Fails with NotFound if it has neither
-     * name, and with AlreadyExists if another stream has the new name.
+     * name, with AlreadyExists if another stream has the new name, and with Invalid if the stream belongs to a
+     * topic with several partitions.
      */
     public Promise<Void> rename(StreamName name, StreamId id, StreamName next, OptionalLong nameVersion) {
         NameGuard guard = guard(name, nameVersion);
@@ -164,6 +164,7 @@ public final class StreamDirectory {
                                     || !found.value().name().equals(name.value())) {
                                 throw guard.inDoubt() ? inDoubt("rename", name) : wrongName(name, id);
                             }
+                            checkStandalone("rename", found.value());
                             return store.ensure(layout.nameBucket(next.bucket()), loop)
                                     .thenCompose(created -> moveName(guard, name, next, found));
                         }));
@@ -172,7 +173,7 @@ public final class StreamDirectory {
     private Promise<Void> moveName(NameGuard guard, StreamName name, StreamName next, Versioned<StreamMetadata> found) {
         List<Op> all = new ArrayList<>(streams.writeOps(found.value().named(next.value()), found.version()));
         all.add(new Op.Delete(layout.name(name), MetaStore.ANY_VERSION));
-        all.add(createName(next, found.value().id()));
+        all.add(streams.createNameOp(next, found.value().id()));
         return guard.writeAndRaise(all)
                 .recoverWith(
                         MetaException.class,
@@ -190,11 +191,7 @@ public final class StreamDirectory {
         NameGuard guard = guard(name, nameVersion);
         return metadata(id).thenCompose(current -> {
             StreamConfig next = change.apply(current.config());
-            if (next.txidMode() != current.config().txidMode()
-                    || next.initialOffset() != current.config().initialOffset()) {
-                throw new StreamException.Invalid(
-                        "the txid mode and the initial offset of stream %s are fixed".formatted(name));
-            }
+            checkChange(name, current.config(), next);
             Mutation mutation = UpkeepMutations.configure(current.config(), next);
             return change(
                     "configure stream '%s'".formatted(name),
@@ -209,6 +206,18 @@ public final class StreamDirectory {
                         return guard.writeAndRaise(streams.writeOps(mutation.apply(found.value()), found.version()));
                     }));
         });
+    }
+
+    /** Throws Invalid if {@code next} differs from {@code current} in a setting that is fixed at creation. */
+    static void checkChange(StreamName name, StreamConfig current, StreamConfig next) {
+        if (next.txidMode() != current.txidMode() || next.initialOffset() != current.initialOffset()) {
+            throw new StreamException.Invalid(
+                    "the txid mode and the initial offset of stream %s are fixed".formatted(name));
+        }
+        if (next.eventTimes() != current.eventTimes()) {
+            throw new StreamException.Invalid(
+                    "whether stream %s has event times is fixed at its creation".formatted(name));
+        }
     }
 
     /** Deletes a cursor, and completes with whether it existed. */
@@ -288,11 +297,6 @@ public final class StreamDirectory {
         return found.value().state() != LifeState.DELETING;
     }
 
-    private Op createName(StreamName name, StreamId id) {
-        byte[] data = NameRecord.newBuilder().setStreamId(id.value()).build().toByteArray();
-        return new Op.Create(layout.name(name), data, Mode.PERSISTENT);
-    }
-
     private NamespacePolicy policy(MetaStore.@Nullable Node node) {
         try {
             return node == null ? NamespacePolicy.getDefaultInstance() : NamespacePolicy.parseFrom(node.data());
@@ -352,9 +356,7 @@ public final class StreamDirectory {
         private Promise<Void> writeNodes() {
             StreamMetadata metadata = StreamMetadata.created(
                     id, name.value(), config, loop.clock().millis());
-            return guard.write(List.of(
-                    createName(name, id),
-                    new Op.Create(layout.stream(id), StreamMetadataFormat.encode(metadata), Mode.PERSISTENT)));
+            return guard.write(streams.createOps(metadata));
         }
 
         private Promise<Void> onCollision(MetaException failure) {

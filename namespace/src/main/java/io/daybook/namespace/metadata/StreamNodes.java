@@ -10,12 +10,14 @@ import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Node;
 import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.ledger.metadata.Versioned;
+import io.daybook.namespace.StreamName;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.StreamMetadataFormat.Written;
 import io.daybook.stream.metadata.StreamMetadataStore;
+import io.daybook.stream.metadata.proto.NameRecord;
 import io.daybook.stream.metadata.proto.SegmentPage;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import java.util.ArrayList;
@@ -104,6 +106,19 @@ public final class StreamNodes implements StreamMetadataStore {
      */
     List<Op> writeOps(StreamMetadata next, int expectedVersion) {
         return writeOps(StreamMetadataFormat.write(next, segmentsMax), expectedVersion);
+    }
+
+    /** Returns the operations that create a new stream and its name. */
+    List<Op> createOps(StreamMetadata stream) {
+        return List.of(
+                createNameOp(new StreamName(stream.name()), stream.id()),
+                new Op.Create(layout.stream(stream.id()), StreamMetadataFormat.encode(stream), Mode.PERSISTENT));
+    }
+
+    /** Returns the operation that creates a name of a stream. */
+    Op createNameOp(StreamName name, StreamId id) {
+        byte[] data = NameRecord.newBuilder().setStreamId(id.value()).build().toByteArray();
+        return new Op.Create(layout.name(name), data, Mode.PERSISTENT);
     }
 
     private List<Op> writeOps(Written written, int expectedVersion) {

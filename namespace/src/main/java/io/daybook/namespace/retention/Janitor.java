@@ -15,8 +15,9 @@ import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.metadata.LeaderElection;
 import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.namespace.metadata.StreamTrash;
 import io.daybook.stream.StreamId;
-import io.daybook.stream.metadata.StreamMetadataStore;
 import io.daybook.stream.metadata.proto.TrashRecord;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -42,10 +43,12 @@ import org.slf4j.LoggerFactory;
 public final class Janitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Janitor.class);
     private static final Duration URGENT_INTERVAL_MAX = Duration.ofSeconds(10);
+    private static final int PARTITION_PARALLELISM = 16;
 
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final StreamMaintenance maintenance;
+    private final StreamTrash trash;
     private final OrphanAudit orphans;
     private final Duration auditInterval;
 
@@ -67,7 +70,7 @@ public final class Janitor implements AutoCloseable {
     public Janitor(
             MetaStore store,
             NamespaceLayout layout,
-            StreamMetadataStore streams,
+            StreamNodes streams,
             LedgerClient ledgers,
             JanitorConfig config,
             String name,
@@ -76,6 +79,7 @@ public final class Janitor implements AutoCloseable {
         this.store = store;
         this.layout = layout;
         this.maintenance = new StreamMaintenance(store, layout, streams, ledgers, config, loop);
+        this.trash = new StreamTrash(store, layout, streams, loop);
         this.orphans = new OrphanAudit(layout.root(), streams, ledgers, loop);
         this.auditInterval = config.auditInterval();
         this.loop = loop;
@@ -206,19 +210,30 @@ public final class Janitor implements AutoCloseable {
     /** Deletes the ledgers of a deleted stream that are due and, once none is left, its metadata. */
     private Promise<Void> purge(StreamId stream) {
         return store.get(layout.trash(stream), loop)
-                .thenCompose(trash -> trash == null
-                        ? loop.completed(false)
-                        : maintenance.purgeLedgers(stream, deletionTimeMillis(stream, trash)))
+                .thenCompose(node -> node == null ? loop.completed(false) : purgeLedgers(stream, node))
                 .thenCompose(purged -> purged ? deleteMetadata(stream) : loop.completed(null));
     }
 
-    /**
-     * Returns when a stream was deleted. The trash node has two timestamps: one from the deleting process and one from
-     * the metadata store. The later one is used, so that a slow clock cannot shorten the deletion delay.
-     */
-    private long deletionTimeMillis(StreamId stream, Node trash) {
+    /** Finishes the deletion of the stream's topic, which may have been interrupted, and then purges its ledgers. */
+    private Promise<Boolean> purgeLedgers(StreamId stream, Node node) {
+        TrashRecord deleted = parseTrash(stream, node);
+        // The node has two timestamps: one from the deleting process and one from the metadata store. The later one is
+        // used, so that a slow clock cannot shorten the deletion delay.
+        long deletedMillis = Math.max(deleted.getDeletedMs(), node.createdMillis());
+        if (deleted.getPartitionIdsCount() == 0) {
+            return maintenance.purgeLedgers(stream, deletedMillis);
+        }
+        return Async.forEach(
+                        loop,
+                        deleted.getPartitionIdsList(),
+                        PARTITION_PARALLELISM,
+                        id -> trash.addPartition(new StreamId(id)))
+                .thenCompose(done -> maintenance.purgeLedgers(stream, deletedMillis));
+    }
+
+    private TrashRecord parseTrash(StreamId stream, Node node) {
         try {
-            return Math.max(TrashRecord.parseFrom(trash.data()).getDeletedMs(), trash.createdMillis());
+            return TrashRecord.parseFrom(node.data());
         } catch (InvalidProtocolBufferException malformed) {
             throw new IllegalStateException("trash node " + layout.trash(stream) + " is malformed", malformed);
         }

@@ -16,6 +16,10 @@ final class StreamRecordFormats {
         if (stream.getConfig().getEventTimes()) {
             return 3;
         }
+        // An older release would rename or delete a single partition of a topic.
+        if (stream.getTopic().getPartition() > 0 || stream.getTopic().getPartitionIdsCount() > 0) {
+            return 3;
+        }
         // An older reader would miss the segments in the pages.
         return stream.getPagesCount() == 0 ? 1 : 2;
     }

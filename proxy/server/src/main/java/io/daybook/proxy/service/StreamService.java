@@ -19,6 +19,7 @@ import io.daybook.stream.StreamException;
  */
 public final class StreamService {
     private final StreamOperations streams;
+    private final TopicOperations topics;
     private final WriteOperations writes;
     private final ReadOperations reads;
     private final CursorOperations cursors;
@@ -34,6 +35,7 @@ public final class StreamService {
         Dispatcher dispatcher = new Dispatcher(serving.namespace());
         OwnerRouter router = new OwnerRouter(serving.owned());
         this.streams = new StreamOperations(serving, dispatcher);
+        this.topics = new TopicOperations(serving.namespace(), dispatcher);
         this.writes = new WriteOperations(serving, dispatcher, router, forwarder);
         this.reads = new ReadOperations(serving, dispatcher);
         this.cursors = new CursorOperations(serving, dispatcher);
@@ -49,6 +51,11 @@ public final class StreamService {
     /** Returns the operations that list, create, describe, configure, rename, truncate and delete streams. */
     public StreamOperations streams() {
         return streams;
+    }
+
+    /** Returns the operations that create, describe, grow, configure and delete topics. */
+    public TopicOperations topics() {
+        return topics;
     }
 
     /** Returns the operations that the owner of a stream serves, such as append, fence and seal. */

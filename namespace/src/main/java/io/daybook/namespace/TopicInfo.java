@@ -1,0 +1,40 @@
+package io.daybook.namespace;
+
+import io.daybook.base.Internal;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamOwner;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The description of a topic at one moment.
+ *
+ * @param name the name of the topic, and of the stream of partition 0
+ * @param config the configuration of partition 0
+ * @param partitions the partitions, by index
+ * @hidden
+ */
+@Internal
+public record TopicInfo(String name, TopicConfig config, List<Partition> partitions) {
+
+    public TopicInfo {
+        partitions = List.copyOf(partitions);
+    }
+
+    /**
+     * A partition of a topic.
+     *
+     * @param index the number of the partition, from 0
+     * @param stream the name of its stream
+     * @param id the id of its stream
+     * @param owner the owner that the stream's metadata names, which may have crashed; or null
+     * @hidden
+     */
+    public record Partition(
+            int index, String stream, StreamId id, @Nullable StreamOwner owner) {}
+
+    /** Returns the id of the topic, which is the stream id of partition 0. */
+    public StreamId id() {
+        return partitions.get(0).id();
+    }
+}

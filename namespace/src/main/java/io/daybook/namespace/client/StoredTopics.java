@@ -1,0 +1,72 @@
+package io.daybook.namespace.client;
+
+import io.daybook.base.exec.Async;
+import io.daybook.namespace.TopicConfig;
+import io.daybook.namespace.TopicInfo;
+import io.daybook.namespace.Topics;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.StreamMetadata;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+
+/**
+ * The {@link Topics} of a {@link StoredNamespace}.
+ *
+ * <p>Thread safety: all methods may be called from any thread, and run on the main loop.
+ */
+record StoredTopics(NamespaceComponents components, NamespaceLifecycle lifecycle) implements Topics {
+    private static final int FENCE_PARALLELISM = 16;
+
+    @Override
+    public CompletableFuture<TopicInfo> find(String name) {
+        return lifecycle.call(() -> components.topicLookups().find(name));
+    }
+
+    @Override
+    public CompletableFuture<TopicInfo> find(StreamId id) {
+        return lifecycle.call(() -> components.topicLookups().find(id));
+    }
+
+    @Override
+    public CompletableFuture<List<String>> names() {
+        return lifecycle.call(() -> components
+                .names()
+                .page("", "", Integer.MAX_VALUE)
+                .thenApply(names -> names.stream().filter(Topics::isValidName).toList()));
+    }
+
+    @Override
+    public CompletableFuture<TopicInfo> create(String name, int partitions, TopicConfig config) {
+        return lifecycle.call(() -> components.topics().create(name, partitions, config));
+    }
+
+    @Override
+    public CompletableFuture<Void> checkVacant(String name, int from, int to) {
+        return lifecycle.call(() -> components.topicLookups().checkVacant(name, from, to));
+    }
+
+    @Override
+    public CompletableFuture<Void> grow(String name, StreamId id, int partitions) {
+        return lifecycle.call(() -> components.topics().grow(name, id, partitions));
+    }
+
+    @Override
+    public CompletableFuture<Void> configure(String name, StreamId id, UnaryOperator<TopicConfig> change) {
+        return lifecycle.call(() -> components.topics().configure(name, id, change));
+    }
+
+    @Override
+    public CompletableFuture<Void> delete(String name, StreamId id) {
+        return lifecycle.call(() -> components
+                .topics()
+                .delete(name, id)
+                .thenCompose(deleted -> Async.forEach(components.loop(), deleted, FENCE_PARALLELISM, this::fence)));
+    }
+
+    private CompletableFuture<?> fence(StreamMetadata deleted) {
+        return new NamedStream(components, lifecycle, deleted.name(), deleted.id(), OptionalLong.empty())
+                .fenceAll(deleted);
+    }
+}

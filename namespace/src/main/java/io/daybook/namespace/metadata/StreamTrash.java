@@ -1,0 +1,77 @@
+package io.daybook.namespace.metadata;
+
+import io.daybook.base.audit.Deletions;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.MetaStore.Mode;
+import io.daybook.base.seam.MetaStore.Op;
+import io.daybook.ledger.metadata.Versioned;
+import io.daybook.namespace.StreamName;
+import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadata.LifeState;
+import io.daybook.stream.metadata.TopicMetadata;
+import io.daybook.stream.metadata.proto.TrashRecord;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves streams to the trash, from which the janitor purges them. The directory of the trash must exist.
+ *
+ * <p>Thread safety: confined to one loop.
+ */
+public final class StreamTrash {
+    private final MetaStore store;
+    private final NamespaceLayout layout;
+    private final StreamNodes streams;
+    private final Loop loop;
+
+    public StreamTrash(MetaStore store, NamespaceLayout layout, StreamNodes streams, Loop loop) {
+        this.store = store;
+        this.layout = layout;
+        this.streams = streams;
+        this.loop = loop;
+    }
+
+    /** Marks a live stream as deleted and frees its name, in one transaction. Completes with the marked metadata. */
+    Promise<StreamMetadata> add(Versioned<StreamMetadata> found) {
+        StreamMetadata marked = found.value().deleting();
+        StreamName name = new StreamName(marked.name());
+        TrashRecord.Builder trash = TrashRecord.newBuilder()
+                .setStreamId(marked.id().value())
+                .setName(name.value())
+                .setDeletedMs(loop.clock().millis());
+        TopicMetadata.furtherPartitions(marked).forEach(partition -> trash.addPartitionIds(partition.value()));
+        List<Op> all = new ArrayList<>(streams.writeOps(marked, found.version()));
+        all.add(new Op.Delete(layout.name(name), MetaStore.ANY_VERSION));
+        all.add(new Op.Create(layout.trash(marked.id()), trash.build().toByteArray(), Mode.PERSISTENT));
+        all.add(NameGuard.raise(layout, name));
+        return store.multi(all, loop).thenApply(done -> marked);
+    }
+
+    /**
+     * Deletes a partition of a topic whose partition 0 has been deleted. Idempotent.
+     *
+     * @return a promise of the marked metadata, or of null if the partition has been purged
+     */
+    public Promise<@Nullable StreamMetadata> addPartition(StreamId id) {
+        return MetadataRetry.run(
+                loop,
+                "delete stream %s of a deleted topic".formatted(id),
+                Outcome.UNKNOWN,
+                () -> streams.readLinearizable(id, loop).thenCompose(this::addIfLive));
+    }
+
+    private Promise<@Nullable StreamMetadata> addIfLive(@Nullable Versioned<StreamMetadata> found) {
+        if (found == null || found.value().state() == LifeState.DELETING) {
+            return loop.completed(found == null ? null : found.value());
+        }
+        return add(found).thenApply(marked -> {
+            Deletions.LOG.info("deleted a partition of a deleted topic: stream={} id={}", marked.name(), marked.id());
+            return marked;
+        });
+    }
+}

@@ -1,0 +1,270 @@
+package io.daybook.namespace.metadata;
+
+import io.daybook.base.audit.Deletions;
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.Entropy;
+import io.daybook.base.seam.MetaException;
+import io.daybook.base.seam.MetaException.Kind;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.base.seam.MetaStore.Op;
+import io.daybook.ledger.metadata.Versioned;
+import io.daybook.namespace.StreamName;
+import io.daybook.namespace.TopicConfig;
+import io.daybook.namespace.TopicInfo;
+import io.daybook.namespace.Topics;
+import io.daybook.stream.StreamException.Outcome;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadata.LifeState;
+import io.daybook.stream.metadata.TopicMetadata;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Creates, grows, configures and deletes topics, as described in docs/formats/stream-metadata.md. The operations and
+ * their failures are those of {@link Topics}.
+ *
+ * <p>Thread safety: confined to one loop.
+ */
+public final class TopicDirectory {
+    private static final int PARALLELISM = 16;
+
+    /** The size from which a change of the configuration is split. ZooKeeper rejects a request of 1 MiB. */
+    private static final int TRANSACTION_BYTES_MAX = 768 << 10;
+
+    private final MetaStore store;
+    private final NamespaceLayout layout;
+    private final StreamNodes streams;
+    private final TopicLookups lookups;
+    private final StreamTrash trash;
+    private final Entropy entropy;
+    private final Loop loop;
+
+    public TopicDirectory(
+            MetaStore store,
+            NamespaceLayout layout,
+            StreamNodes streams,
+            TopicLookups lookups,
+            Entropy entropy,
+            Loop loop) {
+        this.store = store;
+        this.layout = layout;
+        this.streams = streams;
+        this.lookups = lookups;
+        this.trash = new StreamTrash(store, layout, streams, loop);
+        this.entropy = entropy;
+        this.loop = loop;
+    }
+
+    // ---- creating and growing
+
+    /** See {@link Topics#create}. */
+    public Promise<TopicInfo> create(String name, int partitions, TopicConfig config) {
+        Topics.checkName(name);
+        Topics.checkPartitionCount(partitions);
+        List<StreamId> ids = newIds(partitions);
+        List<StreamMetadata> all = new ArrayList<>();
+        all.add(TopicMetadata.grown(newStream(ids.get(0), name, config), ids.subList(1, partitions)));
+        all.addAll(newPartitions(all.get(0), 1, ids.subList(1, partitions)));
+        NameGuard guard = new NameGuard(store, layout, new StreamName(name), OptionalLong.empty(), loop);
+        return change(
+                        "create topic '%s'".formatted(name),
+                        () -> guard.read()
+                                // After a lost response, the id shows whether the transaction was applied.
+                                .thenCompose(read -> guard.inDoubt() ? exists(ids.get(0)) : loop.completed(false))
+                                .thenCompose(created -> created ? loop.completed(null) : add(name, all, guard::write)))
+                .thenApply(done -> TopicLookups.info(all));
+    }
+
+    /** See {@link Topics#grow}. */
+    public Promise<Void> grow(String name, StreamId id, int partitions) {
+        Topics.checkPartitionCount(partitions);
+        // Each index keeps its id across attempts, so that an attempt recognizes the work of an earlier one.
+        List<StreamId> ids = newIds(partitions);
+        return change(
+                "add partitions to topic '%s'".formatted(name),
+                () -> lookups.readFirst(name, id).thenCompose(first -> {
+                    List<StreamId> further = TopicMetadata.furtherPartitions(first.value());
+                    int count = further.size() + 1;
+                    if (further.contains(ids.get(partitions - 1))) {
+                        return loop.completed(null);
+                    }
+                    Topics.checkGrowth(name, count, partitions);
+                    List<StreamId> added = ids.subList(count, partitions);
+                    return add(name, newPartitions(first.value(), count, added), creations -> {
+                        List<Op> all = streams.writeOps(TopicMetadata.grown(first.value(), added), first.version());
+                        all.addAll(creations);
+                        return store.multi(all, loop);
+                    });
+                }));
+    }
+
+    /** Creates consecutive partitions with one {@code transaction}, which receives the operations. */
+    private Promise<Void> add(
+            String name, List<StreamMetadata> partitions, Function<List<Op>, Promise<Void>> transaction) {
+        List<Op> creations = new ArrayList<>();
+        partitions.forEach(each -> creations.addAll(streams.createOps(each)));
+        int from = TopicMetadata.partition(partitions.get(0));
+        return transaction
+                .apply(creations)
+                .recoverWith(
+                        MetaException.class,
+                        failure -> failure.kind() == Kind.NO_NODE
+                                ? createParents(partitions).thenCompose(created -> transaction.apply(creations))
+                                : loop.failed(failure))
+                .recoverWith(
+                        MetaException.class,
+                        failure -> failure.kind() == Kind.NODE_EXISTS
+                                ? exists(partitions.get(0).id())
+                                        .thenCompose(createdEarlier -> createdEarlier
+                                                ? loop.<Void>completed(null)
+                                                : vacate(name, from, from + partitions.size()))
+                                        // The next attempt succeeds, or finds the work done.
+                                        .thenCompose(vacant -> loop.failed(failure))
+                                : loop.failed(failure));
+    }
+
+    /** Finishes the deletion of an earlier topic that still occupies names. Fails if other streams occupy them. */
+    private Promise<Void> vacate(String name, int from, int to) {
+        return lookups.findLeftovers(name, from, to)
+                .thenCompose(leftovers -> Async.forEach(loop, leftovers, PARALLELISM, trash::addPartition));
+    }
+
+    private Promise<Void> createParents(List<StreamMetadata> partitions) {
+        Set<String> parents = new TreeSet<>();
+        for (StreamMetadata each : partitions) {
+            parents.add(layout.nameBucket(new StreamName(each.name()).bucket()));
+            parents.add(layout.streamBucket(each.id()));
+        }
+        return Async.forEach(loop, parents, PARALLELISM, parent -> store.ensure(parent, loop));
+    }
+
+    private List<StreamMetadata> newPartitions(StreamMetadata first, int from, List<StreamId> ids) {
+        TopicConfig shared = TopicConfigFormat.read(first);
+        TopicConfig config = new TopicConfig(shared.stream().withInitialOffset(0), shared.cleanup());
+        List<StreamMetadata> partitions = new ArrayList<>();
+        for (StreamId id : ids) {
+            int index = from + partitions.size();
+            partitions.add(TopicMetadata.joined(
+                    newStream(id, Topics.streamName(first.name(), index), config), first.id(), index));
+        }
+        return partitions;
+    }
+
+    private StreamMetadata newStream(StreamId id, String name, TopicConfig config) {
+        return TopicConfigFormat.write(
+                StreamMetadata.created(
+                        id, name, config.effective(), loop.clock().millis()),
+                config);
+    }
+
+    private List<StreamId> newIds(int count) {
+        return Stream.generate(entropy::nextLong)
+                .filter(number -> number != 0)
+                .limit(count)
+                .map(StreamId::new)
+                .toList();
+    }
+
+    private Promise<Boolean> exists(StreamId id) {
+        return store.getLinearizable(layout.stream(id), loop).thenApply(node -> node != null);
+    }
+
+    // ---- configuring
+
+    /** See {@link Topics#configure}. */
+    public Promise<Void> configure(String name, StreamId id, UnaryOperator<TopicConfig> change) {
+        return change(
+                "configure topic '%s'".formatted(name),
+                () -> lookups.readAll(name, id)
+                        .thenCompose(all -> Async.forEach(
+                                loop, configurations(all, change), 1, transaction -> store.multi(transaction, loop))));
+    }
+
+    /**
+     * Returns the transactions that apply a change. The first one fails if the topic has grown since it was read, and
+     * partitions that are added later copy the changed partition 0.
+     */
+    private List<List<Op>> configurations(
+            List<Versioned<StreamMetadata>> partitions, UnaryOperator<TopicConfig> change) {
+        Versioned<StreamMetadata> first = partitions.get(0);
+        List<Op> transaction = new ArrayList<>(
+                List.of(new Op.CheckVersion(layout.stream(first.value().id()), first.version())));
+        List<List<Op>> transactions = new ArrayList<>(List.of(transaction));
+        int transactionBytes = 0;
+        for (Versioned<StreamMetadata> partition : partitions) {
+            StreamMetadata current = partition.value();
+            TopicConfig before = TopicConfigFormat.read(current);
+            TopicConfig after = change.apply(before);
+            if (after.equals(before)) {
+                continue;
+            }
+            StreamName name = new StreamName(current.name());
+            StreamDirectory.checkChange(name, before.stream(), after.stream());
+            List<Op> operations = streams.writeOps(TopicConfigFormat.write(current, after), partition.version());
+            operations.add(NameGuard.raise(layout, name));
+            int bytes = operations.stream().mapToInt(TopicDirectory::bytes).sum();
+            if (transactionBytes + bytes > TRANSACTION_BYTES_MAX) {
+                transaction = new ArrayList<>();
+                transactions.add(transaction);
+                transactionBytes = 0;
+            }
+            transaction.addAll(operations);
+            transactionBytes += bytes;
+        }
+        return transactions;
+    }
+
+    private static int bytes(Op operation) {
+        int data = operation instanceof Op.Set set
+                ? set.data().length
+                : operation instanceof Op.Create create ? create.data().length : 0;
+        return operation.path().length() + data;
+    }
+
+    // ---- deleting
+
+    /**
+     * See {@link Topics#delete}.
+     *
+     * @return a promise of the marked metadata of the partitions, whose open ledgers the caller fences
+     */
+    public Promise<List<StreamMetadata>> delete(String name, StreamId id) {
+        return change(
+                        "delete topic '%s'".formatted(name),
+                        () -> store.ensure(layout.trashDirectory(), loop)
+                                .thenCompose(created -> streams.readLinearizable(id, loop))
+                                .thenCompose(found -> {
+                                    if (found == null
+                                            || !Topics.isValidName(name)
+                                            || !found.value().name().equals(name)) {
+                                        throw TopicLookups.notFound(name);
+                                    }
+                                    return found.value().state() == LifeState.DELETING
+                                            ? loop.completed(found.value())
+                                            : trash.add(found);
+                                }))
+                .thenCompose(first -> {
+                    Deletions.LOG.info("deleted a topic on request: stream={} id={}", name, id);
+                    return Async.map(loop, TopicMetadata.furtherPartitions(first), PARALLELISM, trash::addPartition)
+                            .thenApply(further -> Stream.concat(
+                                            Stream.of(first), further.stream().filter(Objects::nonNull))
+                                    .toList());
+                });
+    }
+
+    private <T extends @Nullable Object> Promise<T> change(String action, Supplier<Promise<T>> attempt) {
+        return MetadataRetry.run(loop, action, Outcome.UNKNOWN, attempt);
+    }
+}

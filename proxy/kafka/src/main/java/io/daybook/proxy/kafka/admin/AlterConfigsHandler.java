@@ -1,0 +1,135 @@
+package io.daybook.proxy.kafka.admin;
+
+import io.daybook.namespace.TopicConfig;
+import io.daybook.proxy.kafka.api.ApiHandler;
+import io.daybook.proxy.kafka.api.KafkaRequest;
+import io.daybook.proxy.kafka.api.TopicCatalog;
+import io.daybook.proxy.service.Action;
+import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.TopicOperations;
+import io.daybook.stream.StreamException;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.common.config.ConfigDef;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsRequest;
+import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
+
+/** Serves IncrementalAlterConfigs for topics. Deleting a config restores the current default of the namespace. */
+final class AlterConfigsHandler implements ApiHandler {
+    private final TopicOperations topics;
+    private final TopicCatalog catalog;
+
+    AlterConfigsHandler(TopicOperations topics, TopicCatalog catalog) {
+        this.topics = topics;
+        this.catalog = catalog;
+    }
+
+    @Override
+    public CompletableFuture<IncrementalAlterConfigsResponse> handle(KafkaRequest request) {
+        IncrementalAlterConfigsRequestData data =
+                request.message(IncrementalAlterConfigsRequest.class).data();
+        CompletableFuture<TopicConfig> defaults = topics.defaults(request.caller());
+        return RequestItems.serveDistinct(
+                        data.resources(),
+                        resource -> List.of(resource.resourceType(), resource.resourceName()),
+                        resource -> {
+                            check(request.caller(), resource);
+                            return defaults.thenCompose(
+                                    config -> alter(request.caller(), resource, config, data.validateOnly()));
+                        },
+                        (resource, failure) -> result(resource, AdminErrors.of(failure, Errors.INVALID_CONFIG)))
+                .thenApply(results -> new IncrementalAlterConfigsResponse(
+                        new IncrementalAlterConfigsResponseData().setResponses(results)));
+    }
+
+    private static void check(Caller caller, AlterConfigsResource resource) {
+        if (resource.resourceType() != ConfigResource.Type.TOPIC.id()) {
+            throw new InvalidRequestException(
+                    "only the configs of topics can be altered; a proxy reads its settings from its configuration file");
+        }
+        AdminErrors.checkTopic(caller, Action.CONFIGURE, resource.resourceName());
+        Set<String> names = new LinkedHashSet<>();
+        for (AlterableConfig change : resource.configs()) {
+            OpType operation = OpType.forId(change.configOperation());
+            if (operation == null) {
+                throw new InvalidRequestException(
+                        "%d is not an operation on a config".formatted(change.configOperation()));
+            }
+            if (change.value() == null && operation != OpType.DELETE) {
+                throw new InvalidRequestException("the topic config %s has no value".formatted(change.name()));
+            }
+            if (!names.add(change.name())) {
+                throw new InvalidRequestException("the request alters %s more than once".formatted(change.name()));
+            }
+        }
+    }
+
+    private CompletableFuture<AlterConfigsResourceResponse> alter(
+            Caller caller, AlterConfigsResource resource, TopicConfig defaults, boolean validateOnly) {
+        return topics.configure(
+                        caller, resource.resourceName(), current -> apply(resource, current, defaults), validateOnly)
+                .whenComplete((altered, failure) -> catalog.invalidate(resource.resourceName()))
+                .thenApply(altered -> result(resource, ApiError.NONE));
+    }
+
+    private static TopicConfig apply(AlterConfigsResource resource, TopicConfig current, TopicConfig defaults) {
+        TopicConfig next = current;
+        for (AlterableConfig change : resource.configs()) {
+            TopicSetting setting = TopicSettingTable.named(change.name());
+            next = setting.set(
+                    next,
+                    switch (OpType.forId(change.configOperation())) {
+                        case SET -> change.value();
+                        case DELETE -> setting.value(defaults);
+                        case APPEND -> editList(setting, next, change.value(), true);
+                        case SUBTRACT -> editList(setting, next, change.value(), false);
+                    });
+        }
+        if (next.stream().eventTimes() != current.stream().eventTimes()) {
+            throw new StreamException.Invalid("%s is fixed when a topic is created; create a new topic to change it"
+                    .formatted(TopicSettingTable.TIMESTAMP_TYPE));
+        }
+        return next;
+    }
+
+    private static String editList(TopicSetting setting, TopicConfig config, String operand, boolean append) {
+        if (setting.type() != ConfigDef.Type.LIST) {
+            throw new StreamException.Invalid("%s is not a list; set its value instead".formatted(setting.name()));
+        }
+        Set<String> elements = new LinkedHashSet<>(split(setting.value(config)));
+        if (append) {
+            elements.addAll(split(operand));
+        } else {
+            split(operand).forEach(elements::remove);
+        }
+        return String.join(",", elements);
+    }
+
+    private static List<String> split(String list) {
+        return Arrays.stream(list.split(","))
+                .map(String::trim)
+                .filter(element -> !element.isEmpty())
+                .toList();
+    }
+
+    private static AlterConfigsResourceResponse result(AlterConfigsResource resource, ApiError error) {
+        return new AlterConfigsResourceResponse()
+                .setResourceType(resource.resourceType())
+                .setResourceName(resource.resourceName())
+                .setErrorCode(error.error().code())
+                .setErrorMessage(error.message());
+    }
+}

@@ -1,0 +1,62 @@
+package io.daybook.proxy.kafka.admin;
+
+import io.daybook.proxy.kafka.api.ApiHandler;
+import io.daybook.proxy.kafka.api.KafkaRequest;
+import io.daybook.proxy.kafka.api.TopicCatalog;
+import io.daybook.proxy.service.Action;
+import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.TopicOperations;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
+import org.apache.kafka.common.message.CreatePartitionsResponseData;
+import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.CreatePartitionsRequest;
+import org.apache.kafka.common.requests.CreatePartitionsResponse;
+
+/** Serves CreatePartitions. */
+final class CreatePartitionsHandler implements ApiHandler {
+    private final TopicOperations topics;
+    private final TopicCatalog catalog;
+
+    CreatePartitionsHandler(TopicOperations topics, TopicCatalog catalog) {
+        this.topics = topics;
+        this.catalog = catalog;
+    }
+
+    @Override
+    public CompletableFuture<CreatePartitionsResponse> handle(KafkaRequest request) {
+        CreatePartitionsRequestData data =
+                request.message(CreatePartitionsRequest.class).data();
+        return RequestItems.serveDistinct(
+                        data.topics(),
+                        CreatePartitionsTopic::name,
+                        topic -> grow(request.caller(), topic, data.validateOnly()),
+                        (topic, failure) -> result(topic, AdminErrors.of(failure, Errors.INVALID_PARTITIONS)))
+                .thenApply(results ->
+                        new CreatePartitionsResponse(new CreatePartitionsResponseData().setResults(results)));
+    }
+
+    private CompletableFuture<CreatePartitionsTopicResult> grow(
+            Caller caller, CreatePartitionsTopic topic, boolean validateOnly) {
+        AdminErrors.checkTopic(caller, Action.CREATE, topic.name());
+        // Some clients send an empty list instead of null.
+        if (topic.assignments() != null && !topic.assignments().isEmpty()) {
+            throw new InvalidReplicaAssignmentException(
+                    "Daybook places partitions itself; give only the new number of partitions");
+        }
+        return topics.grow(caller, topic.name(), topic.count(), validateOnly)
+                .whenComplete((grown, failure) -> catalog.invalidate(topic.name()))
+                .thenApply(grown -> result(topic, ApiError.NONE));
+    }
+
+    private static CreatePartitionsTopicResult result(CreatePartitionsTopic topic, ApiError error) {
+        return new CreatePartitionsTopicResult()
+                .setName(topic.name())
+                .setErrorCode(error.error().code())
+                .setErrorMessage(error.message());
+    }
+}

@@ -1,0 +1,114 @@
+package io.daybook.proxy.kafka.admin;
+
+import io.daybook.namespace.TopicConfig;
+import io.daybook.proxy.kafka.api.ApiHandler;
+import io.daybook.proxy.kafka.api.KafkaRequest;
+import io.daybook.proxy.kafka.api.Topic;
+import io.daybook.proxy.kafka.api.TopicCatalog;
+import io.daybook.proxy.service.Action;
+import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.TopicOperations;
+import io.daybook.stream.StreamException;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.errors.InvalidConfigurationException;
+import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
+import org.apache.kafka.common.errors.InvalidReplicationFactorException;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicConfigs;
+import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.CreateTopicsRequest;
+import org.apache.kafka.common.requests.CreateTopicsResponse;
+
+/** Serves CreateTopics. */
+final class CreateTopicsHandler implements ApiHandler {
+    private final TopicOperations topics;
+    private final TopicCatalog catalog;
+
+    CreateTopicsHandler(TopicOperations topics, TopicCatalog catalog) {
+        this.topics = topics;
+        this.catalog = catalog;
+    }
+
+    @Override
+    public CompletableFuture<CreateTopicsResponse> handle(KafkaRequest request) {
+        CreateTopicsRequestData data =
+                request.message(CreateTopicsRequest.class).data();
+        CompletableFuture<TopicConfig> defaults = topics.defaults(request.caller());
+        return RequestItems.serveDistinct(
+                        data.topics(),
+                        CreatableTopic::name,
+                        topic -> {
+                            check(request.caller(), topic);
+                            return defaults.thenCompose(
+                                    config -> create(request.caller(), topic, config, data.validateOnly()));
+                        },
+                        CreateTopicsHandler::failed)
+                .thenApply(results -> {
+                    CreateTopicsResponseData response = new CreateTopicsResponseData();
+                    response.topics().addAll(results);
+                    return new CreateTopicsResponse(response);
+                });
+    }
+
+    private static void check(Caller caller, CreatableTopic topic) {
+        AdminErrors.checkTopic(caller, Action.CREATE, topic.name());
+        if (!topic.assignments().isEmpty()) {
+            throw new InvalidReplicaAssignmentException(
+                    "Daybook places partitions itself; give the number of partitions instead of replica assignments");
+        }
+        // The replication of the namespace applies. Any factor is accepted, because Kafka Connect requests three
+        // replicas however many brokers there are.
+        if (topic.replicationFactor() < 1 && topic.replicationFactor() != CreateTopicsRequest.NO_REPLICATION_FACTOR) {
+            throw new InvalidReplicationFactorException(
+                    "the replication factor must be positive, or -1 for the default");
+        }
+    }
+
+    private CompletableFuture<CreatableTopicResult> create(
+            Caller caller, CreatableTopic topic, TopicConfig defaults, boolean validateOnly) {
+        int partitions = topic.numPartitions() == CreateTopicsRequest.NO_NUM_PARTITIONS ? 1 : topic.numPartitions();
+        TopicConfig config = config(topic, defaults);
+        CreatableTopicResult result = new CreatableTopicResult()
+                .setName(topic.name())
+                .setErrorMessage(null)
+                .setNumPartitions(partitions)
+                .setReplicationFactor((short) 1);
+        for (TopicSetting setting : TopicSettingTable.all()) {
+            result.configs()
+                    .add(new CreatableTopicConfigs()
+                            .setName(setting.name())
+                            .setValue(setting.value(config))
+                            .setConfigSource(setting.source(config, defaults).id()));
+        }
+        return validateOnly
+                ? topics.validateCreate(caller, topic.name(), partitions).thenApply(valid -> result)
+                : topics.create(caller, topic.name(), partitions, config)
+                        .whenComplete((created, failure) -> catalog.invalidate(topic.name()))
+                        .thenApply(created -> result.setTopicId(Topic.idOf(created.id())));
+    }
+
+    private static TopicConfig config(CreatableTopic topic, TopicConfig defaults) {
+        TopicConfig config = defaults;
+        try {
+            for (CreatableTopicConfig each : topic.configs()) {
+                config = TopicSettingTable.named(each.name()).set(config, each.value());
+            }
+        } catch (StreamException.Invalid invalid) {
+            throw new InvalidConfigurationException(invalid.getMessage());
+        }
+        return config;
+    }
+
+    private static CreatableTopicResult failed(CreatableTopic topic, Throwable failure) {
+        ApiError error = AdminErrors.of(failure, Errors.INVALID_PARTITIONS);
+        return new CreatableTopicResult()
+                .setName(topic.name())
+                .setErrorCode(error.error().code())
+                .setErrorMessage(error.message());
+    }
+}

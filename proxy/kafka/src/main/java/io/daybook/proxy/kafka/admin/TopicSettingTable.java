@@ -1,0 +1,183 @@
+package io.daybook.proxy.kafka.admin;
+
+import static org.apache.kafka.common.config.ConfigDef.Type.BOOLEAN;
+import static org.apache.kafka.common.config.ConfigDef.Type.DOUBLE;
+import static org.apache.kafka.common.config.ConfigDef.Type.INT;
+import static org.apache.kafka.common.config.ConfigDef.Type.LIST;
+import static org.apache.kafka.common.config.ConfigDef.Type.LONG;
+import static org.apache.kafka.common.config.ConfigDef.Type.STRING;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.base.error.Check;
+import io.daybook.namespace.TopicConfig;
+import io.daybook.namespace.TopicConfig.Cleanup;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.ToLongFunction;
+import org.apache.kafka.common.config.ConfigDef;
+
+/** Kafka's topic configs, and what each means for the streams of a topic. */
+final class TopicSettingTable {
+    static final String TIMESTAMP_TYPE = "message.timestamp.type";
+
+    private static final long NO_LIMIT = -1;
+    private static final long RETENTION_MILLIS_MAX = Duration.ofDays(36_500).toMillis();
+    private static final long SEGMENT_MILLIS_MAX = Duration.ofDays(3_650).toMillis();
+    private static final long BATCH_OVERHEAD_BYTES = 64 << 10;
+    private static final SortedMap<String, TopicSetting> SETTINGS = new TreeMap<>();
+
+    static {
+        number("retention.ms", stream -> orNoLimit(stream.retention().ageMax().toMillis()), TopicSettingTable::age);
+        number(
+                "retention.bytes",
+                stream -> orNoLimit(stream.retention().sizeMax().bytes()),
+                TopicSettingTable::size);
+        number(
+                "segment.bytes",
+                stream -> stream.segmentSizeMax().bytes(),
+                (stream, bytes) -> stream.withSegmentSizeMax(DataSize.bytes(bytes)));
+        number(
+                "segment.ms",
+                stream -> stream.segmentAgeMax().toMillis(),
+                (stream, millis) -> stream.withSegmentAgeMax(Duration.ofMillis(Math.min(millis, SEGMENT_MILLIS_MAX))));
+        number("max.message.bytes", stream -> stream.recordSizeMax().bytes(), TopicSettingTable::recordSize);
+        add(new TopicSetting(
+                TIMESTAMP_TYPE,
+                STRING,
+                topic -> topic.stream().eventTimes() ? "CreateTime" : "LogAppendTime",
+                TopicSettingTable::timestampType));
+        add(new TopicSetting("cleanup.policy", LIST, TopicSettingTable::cleanup, TopicSettingTable::cleanup));
+
+        // Fetch responses are uncompressed.
+        ignored("compression.type", STRING, "uncompressed");
+        ignored("compression.gzip.level", INT, -1);
+        ignored("compression.lz4.level", INT, 9);
+        ignored("compression.zstd.level", INT, 3);
+        // Nothing is compacted.
+        ignored("min.compaction.lag.ms", LONG, Long.MAX_VALUE);
+        ignored("max.compaction.lag.ms", LONG, Long.MAX_VALUE);
+        ignored("delete.retention.ms", LONG, Long.MAX_VALUE);
+        ignored("min.cleanable.dirty.ratio", DOUBLE, 1.0);
+        // Every append is synced before it is acknowledged.
+        ignored("flush.messages", LONG, 1);
+        ignored("flush.ms", LONG, 0);
+        // Metadata lists the leader as the only replica. Tools compare this value with the length of that list.
+        ignored("min.insync.replicas", INT, 1);
+        ignored("unclean.leader.election.enable", BOOLEAN, false);
+        ignored("leader.replication.throttled.replicas", LIST, "");
+        ignored("follower.replication.throttled.replicas", LIST, "");
+        // Any event time is accepted, and old message formats are not served.
+        ignored("message.timestamp.before.max.ms", LONG, Long.MAX_VALUE);
+        ignored("message.timestamp.after.max.ms", LONG, Long.MAX_VALUE);
+        ignored("message.timestamp.difference.max.ms", LONG, Long.MAX_VALUE);
+        ignored("message.downconversion.enable", BOOLEAN, false);
+        ignored("message.format.version", STRING, "3.0-IV1");
+        // There is no tiered storage; -2 means that the limits of the topic apply.
+        ignored("remote.storage.enable", BOOLEAN, false);
+        ignored("remote.log.copy.disable", BOOLEAN, false);
+        ignored("remote.log.delete.on.disable", BOOLEAN, false);
+        ignored("local.retention.ms", LONG, -2);
+        ignored("local.retention.bytes", LONG, -2);
+        // A partition has no files of its own. These are Kafka's defaults, which tools can copy to a Kafka topic.
+        ignored("segment.jitter.ms", LONG, 0);
+        ignored("segment.index.bytes", INT, 10 << 20);
+        ignored("index.interval.bytes", INT, 4096);
+        ignored("file.delete.delay.ms", LONG, 60_000);
+        ignored("preallocate", BOOLEAN, false);
+    }
+
+    private TopicSettingTable() {}
+
+    /** Returns all settings, sorted by name. */
+    static Collection<TopicSetting> all() {
+        return SETTINGS.values();
+    }
+
+    /** Returns a setting. Throws Invalid if Kafka has no topic config with this name. */
+    static TopicSetting named(String name) {
+        TopicSetting setting = SETTINGS.get(name);
+        if (setting == null) {
+            throw new StreamException.Invalid(
+                    "'%s' is not a topic config; describe the configs of a topic to see all names".formatted(name));
+        }
+        return setting;
+    }
+
+    private static void add(TopicSetting setting) {
+        SETTINGS.put(setting.name(), setting);
+    }
+
+    private static void number(
+            String name, ToLongFunction<StreamConfig> getter, BiFunction<StreamConfig, Long, StreamConfig> setter) {
+        add(new TopicSetting(
+                name,
+                LONG,
+                topic -> getter.applyAsLong(topic.stream()),
+                (topic, value) -> new TopicConfig(setter.apply(topic.stream(), (Long) value), topic.cleanup())));
+    }
+
+    private static void ignored(String name, ConfigDef.Type type, Object described) {
+        add(new TopicSetting(name, type, topic -> described, (topic, value) -> topic));
+    }
+
+    private static long orNoLimit(long limit) {
+        return limit == 0 ? NO_LIMIT : limit;
+    }
+
+    /** Converts a limit. Zero keeps nothing in Kafka, but everything in a stream's retention, so it becomes 1. */
+    private static long limit(long value) {
+        Check.argument(value >= NO_LIMIT, "use -1 for no limit");
+        return value == NO_LIMIT ? 0 : Math.max(value, 1);
+    }
+
+    private static StreamConfig age(StreamConfig stream, long millis) {
+        // Applications such as Debezium use the largest number for "no limit".
+        Duration age = Duration.ofMillis(millis > RETENTION_MILLIS_MAX ? 0 : limit(millis));
+        return stream.withRetention(stream.retention().withAgeMax(age));
+    }
+
+    private static StreamConfig size(StreamConfig stream, long bytes) {
+        DataSize size = DataSize.bytes(bytes == Long.MAX_VALUE ? 0 : limit(bytes));
+        return stream.withRetention(stream.retention().withSizeMax(size));
+    }
+
+    private static StreamConfig recordSize(StreamConfig stream, long bytes) {
+        return stream.toBuilder()
+                .recordSizeMax(DataSize.bytes(bytes))
+                .batchSizeMax(DataSize.bytes(Math.max(stream.batchSizeMax().bytes(), bytes + BATCH_OVERHEAD_BYTES)))
+                .build();
+    }
+
+    private static TopicConfig timestampType(TopicConfig topic, Object value) {
+        boolean createTime = value.equals("CreateTime");
+        Check.argument(createTime || value.equals("LogAppendTime"), "use CreateTime or LogAppendTime");
+        return new TopicConfig(topic.stream().withEventTimes(createTime), topic.cleanup());
+    }
+
+    private static String cleanup(TopicConfig topic) {
+        // Kafka Connect refuses to start unless its topics report exactly "compact".
+        return switch (topic.cleanup()) {
+            case DELETE -> "delete";
+            case COMPACT -> "compact";
+            case COMPACT_AND_DELETE -> "compact,delete";
+        };
+    }
+
+    private static TopicConfig cleanup(TopicConfig topic, Object value) {
+        List<?> policies = (List<?>) value;
+        Check.argument(
+                !policies.isEmpty() && Set.of("compact", "delete").containsAll(policies),
+                "use delete, compact or both");
+        Cleanup cleanup = !policies.contains("compact")
+                ? Cleanup.DELETE
+                : policies.contains("delete") ? Cleanup.COMPACT_AND_DELETE : Cleanup.COMPACT;
+        return new TopicConfig(topic.stream(), cleanup);
+    }
+}

@@ -1,0 +1,145 @@
+package io.daybook.proxy.service;
+
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.TopicConfig;
+import io.daybook.namespace.TopicInfo;
+import io.daybook.namespace.Topics;
+import io.daybook.stream.StreamId;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The operations on {@link Topics}. Access rules are checked against the name of the topic, because a rule for a stream
+ * also covers the streams below it. See {@link StreamService} for what all operations have in common.
+ */
+public final class TopicOperations {
+    private static final Logger LOG = LoggerFactory.getLogger(TopicOperations.class);
+
+    private final Namespace namespace;
+    private final Dispatcher dispatcher;
+
+    TopicOperations(Namespace namespace, Dispatcher dispatcher) {
+        this.namespace = namespace;
+        this.dispatcher = dispatcher;
+    }
+
+    /** Describes a topic from its current metadata. */
+    public CompletableFuture<TopicInfo> describe(Caller caller, String name) {
+        return dispatcher.run(caller, Action.DESCRIBE, name, cleanup -> topics().find(name));
+    }
+
+    /** Returns the configuration of new topics: the defaults of the namespace, with event times. */
+    public CompletableFuture<TopicConfig> defaults(Caller caller) {
+        return dispatcher.run(caller, Action.GET_DEFAULTS, "", cleanup -> defaults());
+    }
+
+    private CompletableFuture<TopicConfig> defaults() {
+        return namespace
+                .defaults()
+                .thenApply(config -> new TopicConfig(config.withEventTimes(true), TopicConfig.Cleanup.DELETE));
+    }
+
+    /** Creates a topic with one partition and the default configuration. */
+    public CompletableFuture<TopicInfo> create(Caller caller, String name) {
+        return dispatcher.run(
+                caller,
+                Action.CREATE,
+                name,
+                cleanup -> defaults().thenCompose(config -> topics().create(name, 1, config)));
+    }
+
+    /** Creates a topic. */
+    public CompletableFuture<TopicInfo> create(Caller caller, String name, int partitions, TopicConfig config) {
+        return dispatcher.run(
+                caller,
+                Action.CREATE,
+                name,
+                cleanup -> topics().create(name, partitions, config).thenApply(created -> {
+                    reportGrowthWithoutLimit(name, config);
+                    return created;
+                }));
+    }
+
+    /** Fails as {@link #create} would, but creates nothing. */
+    public CompletableFuture<Void> validateCreate(Caller caller, String name, int partitions) {
+        return dispatcher.run(caller, Action.CREATE, name, cleanup -> {
+            Topics.checkName(name);
+            Topics.checkPartitionCount(partitions);
+            return topics().checkVacant(name, 0, partitions);
+        });
+    }
+
+    /**
+     * Adds partitions to a topic.
+     *
+     * @param partitions the new total
+     * @param validateOnly whether to report failures without changing anything
+     */
+    public CompletableFuture<Void> grow(Caller caller, String name, int partitions, boolean validateOnly) {
+        return dispatcher.run(
+                caller,
+                Action.CREATE,
+                name,
+                cleanup -> topics().find(name).thenCompose(topic -> {
+                    int count = topic.partitions().size();
+                    Topics.checkGrowth(name, count, partitions);
+                    return validateOnly
+                            ? topics().checkVacant(name, count, partitions)
+                            : topics().grow(name, topic.id(), partitions);
+                }));
+    }
+
+    /**
+     * Changes the configuration of a topic.
+     *
+     * @param change an idempotent function; the operation fails with the exception that it throws
+     * @param validateOnly whether to report failures without changing anything
+     */
+    public CompletableFuture<Void> configure(
+            Caller caller, String name, UnaryOperator<TopicConfig> change, boolean validateOnly) {
+        return dispatcher.run(
+                caller,
+                Action.CONFIGURE,
+                name,
+                cleanup -> topics().find(name).thenCompose(topic -> {
+                    TopicConfig next = change.apply(topic.config());
+                    if (validateOnly) {
+                        return CompletableFuture.<Void>completedFuture(null);
+                    }
+                    return topics().configure(name, topic.id(), change).thenRun(() -> {
+                        if (next.cleanup() != topic.config().cleanup()) {
+                            reportGrowthWithoutLimit(name, next);
+                        }
+                    });
+                }));
+    }
+
+    /** Deletes the topic with a name, and returns its last description. */
+    public CompletableFuture<TopicInfo> delete(Caller caller, String name) {
+        return dispatcher.run(
+                caller, Action.DELETE, name, cleanup -> topics().find(name).thenCompose(this::delete));
+    }
+
+    /** Deletes a topic that the caller has looked up, and never a later topic of the same name. */
+    public CompletableFuture<Void> delete(Caller caller, String name, StreamId id) {
+        return dispatcher.run(caller, Action.DELETE, name, cleanup -> topics().delete(name, id));
+    }
+
+    private CompletableFuture<TopicInfo> delete(TopicInfo topic) {
+        return topics().delete(topic.name(), topic.id()).thenApply(deleted -> topic);
+    }
+
+    private static void reportGrowthWithoutLimit(String name, TopicConfig config) {
+        if (config.cleanup() == TopicConfig.Cleanup.COMPACT) {
+            LOG.info(
+                    "topic {} has cleanup.policy=compact; Daybook does not compact, so the topic keeps every record and grows without limit",
+                    name);
+        }
+    }
+
+    private Topics topics() {
+        return namespace.topics();
+    }
+}
