@@ -89,6 +89,11 @@ public record BatchHeader(
         return (flags & RecordFormat.FLAG_SINGLES) != 0;
     }
 
+    /** Returns whether the producers of the frames number their records instead of their appends. */
+    public boolean perRecord() {
+        return singles() && (flags & RecordFormat.FLAG_PER_RECORD) != 0;
+    }
+
     /**
      * A range of records in a batch that one idempotent producer appended.
      *

@@ -182,7 +182,7 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
                 body.codec().number()
                         | stamp.flags()
                         | (body.hasTxids() ? RecordFormat.FLAG_TXIDS : 0)
-                        | (producer == null ? 0 : RecordFormat.FLAG_PRODUCERS_SINCE_SNAPSHOT),
+                        | (producer == null ? 0 : ProducerFrames.flagsOf(producer)),
                 headerLength,
                 body.crc(),
                 stamp.streamId(),

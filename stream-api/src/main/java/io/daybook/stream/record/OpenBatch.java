@@ -89,6 +89,9 @@ public final class OpenBatch {
      * @param bytesMax the maximum size of a batch
      */
     public boolean fits(@Nullable ProducerSequence producer, int records, int size, int bytesMax) {
+        if (producers != null && producer != null && !producers.accepts(producer)) {
+            return false;
+        }
         int frames = producers != null ? producers.countWith(producer, records) : producer == null ? 0 : 1;
         return frames <= RecordFormat.FRAMES_MAX
                 && (long) size() + size + frames * RecordFormat.FRAME_BYTES <= bytesMax;
@@ -241,12 +244,7 @@ public final class OpenBatch {
     }
 
     private int flags(BatchStamp stamp) {
-        int flags = stamp.flags() | (applicationTxids ? RecordFormat.FLAG_TXIDS : 0);
-        if (producers != null) {
-            flags |= RecordFormat.FLAG_PRODUCERS_SINCE_SNAPSHOT
-                    | (producers.allSingleRecord() ? RecordFormat.FLAG_SINGLES : 0);
-        }
-        return flags;
+        return stamp.flags() | (applicationTxids ? RecordFormat.FLAG_TXIDS : 0) | (producers == null ? 0 : producers.flags());
     }
 
     /** Releases the buffer without producing a batch. */

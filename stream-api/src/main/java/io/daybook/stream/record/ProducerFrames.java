@@ -8,26 +8,30 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the producer frames of a batch that is being filled. Consecutive single-record appends of one producer share a
- * frame, provided that every idempotent append in the batch has a single record. Not thread-safe.
+ * frame, provided that every idempotent append in the batch has a single record. A batch's flags apply to all its
+ * frames, so appends that number their records never share a batch with other idempotent appends. Not thread-safe.
  */
 final class ProducerFrames {
     private final List<Run> runs = new ArrayList<>(1);
     private int requests;
-    // Whether every request so far has exactly one record.
-    private boolean allSingleRecord = true;
+    // Whether every record of the requests so far has its own sequence number.
+    private boolean numbersEachRecord = true;
+    // Whether the requests number their records.
+    private boolean perRecord;
 
     /** Consecutive requests that can share one frame. */
     private static final class Run {
         private final ProducerSequence first;
         private final int firstRecord;
         private int records;
+        // Whether each record has its own sequence number.
         private final boolean single;
 
         Run(ProducerSequence first, int firstRecord, int records) {
             this.first = first;
             this.firstRecord = firstRecord;
             this.records = records;
-            this.single = records == 1;
+            this.single = records == 1 || first.perRecord();
         }
 
         boolean isContinuedBy(ProducerSequence next, int record) {
@@ -39,6 +43,17 @@ final class ProducerFrames {
         }
     }
 
+    /** Returns the flags of a batch whose only idempotent append is one of {@code producer}. */
+    static int flagsOf(ProducerSequence producer) {
+        return RecordFormat.FLAG_PRODUCERS_SINCE_SNAPSHOT
+                | (producer.perRecord() ? RecordFormat.FLAG_SINGLES | RecordFormat.FLAG_PER_RECORD : 0);
+    }
+
+    /** Returns whether an append of {@code producer} can share a batch with the requests so far. */
+    boolean accepts(ProducerSequence producer) {
+        return producer.perRecord() == perRecord;
+    }
+
     /**
      * Returns an upper bound on the number of frames after one more request.
      *
@@ -47,32 +62,36 @@ final class ProducerFrames {
      */
     int countWith(@Nullable ProducerSequence producer, int records) {
         if (producer == null) {
-            return allSingleRecord ? runs.size() : requests;
+            return numbersEachRecord ? runs.size() : requests;
         }
-        return 1 + (allSingleRecord && records == 1 ? runs.size() : requests);
+        return 1 + (numbersEachRecord && (perRecord || records == 1) ? runs.size() : requests);
     }
 
     /** Adds a request whose first record has the index {@code firstRecord} in the batch. */
     void add(ProducerSequence request, int firstRecord, int records) {
         requests++;
-        allSingleRecord &= records == 1;
+        perRecord = request.perRecord();
+        boolean single = perRecord || records == 1;
+        numbersEachRecord &= single;
         Run last = runs.isEmpty() ? null : runs.get(runs.size() - 1);
-        if (last != null && records == 1 && last.isContinuedBy(request, firstRecord)) {
-            last.records++;
+        if (last != null && single && last.isContinuedBy(request, firstRecord)) {
+            last.records += records;
         } else {
             runs.add(new Run(request, firstRecord, records));
         }
     }
 
-    /** Returns whether every request has exactly one record. */
-    boolean allSingleRecord() {
-        return allSingleRecord;
+    /** Returns the flags that describe the frames. */
+    int flags() {
+        return RecordFormat.FLAG_PRODUCERS_SINCE_SNAPSHOT
+                | (numbersEachRecord ? RecordFormat.FLAG_SINGLES : 0)
+                | (perRecord ? RecordFormat.FLAG_PER_RECORD : 0);
     }
 
     List<ProducerFrame> frames() {
-        List<ProducerFrame> frames = new ArrayList<>(allSingleRecord ? runs.size() : requests);
+        List<ProducerFrame> frames = new ArrayList<>(numbersEachRecord ? runs.size() : requests);
         for (Run run : runs) {
-            int parts = allSingleRecord || !run.single ? 1 : run.records;
+            int parts = numbersEachRecord || !run.single ? 1 : run.records;
             int recordsPerFrame = run.records / parts;
             for (int i = 0; i < parts; i++) {
                 frames.add(new ProducerFrame(

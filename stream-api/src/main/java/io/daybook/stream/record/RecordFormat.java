@@ -36,6 +36,7 @@ public final class RecordFormat {
     static final int FLAG_PRODUCERS_SINCE_SNAPSHOT = 1 << 5;
     static final int FLAGS_RESERVED = 0b11 << 6;
     static final int FLAG_SINGLES = 1 << 8;
+    static final int FLAG_PER_RECORD = 1 << 9;
 
     static final int ATTR_KEY = 1;
     static final int ATTR_HEADERS = 1 << 1;

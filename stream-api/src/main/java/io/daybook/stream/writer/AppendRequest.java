@@ -21,7 +21,8 @@ final class AppendRequest extends LoopFuture<AppendResult> {
     /** The value of {@link #firstOffset} while the request waits for free space in the queue. */
     static final long WAITING_FOR_SPACE = -2;
 
-    final AppendOptions options;
+    // Replaced if the producer's sequence number has wrapped.
+    AppendOptions options;
     // An upper bound on the bytes that this request adds to a batch.
     final int size;
 

@@ -490,10 +490,14 @@ final class BatchingWriter implements StreamWriter {
      * requests. Returns the failure, or null if the request is acceptable.
      */
     private @Nullable StreamException checkConditions(AppendRequest request) {
-        ProducerSequence number = request.options.producer();
-        if (number != null) {
-            StreamException refused = env.producers().refusal(number, env.name());
-            request.duplicateResult = refused == null ? env.producers().findDuplicate(number) : null;
+        ProducerSequence sent = request.options.producer();
+        if (sent != null) {
+            ProducerSequence number = env.producers().widen(sent);
+            if (number.sequence() != sent.sequence()) {
+                request.options = request.options.withProducer(number);
+            }
+            StreamException refused = env.producers().refusal(number, request.count, env.name());
+            request.duplicateResult = refused == null ? env.producers().findDuplicate(number, request.count) : null;
             if (refused != null || request.duplicateResult != null) {
                 return refused;
             }

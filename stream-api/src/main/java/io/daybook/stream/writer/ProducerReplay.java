@@ -11,6 +11,8 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.RecordBatch;
+import io.daybook.stream.record.proto.ProducerEntry;
+import java.util.stream.LongStream;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -93,11 +95,17 @@ final class ProducerReplay {
             } else if (batch.control() instanceof ControlRecord.SegmentStart start) {
                 table.load(start.producers());
                 coveredOffset = start.producers().stream()
-                        .flatMap(producer -> producer.getRecentList().stream())
-                        .mapToLong(result -> result.getFirstOffset() + result.getCount())
+                        .flatMapToLong(ProducerReplay::endOffsets)
                         .max()
                         .orElse(0);
             }
         }
+    }
+
+    /** Returns the offset after each append or range of records that a snapshot lists for a producer. */
+    private static LongStream endOffsets(ProducerEntry producer) {
+        return LongStream.concat(
+                producer.getRecentList().stream().mapToLong(result -> result.getFirstOffset() + result.getCount()),
+                producer.getRangesList().stream().mapToLong(range -> range.getFirstOffset() + range.getCount()));
     }
 }

@@ -7,6 +7,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.BatchHeader.ProducerFrame;
 import io.daybook.stream.record.proto.ProducerEntry;
+import io.daybook.stream.record.proto.ProducerRange;
 import io.daybook.stream.record.proto.ProducerResult;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -25,6 +26,9 @@ import org.slf4j.event.Level;
  * Deduplicates the appends that have a producer sequence number. An append is <em>assigned</em> when it has its
  * offsets, and <em>stored</em> when its batch is committed. A later owner rebuilds the table from a snapshot in the
  * segment and the producer frames of the batches after it.
+ *
+ * <p>A producer numbers either its appends or its records. A record with its own number is tracked like an append of
+ * one record, so the table does not need to know where the appends of such a producer begin and end.
  *
  * <p>Clients of a proxy use one anonymous producer per writer, and the table cannot distinguish those from named
  * producers. A full table therefore evicts the producers with the fewest appends first. It never evicts a producer that
@@ -49,6 +53,12 @@ final class ProducerTable {
 
     /** The number of a producer's last appends whose offsets are kept. */
     private static final int RESULTS_PER_PRODUCER = 8;
+
+    /**
+     * The number of stored runs that are kept for a producer that numbers its records. An append never spans two runs,
+     * and a Kafka producer has at most five appends in flight.
+     */
+    private static final int RUNS_PER_PRODUCER = 5;
 
     private static final Comparator<Producer> EVICTION_ORDER =
             Comparator.comparingLong(Producer::activity).thenComparingLong(producer -> producer.usedMillis);
@@ -75,12 +85,13 @@ final class ProducerTable {
         private final long offset;
         // The number of records in each append.
         private final int records;
-        private long appends = 1;
+        private long appends;
 
-        Run(long sequence, long offset, int records) {
+        Run(long sequence, long offset, int records, long appends) {
             this.sequence = sequence;
             this.offset = offset;
             this.records = records;
+            this.appends = appends;
         }
 
         boolean continuesWith(long nextSequence, long nextOffset, int count) {
@@ -96,6 +107,8 @@ final class ProducerTable {
         private long stored = -1;
         // When an append of this producer was last stored.
         private long usedMillis;
+        // Whether the latest append numbered its records.
+        private boolean perRecord;
         private final ArrayDeque<Run> runs = new ArrayDeque<>(2);
 
         Producer(int epoch, @Nullable Producer before) {
@@ -115,26 +128,38 @@ final class ProducerTable {
             return assigned == stored && usedMillis <= millis;
         }
 
-        void assign(long sequence, long offset, int count) {
-            assigned = sequence;
+        /** Adds {@code appends} consecutive appends of {@code count} records each. */
+        void assign(long sequence, long offset, int count, long appends) {
+            assigned = sequence + appends - 1;
             Run last = runs.peekLast();
             if (last != null && last.continuesWith(sequence, offset, count)) {
-                last.appends++;
+                last.appends += appends;
                 return;
             }
-            while (!runs.isEmpty()
-                    && runs.getFirst().sequence + runs.getFirst().appends <= stored - RESULTS_PER_PRODUCER) {
+            while (!runs.isEmpty() && isOldestRunObsolete()) {
                 runs.removeFirst();
             }
-            runs.add(new Run(sequence, offset, count));
+            runs.add(new Run(sequence, offset, count, appends));
         }
 
+        private boolean isOldestRunObsolete() {
+            if (!perRecord) {
+                return runs.getFirst().sequence + runs.getFirst().appends <= stored - RESULTS_PER_PRODUCER;
+            }
+            Iterator<Run> oldestFirst = runs.iterator();
+            for (int i = 0; i < RUNS_PER_PRODUCER && oldestFirst.hasNext(); i++) {
+                oldestFirst.next();
+            }
+            return oldestFirst.hasNext() && oldestFirst.next().sequence <= stored;
+        }
+
+        /** Returns the offsets of the sequence numbers from {@code sequence} to {@code last}, if one run has them. */
         @Nullable
-        AppendResult result(long sequence) {
+        AppendResult result(long sequence, long last) {
             for (Run run : runs) {
-                if (sequence >= run.sequence && sequence < run.sequence + run.appends) {
+                if (sequence >= run.sequence && last < run.sequence + run.appends) {
                     long first = run.offset + (sequence - run.sequence) * run.records;
-                    return new AppendResult(first, first + run.records - 1, 0, true);
+                    return new AppendResult(first, first + (last - sequence + 1) * run.records - 1, 0, true);
                 }
             }
             return null;
@@ -151,9 +176,20 @@ final class ProducerTable {
 
     // ---- appends
 
+    /** Restores the high bits of a sequence number that may have wrapped. The other methods expect the result. */
+    ProducerSequence widen(ProducerSequence number) {
+        Producer state = find(number.producer());
+        return number.nearest(state == null || state.epoch != number.epoch() ? 0 : state.assigned + 1);
+    }
+
+    /** Returns the last sequence number that an append of {@code records} records takes. */
+    private static long lastOf(ProducerSequence number, int records) {
+        return number.sequence() + (number.perRecord() ? records - 1 : 0);
+    }
+
     /** Returns why an append must be rejected, or null if it is the next one of its producer or a duplicate. */
     @Nullable
-    StreamException refusal(ProducerSequence number, String stream) {
+    StreamException refusal(ProducerSequence number, int records, String stream) {
         Producer state = find(number.producer());
         if (state == null) {
             if (number.sequence() > 0) {
@@ -173,7 +209,7 @@ final class ProducerTable {
                             .formatted(number.producer(), stream, state.epoch, number.epoch()));
         }
         long expected = number.epoch() > state.epoch ? 0 : state.assigned + 1;
-        return number.sequence() <= expected
+        return number.sequence() == expected || lastOf(number, records) < expected
                 ? null
                 : new StreamException.SequenceGap(
                         expected,
@@ -186,12 +222,12 @@ final class ProducerTable {
      * {@link #refusal}.
      */
     @Nullable
-    AppendResult findDuplicate(ProducerSequence number) {
+    AppendResult findDuplicate(ProducerSequence number, int records) {
         Producer producer = find(number.producer());
         if (producer == null || number.epoch() > producer.epoch || number.sequence() > producer.assigned) {
             return null;
         }
-        AppendResult result = producer.result(number.sequence());
+        AppendResult result = producer.result(number.sequence(), lastOf(number, records));
         return result == null ? new AppendResult(-1, -1, 0, true) : result;
     }
 
@@ -203,7 +239,12 @@ final class ProducerTable {
             producers.put(number.producer(), producer);
             latest = producer;
         }
-        producer.assign(number.sequence(), offset, records);
+        producer.perRecord = number.perRecord();
+        if (number.perRecord()) {
+            producer.assign(number.sequence(), offset, 1, records);
+        } else {
+            producer.assign(number.sequence(), offset, records, 1);
+        }
     }
 
     /** Returns the sequence number of the producer's last stored append, or −1. */
@@ -238,10 +279,10 @@ final class ProducerTable {
     /** Adds the appends of a batch that an earlier owner stored. */
     void replay(BatchHeader header) {
         for (ProducerFrame frame : header.frames()) {
-            int each = header.singles() ? 1 : frame.recordCount();
+            int each = header.singles() && !header.perRecord() ? 1 : frame.recordCount();
             for (int i = 0; i < frame.recordCount() / each; i++) {
                 assign(
-                        new ProducerSequence(frame.producerId(), frame.producerEpoch(), frame.sequence() + i),
+                        new ProducerSequence(frame.producerId(), frame.producerEpoch(), frame.sequence() + i, header.perRecord()),
                         header.baseOffset() + frame.firstRecordIndex() + i,
                         each);
             }
@@ -274,7 +315,11 @@ final class ProducerTable {
                     ? Math.min(entry.getLastUsedMs(), clock.latestMillis())
                     : clampToRecent(entry.getLastUsedMs());
             for (ProducerResult result : entry.getRecentList()) {
-                producer.assign(result.getSequence(), result.getFirstOffset(), result.getCount());
+                producer.assign(result.getSequence(), result.getFirstOffset(), result.getCount(), 1);
+            }
+            for (ProducerRange range : entry.getRangesList()) {
+                producer.perRecord = true;
+                producer.assign(range.getSequence(), range.getFirstOffset(), 1, range.getCount());
             }
             producer.assigned = entry.getCommittedSequence();
             producer.stored = entry.getCommittedSequence();
@@ -327,22 +372,43 @@ final class ProducerTable {
                 long usedMillis = last == null ? producer.usedMillis : clock.latestMillis();
                 long sequence = last == null ? producer.stored : last.sequence();
                 boolean recent = usedMillis >= recentSinceMillis && withOffsets++ < PROTECTED_PRODUCERS;
-                entries.add(entry(each.getKey(), producer, sequence, usedMillis, recent ? RESULTS_PER_PRODUCER : 0));
+                entries.add(entry(each.getKey(), producer, sequence, usedMillis, recent));
             }
         }
         entries.sort(Comparator.comparingLong(ProducerEntry::getId));
         return entries;
     }
 
-    private static ProducerEntry entry(long id, Producer producer, long last, long usedMillis, int results) {
+    private static ProducerEntry entry(long id, Producer producer, long last, long usedMillis, boolean withOffsets) {
         ProducerEntry.Builder entry = ProducerEntry.newBuilder()
                 .setId(id)
                 .setEpoch(producer.epoch)
                 .setCommittedSequence(last)
                 .setLastUsedMs(usedMillis)
                 .setChecked(true);
-        for (long sequence = Math.max(0, last - results + 1); sequence <= last; sequence++) {
-            AppendResult result = producer.result(sequence);
+        if (withOffsets && producer.perRecord) {
+            addRanges(entry, producer, last);
+        } else if (withOffsets) {
+            addResults(entry, producer, last);
+        }
+        return entry.build();
+    }
+
+    private static void addRanges(ProducerEntry.Builder entry, Producer producer, long last) {
+        List<Run> begun = producer.runs.stream()
+                .filter(run -> run.sequence <= last && run.records == 1)
+                .toList();
+        for (Run run : begun.subList(Math.max(0, begun.size() - RUNS_PER_PRODUCER), begun.size())) {
+            entry.addRanges(ProducerRange.newBuilder()
+                    .setSequence(run.sequence)
+                    .setFirstOffset(run.offset)
+                    .setCount(Math.min(run.appends, last - run.sequence + 1)));
+        }
+    }
+
+    private static void addResults(ProducerEntry.Builder entry, Producer producer, long last) {
+        for (long sequence = Math.max(0, last - RESULTS_PER_PRODUCER + 1); sequence <= last; sequence++) {
+            AppendResult result = producer.result(sequence, sequence);
             if (result != null) {
                 entry.addRecent(ProducerResult.newBuilder()
                         .setSequence(sequence)
@@ -350,7 +416,6 @@ final class ProducerTable {
                         .setCount((int) (result.lastOffset() - result.firstOffset() + 1)));
             }
         }
-        return entry.build();
     }
 
     /** Returns the oldest last-use time among the {@link #PROTECTED_PRODUCERS} most recently used producers. */

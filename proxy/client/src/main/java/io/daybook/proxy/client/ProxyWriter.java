@@ -7,6 +7,7 @@ import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.OrderedMode;
+import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -111,6 +112,7 @@ final class ProxyWriter implements StreamWriter {
         }
         long bytes;
         try {
+            checkSupported(options);
             bytes = validate(copy);
             boolean admitted = ordered && (hasSpace() || awaitSpace());
             reserve(bytes, admitted || options.mayWait());
@@ -126,6 +128,14 @@ final class ProxyWriter implements StreamWriter {
         Append append = new Append(copy, options, bytes, conditional, loop.promise());
         inOrder(() -> accept(append));
         return append.result();
+    }
+
+    private static void checkSupported(AppendOptions options) {
+        ProducerSequence producer = options.producer();
+        if (producer != null && producer.perRecord()) {
+            throw new StreamException.Invalid(
+                    "a proxy's client cannot number records; number the appends, or use a direct writer");
+        }
     }
 
     /**

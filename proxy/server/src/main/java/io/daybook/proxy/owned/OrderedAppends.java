@@ -108,9 +108,8 @@ final class OrderedAppends implements Appends {
             ProducerSequence last = before.options.producer();
             ProducerSequence next = options.producer();
             if (last != null && next != null) {
-                return next.producer() == last.producer()
-                        && next.epoch() == last.epoch()
-                        && next.sequence() == last.sequence() + 1;
+                ProducerSequence expected = last.next(before.records.size());
+                return next.nearest(expected.sequence()).equals(expected);
             }
             return last == null
                     && next == null
