@@ -44,6 +44,10 @@
       <artifactId>kafka-storage</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.xerial.snappy</groupId>
+      <artifactId>snappy-java</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.daybook</groupId>
       <artifactId>daybook-bookie</artifactId>
       <scope>test</scope>

@@ -244,7 +244,9 @@ public final class OpenBatch {
     }
 
     private int flags(BatchStamp stamp) {
-        return stamp.flags() | (applicationTxids ? RecordFormat.FLAG_TXIDS : 0) | (producers == null ? 0 : producers.flags());
+        return stamp.flags()
+                | (applicationTxids ? RecordFormat.FLAG_TXIDS : 0)
+                | (producers == null ? 0 : producers.flags());
     }
 
     /** Releases the buffer without producing a batch. */

@@ -12,8 +12,8 @@ import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.RecordBatch;
 import io.daybook.stream.record.proto.ProducerEntry;
-import java.util.stream.LongStream;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 
 /**
  * Rebuilds the {@link ProducerTable} of the previous owner from its last segment. It loads the latest producer

@@ -282,7 +282,8 @@ final class ProducerTable {
             int each = header.singles() && !header.perRecord() ? 1 : frame.recordCount();
             for (int i = 0; i < frame.recordCount() / each; i++) {
                 assign(
-                        new ProducerSequence(frame.producerId(), frame.producerEpoch(), frame.sequence() + i, header.perRecord()),
+                        new ProducerSequence(
+                                frame.producerId(), frame.producerEpoch(), frame.sequence() + i, header.perRecord()),
                         header.baseOffset() + frame.firstRecordIndex() + i,
                         each);
             }

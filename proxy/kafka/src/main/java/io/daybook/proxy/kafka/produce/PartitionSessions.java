@@ -1,0 +1,81 @@
+package io.daybook.proxy.kafka.produce;
+
+import io.daybook.proxy.owned.Appends;
+import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.StreamRef;
+import io.daybook.proxy.service.WriteOperations;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.StreamException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The append sessions of one connection. All requests in flight for a partition share one session, which stores their
+ * batches in order and stores none after a failure. A session ends with its last request, so an idle connection holds
+ * nothing, and a producer's retry gets a new session.
+ *
+ * <p>Thread safety: confined to the connection's thread.
+ */
+final class PartitionSessions {
+    private final WriteOperations writes;
+    private final Map<StreamRef, Session> sessions = new LinkedHashMap<>();
+
+    PartitionSessions(WriteOperations writes) {
+        this.writes = writes;
+    }
+
+    /**
+     * Returns the session for a batch. The caller must call {@link Session#leave} when the batch is no longer in flight.
+     *
+     * @throws StreamException.Denied if the caller may not append to the stream
+     */
+    Session join(Caller caller, StreamRef stream) {
+        Session session = sessions.computeIfAbsent(
+                stream, absent -> new Session(stream, writes.openSession(caller, stream, Optional.empty())));
+        session.batches++;
+        return session;
+    }
+
+    /** The session of one partition. */
+    final class Session {
+        private final StreamRef stream;
+        private final Appends appends;
+        private int batches;
+        private boolean stopped;
+
+        private Session(StreamRef stream, Appends appends) {
+            this.stream = stream;
+            this.appends = appends;
+        }
+
+        /**
+         * Checks that the session accepts further batches.
+         *
+         * @throws StreamException.Throttled if the session has been stopped
+         */
+        void checkRunning() {
+            if (stopped) {
+                throw new StreamException.Throttled(
+                        "an earlier batch for stream %s was refused or is overdue; retry".formatted(stream.name()));
+            }
+        }
+
+        CompletableFuture<AppendResult> append(BatchConversion.Converted batch) {
+            return appends.append(batch.records(), batch.options());
+        }
+
+        /** Refuses further batches, because they would overtake a batch that the producer will send again. */
+        void stop() {
+            stopped = true;
+        }
+
+        void leave() {
+            if (--batches == 0) {
+                sessions.remove(stream);
+                appends.close();
+            }
+        }
+    }
+}

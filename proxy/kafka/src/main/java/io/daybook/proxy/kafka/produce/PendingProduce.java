@@ -1,0 +1,235 @@
+package io.daybook.proxy.kafka.produce;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.proxy.kafka.api.KafkaRequest;
+import io.daybook.proxy.kafka.api.Topic;
+import io.daybook.proxy.kafka.api.TopicCatalog;
+import io.daybook.proxy.kafka.produce.BatchConversion.Converted;
+import io.daybook.proxy.kafka.produce.PartitionSessions.Session;
+import io.daybook.proxy.memory.MemoryBudget;
+import io.daybook.proxy.service.Action;
+import io.daybook.stream.AppendResult;
+import io.daybook.stream.StreamException;
+import io.netty.util.concurrent.EventExecutor;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.ApiError;
+import org.apache.kafka.common.requests.ProduceRequest;
+import org.apache.kafka.common.requests.ProduceResponse;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One Produce request: it looks up its topics, appends one batch to each partition, and responds when all appends have
+ * completed or its timeout has expired.
+ *
+ * <p>Thread safety: confined to the connection's thread.
+ */
+final class PendingProduce {
+    private final KafkaRequest request;
+    private final ProduceRequest produce;
+    private final TopicCatalog topics;
+    private final EventExecutor executor;
+    // The memory of the converted batches. The connection charges the request itself.
+    private final MemoryBudget.Reservation converted;
+    private final List<TopicLookup> lookups = new ArrayList<>();
+    private final List<Append> appends = new ArrayList<>();
+    private final List<Session> joined = new ArrayList<>();
+    private final ProduceResponseData results = new ProduceResponseData();
+    private final CompletableFuture<@Nullable ProduceResponse> response = new CompletableFuture<>();
+    private @Nullable Future<?> timeout;
+    private @Nullable ApiException firstError;
+
+    private record TopicLookup(TopicProduceData data, CompletableFuture<Topic> topic) {}
+
+    private record Append(
+            Topic topic, Session session, CompletableFuture<AppendResult> stored, PartitionProduceResponse result) {}
+
+    PendingProduce(KafkaRequest request, TopicCatalog topics, MemoryBudget memory) {
+        this.request = request;
+        this.produce = request.message(ProduceRequest.class);
+        this.topics = topics;
+        this.executor = request.connection().executor();
+        this.converted = memory.newReservation();
+    }
+
+    /** Returns the response. With acks=0 there is none, and a failure of any partition fails the future. */
+    CompletableFuture<@Nullable ProduceResponse> response() {
+        return response;
+    }
+
+    /** Checks the request and the caller's permissions, and returns a future that is done when all lookups are. */
+    CompletableFuture<?> lookUpTopics() {
+        ApiError refusal = refusal();
+        for (TopicProduceData data : produce.data().topicData()) {
+            lookups.add(new TopicLookup(
+                    data, refusal == null ? lookUp(data.name()) : CompletableFuture.failedFuture(refusal.exception())));
+        }
+        return CompletableFuture.allOf(lookups.stream().map(TopicLookup::topic).toArray(CompletableFuture<?>[]::new));
+    }
+
+    private @Nullable ApiError refusal() {
+        if (produce.transactionalId() != null) {
+            return ProduceErrors.refuseTransaction(request);
+        }
+        return produce.acks() < -1 || produce.acks() > 1
+                ? new ApiError(Errors.INVALID_REQUIRED_ACKS, "acks must be 0, 1 or all")
+                : null;
+    }
+
+    private CompletableFuture<Topic> lookUp(String name) {
+        try {
+            request.caller().authorize(Action.APPEND, name);
+            return topics.topic(name);
+        } catch (StreamException denied) {
+            return CompletableFuture.failedFuture(denied);
+        }
+    }
+
+    /** Copies the batches out of the request's buffer, which is released if the client disconnects while they wait. */
+    void copyRecords() {
+        for (TopicLookup lookup : lookups) {
+            for (PartitionProduceData partition : lookup.data().partitionData()) {
+                if (partition.records() instanceof MemoryRecords records) {
+                    ByteBuffer copy = ByteBuffer.allocate(records.sizeInBytes());
+                    partition.setRecords(MemoryRecords.readableRecords(
+                            copy.put(records.buffer()).flip()));
+                }
+            }
+        }
+    }
+
+    /** Starts the appends. All lookups must be done. */
+    void start(PartitionSessions sessions) {
+        lookups.forEach(lookup -> startTopic(lookup, sessions));
+        if (!appends.isEmpty() && produce.acks() != 0 && produce.timeout() > 0) {
+            timeout = executor.schedule(this::respond, produce.timeout(), TimeUnit.MILLISECONDS);
+        }
+        CompletableFuture.allOf(appends.stream().map(Append::stored).toArray(CompletableFuture<?>[]::new))
+                .whenComplete((stored, failure) -> converted.close())
+                .whenCompleteAsync((stored, failure) -> finish(), executor);
+    }
+
+    private void startTopic(TopicLookup lookup, PartitionSessions sessions) {
+        TopicProduceResponse topicResult =
+                new TopicProduceResponse().setName(lookup.data().name());
+        results.responses().add(topicResult);
+        for (PartitionProduceData partition : lookup.data().partitionData()) {
+            // The generated class defaults to offset 0, which a client could take for an acknowledgement.
+            PartitionProduceResponse result = new PartitionProduceResponse()
+                    .setIndex(partition.index())
+                    .setBaseOffset(ProduceResponse.INVALID_OFFSET);
+            topicResult.partitionResponses().add(result);
+            Topic topic;
+            try {
+                topic = lookup.topic().join();
+            } catch (CompletionException failure) {
+                fail(result, ProduceErrors.ofLookup(Futures.cause(failure)));
+                continue;
+            }
+            try {
+                startPartition(topic, partition, result, sessions);
+            } catch (RuntimeException failure) {
+                fail(topic, result, ProduceErrors.of(failure));
+            }
+        }
+    }
+
+    private void startPartition(
+            Topic topic, PartitionProduceData data, PartitionProduceResponse result, PartitionSessions sessions) {
+        Topic.Partition partition = topic.partition(data.index());
+        if (partition == null) {
+            throw new StreamException.NotFound("topic %s has no partition %d".formatted(topic.name(), data.index()));
+        }
+        Session session = sessions.join(request.caller(), partition.stream());
+        joined.add(session);
+        session.checkRunning();
+        Converted batch = BatchConversion.convert(data.records(), request.version(), topic.config());
+        int bytes = batch.records().body().plainLength();
+        if (bytes <= 2L * data.records().sizeInBytes()) {
+            // The connection has admitted the request, so a copy of a similar size is not refused.
+            converted.resize(converted.bytes() + bytes);
+        } else if (!converted.tryResize(converted.bytes() + bytes)) {
+            session.stop();
+            throw converted.rejection();
+        }
+        appends.add(new Append(topic, session, session.append(batch), result));
+    }
+
+    private void finish() {
+        if (timeout != null) {
+            timeout.cancel(false);
+        }
+        joined.forEach(Session::leave);
+        respond();
+    }
+
+    private void respond() {
+        if (response.isDone()) {
+            return;
+        }
+        appends.forEach(this::report);
+        if (produce.acks() != 0) {
+            response.complete(new ProduceResponse(results));
+        } else if (firstError == null) {
+            response.complete(null);
+        } else {
+            // Closing the connection is the only way to make such a producer refresh its metadata.
+            response.completeExceptionally(firstError);
+        }
+    }
+
+    private void report(Append append) {
+        PartitionProduceResponse result = append.result();
+        if (!append.stored().isDone()) {
+            append.session().stop();
+            String message = "the batch was not stored within %d ms, but may still be".formatted(produce.timeout());
+            fail(append.topic(), result, new ApiError(Errors.REQUEST_TIMED_OUT, message));
+            return;
+        }
+        AppendResult stored;
+        try {
+            stored = append.stored().join();
+        } catch (CompletionException failure) {
+            fail(append.topic(), result, ProduceErrors.of(Futures.cause(failure)));
+            return;
+        }
+        if (stored.firstOffset() < 0) {
+            String message = "the batch is already stored, but its offsets are no longer known";
+            fail(result, new ApiError(Errors.DUPLICATE_SEQUENCE_NUMBER, message));
+            return;
+        }
+        result.setBaseOffset(stored.firstOffset());
+        // The append time of a duplicate is not known.
+        if (!append.topic().config().eventTimes() && !stored.duplicate()) {
+            result.setLogAppendTimeMs(stored.timestamp());
+        }
+    }
+
+    private void fail(Topic topic, PartitionProduceResponse result, ApiError error) {
+        if (error.is(Errors.NOT_LEADER_OR_FOLLOWER) || error.is(Errors.UNKNOWN_TOPIC_OR_PARTITION)) {
+            // The client now asks for metadata, and must not get the same outdated response again.
+            topics.invalidate(topic.name());
+        }
+        fail(result, error);
+    }
+
+    private void fail(PartitionProduceResponse result, ApiError error) {
+        result.setErrorCode(error.error().code()).setErrorMessage(error.message());
+        if (firstError == null) {
+            firstError = error.exception();
+        }
+    }
+}

@@ -1,0 +1,181 @@
+package io.daybook.proxy.kafka.produce;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.proxy.kafka.produce.BatchConversion.Converted;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.ProducerSequence;
+import io.daybook.stream.RecordHeader;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Random;
+import org.apache.kafka.common.InvalidRecordException;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.CorruptRecordException;
+import org.apache.kafka.common.errors.UnsupportedCompressionTypeException;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeaders;
+import org.apache.kafka.common.record.internal.CompressionType;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Crc32C;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.xerial.snappy.Snappy;
+
+class BatchConversionTest {
+    private static final short VERSION = 9;
+    private static final StreamConfig CONFIG = StreamConfig.builder()
+            .recordSizeMax(DataSize.kibibytes(32))
+            .batchSizeMax(DataSize.kibibytes(128))
+            .build()
+            .withEventTimes(true);
+    private static final Header[] HEADERS = new RecordHeaders()
+            .add("h", bytes("1"))
+            .add("h", null)
+            .add("", new byte[0])
+            .toArray();
+    private static final SimpleRecord[] RECORDS = {
+        new SimpleRecord(1_000, bytes("k"), bytes("v"), HEADERS),
+        new SimpleRecord(5, null, new byte[0]),
+        new SimpleRecord(RecordBatch.NO_TIMESTAMP, new byte[0], null)
+    };
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(UTF_8);
+    }
+
+    private static MemoryRecords batch(CompressionType type, SimpleRecord... records) {
+        return MemoryRecords.withRecords(Compression.of(type).build(), records);
+    }
+
+    private static Converted convert(MemoryRecords records) {
+        return BatchConversion.convert(records, VERSION, CONFIG);
+    }
+
+    private static MemoryRecords withCorrectCrc(ByteBuffer batch) {
+        int start = DefaultRecordBatch.CRC_OFFSET + Integer.BYTES;
+        batch.putInt(DefaultRecordBatch.CRC_OFFSET, (int) Crc32C.compute(batch, start, batch.limit() - start));
+        return MemoryRecords.readableRecords(batch);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void keepsKeysValuesHeadersAndTimes(CompressionType type) {
+        List<LogRecord> records = convert(batch(type, RECORDS)).records();
+
+        assertThat(records).extracting(LogRecord::eventTime).containsExactly(1_000L, 5L, LogRecord.NO_EVENT_TIME);
+        assertThat(records).extracting(LogRecord::key).containsExactly(bytes("k"), null, new byte[0]);
+        assertThat(records).extracting(LogRecord::value).containsExactly(bytes("v"), new byte[0], null);
+        assertThat(records.get(0).headers())
+                .containsExactly(
+                        new RecordHeader(bytes("h"), bytes("1")),
+                        RecordHeader.withoutValue(bytes("h")),
+                        new RecordHeader(new byte[0], new byte[0]));
+        assertThat(records.get(1).headers()).isEmpty();
+    }
+
+    @Test
+    void numbersRecordsOfIdempotentProducer() {
+        MemoryRecords records = MemoryRecords.withIdempotentRecords(Compression.NONE, 7, (short) 2, 40, RECORDS);
+
+        assertThat(convert(records).options().producer()).isEqualTo(ProducerSequence.ofRecords(7, 2, 40));
+    }
+
+    @Test
+    void dropsTimesAndRefusesNullHeaderValuesWithoutEventTimes() {
+        StreamConfig config = CONFIG.withEventTimes(false);
+
+        assertThat(BatchConversion.convert(batch(CompressionType.NONE, RECORDS[1]), VERSION, config)
+                        .records())
+                .containsExactly(LogRecord.of(""));
+        assertThatThrownBy(() -> BatchConversion.convert(batch(CompressionType.NONE, RECORDS), VERSION, config))
+                .isInstanceOf(InvalidRecordException.class)
+                .hasMessageContaining("null header value");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void stopsAtLimitsOfStream(CompressionType type) {
+        SimpleRecord large = new SimpleRecord(new byte[30_000]);
+
+        assertThat(convert(batch(type, large, large, large, large)).records()).hasSize(4);
+        assertThatThrownBy(() -> convert(batch(type, large, large, large, large, large)))
+                .isInstanceOf(StreamException.TooLarge.class)
+                .hasMessageContaining("batch.size");
+        assertThatThrownBy(() -> convert(batch(type, new SimpleRecord(new byte[40_000]))))
+                .isInstanceOf(StreamException.TooLarge.class)
+                .hasMessageContaining("max.message.bytes");
+    }
+
+    @Test
+    void readsSingleSnappyBlockAndDistrustsItsDeclaredSize() throws IOException {
+        ByteBuffer block = ByteBuffer.wrap(Snappy.compress(bytes("plain")));
+        ByteBuffer fourGibibytes = ByteBuffer.wrap(new byte[] {-1, -1, -1, -1, 0x0f, 0});
+
+        assertThat(BatchDecompression.decompress(CompressionType.SNAPPY, block, 5))
+                .isEqualTo(ByteBuffer.wrap(bytes("plain")));
+        assertThatThrownBy(() -> BatchDecompression.decompress(CompressionType.SNAPPY, fourGibibytes, 1 << 20))
+                .isInstanceOf(StreamException.TooLarge.class);
+    }
+
+    @Test
+    void refusesWrongCrcAndWrongCount() {
+        ByteBuffer bytes = batch(CompressionType.NONE, RECORDS).buffer();
+        for (int count : new int[] {0, 2, 4, Integer.MAX_VALUE}) {
+            bytes.putInt(DefaultRecordBatch.RECORDS_COUNT_OFFSET, count);
+            bytes.putInt(DefaultRecordBatch.LAST_OFFSET_DELTA_OFFSET, count - 1);
+
+            assertThatThrownBy(() -> convert(MemoryRecords.readableRecords(bytes)))
+                    .isInstanceOf(CorruptRecordException.class);
+            assertThatThrownBy(() -> convert(withCorrectCrc(bytes))).isInstanceOf(InvalidRecordException.class);
+        }
+    }
+
+    @Test
+    void refusesBatchesThatItCannotStore() {
+        ByteBuffer one = batch(CompressionType.NONE, RECORDS).buffer();
+        ByteBuffer two = ByteBuffer.allocate(2 * one.remaining())
+                .put(one.duplicate())
+                .put(one)
+                .flip();
+
+        for (MemoryRecords records : List.of(
+                MemoryRecords.EMPTY,
+                MemoryRecords.readableRecords(two),
+                MemoryRecords.withRecords(RecordBatch.MAGIC_VALUE_V1, Compression.NONE, RECORDS[1]),
+                MemoryRecords.withTransactionalRecords(Compression.NONE, 7, (short) 0, 0, RECORDS))) {
+            assertThatThrownBy(() -> convert(records)).isInstanceOf(InvalidRecordException.class);
+        }
+        assertThatThrownBy(() -> BatchConversion.convert(batch(CompressionType.ZSTD, RECORDS), (short) 6, CONFIG))
+                .isInstanceOf(UnsupportedCompressionTypeException.class);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void reportsDamagedBatchAsClientError(CompressionType type) {
+        Random random = new Random(1);
+        ByteBuffer valid = batch(type, RECORDS).buffer();
+        for (int i = 0; i < 300; i++) {
+            ByteBuffer damaged = ByteBuffer.allocate(valid.remaining())
+                    .put(valid.duplicate())
+                    .flip();
+            damaged.put(random.nextInt(damaged.limit()), (byte) random.nextInt());
+            try {
+                assertThat(convert(withCorrectCrc(damaged)).records()).hasSize(RECORDS.length);
+            } catch (RuntimeException refusal) {
+                assertThat(refusal).isInstanceOfAny(ApiException.class, StreamException.TooLarge.class);
+            }
+        }
+    }
+}
