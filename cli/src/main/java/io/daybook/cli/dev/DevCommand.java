@@ -224,9 +224,7 @@ public final class DevCommand implements Callable<Integer> {
     private ProxyConfig proxyConfig(Path directory, int port, int portForKafka) {
         Map<String, String> flags = new LinkedHashMap<>();
         flags.put("proxy.port", Integer.toString(port));
-        if (settings.keySet().stream().noneMatch(key -> key.matches("proxy\\.(tokens\\..*|tls\\..*|bind)"))) {
-            flags.put("proxy.kafka.port", Integer.toString(portForKafka));
-        }
+        flags.put("proxy.kafka.port", Integer.toString(portForKafka));
         flags.put("proxy.idle-release", IDLE_RELEASE);
         flags.put("proxy.admin.folder", directory.toString());
         settings.forEach((key, value) -> {

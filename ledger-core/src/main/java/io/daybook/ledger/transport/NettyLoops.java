@@ -10,6 +10,7 @@ import io.daybook.base.metrics.Metrics;
 import io.daybook.base.time.Clock;
 import io.daybook.base.time.Deadline;
 import io.daybook.base.time.SystemClock;
+import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -115,6 +116,16 @@ public final class NettyLoops implements AutoCloseable {
     /** Starts stopping the loops without waiting. Unlike {@link #close}, this may be called on one of the loops. */
     public void shutDown() {
         group.shutdownGracefully(0, 5, TimeUnit.SECONDS);
+    }
+
+    /** Returns a bootstrap for a server whose connections are assigned to the loops in turn. */
+    public ServerBootstrap newServerBootstrap() {
+        return new ServerBootstrap().group(group).channel(serverChannelType());
+    }
+
+    /** Returns the loop of a connection that a server of {@link #newServerBootstrap} has accepted. */
+    public Loop loopOf(Channel connection) {
+        return of(connection.eventLoop());
     }
 
     /** Returns whether the current thread is one of the loops. */

@@ -13,8 +13,10 @@ import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsContexts;
 import io.daybook.base.tls.TlsCredentials;
 import io.daybook.namespace.access.Identity;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -24,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Configures TLS on Armeria servers and clients. If the certificate files are replaced, new connections use the new
+ * Configures TLS on the servers and clients of a proxy. If the certificate files are replaced, new connections use the new
  * files, and existing connections are not affected. The Java client does not use this class. Thread-safe.
  *
  * @hidden
@@ -65,6 +67,17 @@ public final class ProxyTls implements AutoCloseable {
                                 .clientAuth(clients)
                                 .tlsCustomizer(this::customize)
                                 .build());
+    }
+
+    /** Returns the handler for an accepted connection. {@code clients} says whether it must present a certificate. */
+    public SslHandler newServerHandler(ByteBufAllocator allocator, ClientAuth clients) {
+        SslHandler handler = contexts.server().newHandler(allocator, contexts.executor());
+        if (clients == ClientAuth.REQUIRE) {
+            handler.engine().setNeedClientAuth(true);
+        } else if (clients == ClientAuth.OPTIONAL) {
+            handler.engine().setWantClientAuth(true);
+        }
+        return handler;
     }
 
     /** Enables TLS on outgoing connections. */

@@ -19,13 +19,17 @@ public final class AuthenticatedRequest implements AutoCloseable {
     private final Credential credential;
     private final String remoteAddress;
     private final Consumer<StreamException> onAccessLost;
+    // False for a connection, which outlives its operations and so is not aborted when it loses a permission.
+    private final boolean remembersPermissions;
     private final Set<RequiredPermission> granted = ConcurrentHashMap.newKeySet();
 
     AuthenticatedRequest(
             Authenticator authenticator,
             Credential credential,
             String remoteAddress,
+            boolean remembersPermissions,
             Consumer<StreamException> onAccessLost) {
+        this.remembersPermissions = remembersPermissions;
         this.authenticator = authenticator;
         this.credential = credential;
         this.remoteAddress = remoteAddress;
@@ -39,7 +43,7 @@ public final class AuthenticatedRequest implements AutoCloseable {
 
     /**
      * Checks that the caller has all of {@code permissions}. If the caller loses one of them later, the request is
-     * aborted.
+     * aborted, unless it stands for a {@linkplain Authenticator#authenticateConnection connection}.
      *
      * @throws StreamException.Denied if the rules or the caller's ticket do not permit one of them
      */
@@ -58,7 +62,9 @@ public final class AuthenticatedRequest implements AutoCloseable {
                 throw denied("%s may not %s; %sask an administrator for an access rule"
                         .formatted(identity().principal(), permission, listingHint(permission)));
             }
-            granted.add(permission);
+            if (remembersPermissions) {
+                granted.add(permission);
+            }
         }
     }
 

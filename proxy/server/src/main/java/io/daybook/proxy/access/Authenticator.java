@@ -171,6 +171,35 @@ public final class Authenticator implements AutoCloseable {
             @Nullable Identity certified,
             String remoteAddress,
             Consumer<StreamException> onAccessLost) {
+        return authenticate(authorization, certified, remoteAddress, true, onAccessLost);
+    }
+
+    /**
+     * Authenticates a connection that carries many requests. Each of its operations is checked against the current
+     * rules, so the loss of a permission denies the operations that need it, but does not abort the connection.
+     *
+     * @param authorization a bearer token in the form of an Authorization header, or null
+     * @param certified the identity in the connection's client certificate, or null
+     * @param remoteAddress the caller's address, for the audit log
+     * @param onAccessLost called at most once, on any thread, when the credential expires or is revoked
+     * @throws StreamException.Unauthenticated if the caller has no valid credential
+     * @throws StreamException.Unavailable if the proxy cannot verify the credential at the moment, or the metadata is
+     *     missing
+     */
+    public AuthenticatedRequest authenticateConnection(
+            @Nullable String authorization,
+            @Nullable Identity certified,
+            String remoteAddress,
+            Consumer<StreamException> onAccessLost) {
+        return authenticate(authorization, certified, remoteAddress, false, onAccessLost);
+    }
+
+    private AuthenticatedRequest authenticate(
+            @Nullable String authorization,
+            @Nullable Identity certified,
+            String remoteAddress,
+            boolean remembersPermissions,
+            Consumer<StreamException> onAccessLost) {
         CredentialVerifier verifier = tokenServices().verifier();
         Credential credential;
         try {
@@ -187,7 +216,8 @@ public final class Authenticator implements AutoCloseable {
         if (missing != null) {
             throw missing;
         }
-        AuthenticatedRequest request = new AuthenticatedRequest(this, credential, remoteAddress, onAccessLost);
+        AuthenticatedRequest request =
+                new AuthenticatedRequest(this, credential, remoteAddress, remembersPermissions, onAccessLost);
         inFlight.add(request);
         return request;
     }

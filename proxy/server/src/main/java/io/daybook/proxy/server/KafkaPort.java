@@ -5,6 +5,9 @@ import io.daybook.proxy.access.Authenticator;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.service.StreamService;
+import io.daybook.proxy.transport.ConnectionLimit;
+import io.daybook.proxy.wire.ProxyTls;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A proxy's port for Kafka clients. The artifact {@code daybook-proxy-kafka} implements it, so that a proxy without
@@ -18,9 +21,20 @@ public interface KafkaPort extends AutoCloseable {
     /** Starts serving requests. */
     void serve(StreamService service, ProxyComponents components);
 
-    /** Closes the port and its connections. */
+    /** Sends the responses that are ready within a short time, and closes the port and its connections. */
     @Override
     void close();
+
+    /**
+     * The components that the port shares with the proxy's other client port. The proxy closes them.
+     *
+     * @param tls the proxy's certificates, or null for plaintext
+     */
+    record Shared(
+            Authenticator authenticator,
+            ProxyMemory memory,
+            @Nullable ProxyTls tls,
+            ConnectionLimit connections) {}
 
     /** The service that {@link java.util.ServiceLoader} finds. */
     interface Provider {
@@ -29,6 +43,6 @@ public interface KafkaPort extends AutoCloseable {
          *
          * @throws TransportException if it is in use
          */
-        KafkaPort listen(ProxyConfig config, Authenticator authenticator, ProxyMemory memory);
+        KafkaPort listen(ProxyConfig config, Shared shared);
     }
 }

@@ -31,6 +31,7 @@ import io.daybook.proxy.owned.SharedTails;
 import io.daybook.proxy.peer.ProxyCalls;
 import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.proxy.service.StreamService;
+import io.daybook.proxy.transport.ConnectionLimit;
 import io.daybook.proxy.transport.RequestMemory;
 import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.proxy.wire.ProxyTls;
@@ -76,6 +77,8 @@ public final class ProxyServer implements AutoCloseable {
     private final GrpcApi grpc;
     private final Authenticator authenticator;
     private final ProxyMemory memory;
+    private final @Nullable ProxyTls tls;
+    private final ConnectionLimit connections = new ConnectionLimit(CONNECTIONS_MAX);
     private final ProxyLinks links;
     private final ProxyCalls proxies;
     private volatile @Nullable ProxyComponents serving;
@@ -91,7 +94,7 @@ public final class ProxyServer implements AutoCloseable {
         this.authenticator =
                 new Authenticator(config.access(), config.tls().clients() != ClientAuth.NONE, SystemClock.INSTANCE);
         TlsConfig files = config.tls().files();
-        ProxyTls tls = files == null ? null : ProxyTls.open(files);
+        this.tls = files == null ? null : ProxyTls.open(files);
         this.links = tls == null
                 ? ProxyLinks.plain(authenticator::proxyToken)
                 : ProxyLinks.over(tls, authenticator::proxyToken);
@@ -106,6 +109,7 @@ public final class ProxyServer implements AutoCloseable {
                 .http1MaxHeaderSize(HEADER_BYTES_MAX)
                 .http2MaxHeaderListSize(HEADER_BYTES_MAX)
                 .maxNumConnections(CONNECTIONS_MAX)
+                .childChannelPipelineCustomizer(pipeline -> connections.admit(pipeline.channel()))
                 .gracefulShutdownTimeout(SHUTDOWN_QUIET_PERIOD, SHUTDOWN_TIMEOUT)
                 .disableServerHeader()
                 .errorHandler(Problems.HANDLER)
@@ -192,7 +196,7 @@ public final class ProxyServer implements AutoCloseable {
                 .orElseThrow(
                         () -> new IllegalArgumentException(
                                 "proxy.kafka.port is set, but the artifact daybook-proxy-kafka is not on the class path; add it"))
-                .listen(config, authenticator, memory);
+                .listen(config, new KafkaPort.Shared(authenticator, memory, tls, connections));
         kafka = opened;
         return opened.address();
     }

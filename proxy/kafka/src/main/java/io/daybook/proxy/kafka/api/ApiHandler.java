@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 public interface ApiHandler {
 
     /**
-     * Serves a request. Runs on the connection's thread, in the order of arrival, and must not block. Earlier requests
-     * of the connection may still be in flight; their responses are sent first.
+     * Serves a request. Runs on the connection's thread, in the order of arrival, and must not block. Consecutive
+     * Produce requests of a connection may be in flight together, and so may consecutive OffsetCommit requests. Any
+     * other request starts after the earlier ones have completed.
      *
      * @return the response, or null if the client expects none. The future may complete on any thread. If it fails, the
      *     connection is closed. It is cancelled if the connection closes first.

@@ -7,7 +7,6 @@ import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.service.StreamService;
 import java.util.ArrayDeque;
-import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Creates the handlers of all APIs, and the components that they share. */
 final class KafkaApis implements AutoCloseable {
@@ -15,7 +14,6 @@ final class KafkaApis implements AutoCloseable {
 
     KafkaApis(
             ApiRegistry apis, ProxyConfig config, HostPort address, StreamService service, ProxyComponents components) {
-        apis.add(ApiKeys.API_VERSIONS, 0, 4, new ApiVersionsHandler(apis));
         ClusterMetadata metadata =
                 new ClusterMetadata(apis, address, config.kafka().autoCreate(), service, components);
         closers.push(metadata::close);

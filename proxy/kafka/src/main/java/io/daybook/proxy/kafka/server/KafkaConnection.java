@@ -1,119 +1,407 @@
 package io.daybook.proxy.kafka.server;
 
-import io.daybook.base.exec.Futures;
-import io.daybook.proxy.kafka.api.ApiRegistry;
+import io.daybook.base.exec.Loop;
+import io.daybook.namespace.access.Identity;
 import io.daybook.proxy.kafka.api.ConnectionState;
 import io.daybook.proxy.kafka.api.KafkaRequest;
+import io.daybook.proxy.kafka.server.Disconnect.Reason;
+import io.daybook.proxy.kafka.server.RequestFrames.Frame;
 import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.ServiceLimits;
+import io.daybook.proxy.wire.ProxyTls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.requests.RequestUtils;
-import org.apache.kafka.common.requests.ResponseHeader;
-import org.apache.kafka.common.security.auth.KafkaPrincipal;
-import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.apache.kafka.common.requests.SaslAuthenticateRequest;
+import org.apache.kafka.common.requests.SaslHandshakeRequest;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Passes the requests of one connection to their handlers, and sends the responses in the order of the requests.
  *
+ * <p>Consecutive Produce requests are in flight together, and so are consecutive OffsetCommit requests. Any other
+ * request runs alone, as on a Kafka broker. It therefore sees the effects of the earlier ones, and a connection holds
+ * at most one large response. The socket is not read while a received request has to wait.
+ *
+ * <p>A connection is {@code OPEN}, then possibly {@code FINISHING}, in which it discards its input and sends the
+ * remaining responses, and then {@code CLOSED}.
+ *
  * <p>Thread safety: confined to the channel's event loop.
  */
-final class KafkaConnection extends SimpleChannelInboundHandler<ByteBuf> {
-    private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
+// The outcome of a close arrives as channelInactive, and that of a request is read from its own future.
+@SuppressWarnings("FutureReturnValueIgnored")
+final class KafkaConnection extends ChannelInboundHandlerAdapter {
+    /** The user event that makes a connection send its remaining responses and close. */
+    static final Object SHUT_DOWN = new Object();
+
+    static final int UNAUTHENTICATED_BYTES_MAX = 16 << 10;
+    static final Duration AUTHENTICATION_TIMEOUT = Duration.ofSeconds(10);
+
+    /** Longer than the nine minutes after which the Java client closes an idle connection itself. */
+    static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
+
+    private static final Duration FINISH_TIMEOUT = Duration.ofSeconds(10);
     private static final ListenerName LISTENER = new ListenerName("kafka");
 
-    private record InFlight(RequestContext context, CompletableFuture<? extends @Nullable AbstractResponse> response) {}
+    private enum Phase {
+        OPEN,
+        FINISHING,
+        CLOSED
+    }
 
-    private final ApiRegistry apis;
+    private record InFlight(
+            Frame frame,
+            RequestHeader header,
+            long startNanos,
+            CompletableFuture<? extends @Nullable AbstractResponse> response) {}
+
     private final Channel channel;
     private final InetSocketAddress client;
-    private final Caller caller;
+    private final ConnectionResources resources;
+    private final KafkaPortMetrics metrics;
+    private final RequestFrames frames;
+    private final ResponseSender sender;
+    private final ConnectionAccess access;
     private final ConnectionState state;
     private final ArrayDeque<InFlight> inFlight = new ArrayDeque<>();
+    private final AtomicBoolean advanceScheduled = new AtomicBoolean();
 
-    KafkaConnection(ApiRegistry apis, Channel channel) {
-        this.apis = apis;
+    private Phase phase = Phase.OPEN;
+    // A complete frame that waits for the requests in flight.
+    private @Nullable Frame next;
+    private long bytesInFlight;
+    private boolean inputEnded;
+    private boolean closeQueued;
+    private boolean countedAsUnauthenticated;
+    private @Nullable Future<?> timer;
+    private long phaseStartNanos;
+    private long lastRequestNanos;
+    // When the client was first seen to owe the rest of the current frame, or null.
+    private @Nullable Long incompleteSinceNanos;
+
+    /** @param loop the channel's event loop */
+    KafkaConnection(
+            Channel channel,
+            InetSocketAddress client,
+            Loop loop,
+            ConnectionResources resources,
+            KafkaPortMetrics metrics) {
         this.channel = channel;
-        this.client = (InetSocketAddress) channel.remoteAddress();
-        this.caller = Caller.unrestricted(client.getAddress().getHostAddress());
+        this.client = client;
+        this.resources = resources;
+        this.metrics = metrics;
+        this.frames = new RequestFrames(resources.memory().requests(), loop, this::scheduleAdvance, this::abortLater);
+        this.sender = new ResponseSender(channel, resources.memory().responses(), this::abortLater);
+        this.access = new ConnectionAccess(
+                resources.authenticator(),
+                resources.acceptsTokens(),
+                clientIp(),
+                channel.eventLoop(),
+                this::finish,
+                this::abort);
         this.state = new ConnectionState(channel.eventLoop());
     }
 
     @Override
-    protected void channelRead0(ChannelHandlerContext ignored, ByteBuf frame) {
-        ByteBuffer bytes = ByteBuffer.allocate(frame.readableBytes());
-        frame.readBytes(bytes);
-        RequestHeader header = RequestHeader.parse(bytes.flip());
-        RequestContext context = new RequestContext(
-                header,
-                channel.id().asShortText(),
-                client.getAddress(),
-                KafkaPrincipal.ANONYMOUS,
-                LISTENER,
-                SecurityProtocol.PLAINTEXT,
-                ClientInformation.EMPTY,
-                false);
-        ApiRegistry.Api api = apis.all().get(header.apiKey());
-        if (api == null || context.apiVersion() < api.minVersion() || context.apiVersion() > api.maxVersion()) {
-            throw new IllegalArgumentException("the request is not supported: " + header);
+    public void channelActive(ChannelHandlerContext ignored) {
+        metrics.connections.add(1);
+        phaseStartNanos = now();
+        lastRequestNanos = phaseStartNanos;
+        timer = channel.eventLoop().scheduleWithFixedDelay(this::checkTimeouts, 1, 1, TimeUnit.SECONDS);
+        if (!access.isAuthenticated()) {
+            countedAsUnauthenticated = resources.unauthenticated().enter(clientIp());
+            if (!countedAsUnauthenticated) {
+                abort(new Disconnect(Reason.OVERLOADED, "too many connections have yet to authenticate"));
+            }
         }
-        var response =
-                api.handler().handle(new KafkaRequest(context, context.parseRequest(bytes).request, caller, state));
-        inFlight.add(new InFlight(context, response));
-        response.whenCompleteAsync((value, failure) -> sendCompleted(), channel.eventLoop());
     }
 
-    private void sendCompleted() {
-        try {
-            while (!inFlight.isEmpty() && inFlight.getFirst().response().isDone()) {
-                InFlight next = inFlight.removeFirst();
-                AbstractResponse response = next.response().join();
-                if (response != null) {
-                    ResponseHeader header = next.context().header.toResponseHeader();
-                    ByteBuffer bytes = RequestUtils.serialize(
-                            header.data(),
-                            header.headerVersion(),
-                            response.data(),
-                            next.context().apiVersion());
-                    channel.write(
-                            Unpooled.wrappedBuffer(Unpooled.copyInt(bytes.remaining()), Unpooled.wrappedBuffer(bytes)));
-                }
+    @Override
+    public void channelRead(ChannelHandlerContext ignored, Object input) {
+        if (phase == Phase.OPEN) {
+            frames.add((ByteBuf) input);
+            advance();
+        } else {
+            ((ByteBuf) input).release();
+        }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ignored) {
+        sender.flush();
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext ignored) {
+        if (channel.isWritable()) {
+            scheduleAdvance();
+        }
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event == SHUT_DOWN) {
+            finish(null);
+        } else if (event instanceof ChannelInputShutdownEvent) {
+            inputEnded = true;
+            scheduleAdvance();
+        } else if (event instanceof SslHandshakeCompletionEvent handshake) {
+            if (!handshake.isSuccess()) {
+                abort(handshake.cause());
+                return;
             }
-            channel.flush();
-        } catch (RuntimeException failure) {
-            close(Futures.cause(failure));
+            Identity certified = ProxyTls.certified(
+                    context.pipeline().get(SslHandler.class).engine().getSession());
+            if (certified != null) {
+                access.onCertificate(certified);
+                scheduleAdvance();
+            }
         }
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ignored, Throwable failure) {
-        close(failure);
+        abort(failure);
     }
 
-    private void close(Throwable reason) {
-        LOG.warn("closing the connection of the Kafka client at {}", client, reason);
+    /** Advances in a task of its own, so that responses that complete together share one flush. Thread-safe. */
+    private void scheduleAdvance() {
+        if (advanceScheduled.compareAndSet(false, true)) {
+            channel.eventLoop().execute(() -> {
+                advanceScheduled.set(false);
+                advance();
+                sender.flush();
+            });
+        }
+    }
+
+    private void advance() {
+        do {
+            sendCompleted();
+        } while (phase == Phase.OPEN && startNext());
+        if (access.isAuthenticated()) {
+            stopCountingAsUnauthenticated();
+        }
+        boolean backlog = next != null || frames.hasUnread();
+        if (phase == Phase.OPEN && inputEnded && !backlog) {
+            // A producer with acks=0 may disconnect right after its last request, which must still take effect.
+            if (!inFlight.isEmpty() && !isPipelined(inFlight.getFirst().frame())) {
+                cancelInFlight();
+            }
+            finish(null);
+        }
+        if (phase == Phase.FINISHING && inFlight.isEmpty() && !closeQueued) {
+            closeQueued = true;
+            channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+        }
+        if (phase != Phase.CLOSED && !inputEnded) {
+            channel.config().setAutoRead(!backlog);
+        }
+    }
+
+    /** Starts the next request, and returns whether there was one that could start. */
+    private boolean startNext() {
+        if (inFlight.size() >= ServiceLimits.SESSION_APPENDS_MAX
+                || bytesInFlight >= ServiceLimits.SESSION_BYTES_MAX
+                || !channel.isWritable()) {
+            return false;
+        }
+        try {
+            if (next == null) {
+                int sizeMax = access.isAuthenticated() ? ServiceLimits.REQUEST_BYTES_MAX : UNAUTHENTICATED_BYTES_MAX;
+                next = frames.poll(sizeMax, inFlight.isEmpty());
+            }
+            Frame frame = next;
+            if (frame == null || !(inFlight.isEmpty() || canFollow(frame, inFlight.getLast()))) {
+                return false;
+            }
+            incompleteSinceNanos = null;
+            long startNanos = now();
+            ParsedRequest request = ParsedRequest.parse(frame, resources.apis());
+            var response = dispatch(request);
+            next = null;
+            bytesInFlight += frame.bytes().capacity();
+            inFlight.add(new InFlight(frame, request.header(), startNanos, response));
+            if (!response.isDone()) {
+                response.whenComplete((value, failure) -> scheduleAdvance());
+            }
+            return true;
+        } catch (RuntimeException failure) {
+            finish(failure);
+            return false;
+        }
+    }
+
+    private static boolean canFollow(Frame frame, InFlight previous) {
+        return isPipelined(frame) && frame.apiKey() == previous.frame().apiKey();
+    }
+
+    private static boolean isPipelined(Frame frame) {
+        return frame.apiKey() == ApiKeys.PRODUCE.id || frame.apiKey() == ApiKeys.OFFSET_COMMIT.id;
+    }
+
+    private CompletableFuture<? extends @Nullable AbstractResponse> dispatch(ParsedRequest request) {
+        AbstractRequest body = request.body();
+        if (body instanceof ApiVersionsRequest versions) {
+            return CompletableFuture.completedFuture(resources.apis().respond(versions));
+        }
+        if (body instanceof SaslHandshakeRequest handshake) {
+            return CompletableFuture.completedFuture(access.handshake(handshake));
+        }
+        if (body instanceof SaslAuthenticateRequest token) {
+            return access.authenticate(token);
+        }
+        Caller caller = access.caller();
+        RequestContext context = new RequestContext(
+                request.header(),
+                channel.id().asLongText(),
+                client.getAddress(),
+                Optional.of(client.getPort()),
+                access.principal(),
+                LISTENER,
+                resources.protocol(),
+                ClientInformation.EMPTY,
+                false);
+        return resources.apis().handler(body.apiKey()).handle(new KafkaRequest(context, body, caller, state));
+    }
+
+    private void sendCompleted() {
+        while (!inFlight.isEmpty() && inFlight.getFirst().response().isDone()) {
+            InFlight request = removeFirst();
+            lastRequestNanos = now();
+            try {
+                AbstractResponse response = request.response().join();
+                metrics.onServed(request.header().apiKey(), response, lastRequestNanos - request.startNanos());
+                if (response != null) {
+                    sender.write(request.header(), response);
+                }
+            } catch (RuntimeException failure) {
+                // The client would take the next response for the missing one.
+                cancelInFlight();
+                finish(failure);
+            }
+        }
+    }
+
+    private InFlight removeFirst() {
+        InFlight request = inFlight.removeFirst();
+        bytesInFlight -= request.frame().bytes().capacity();
+        request.frame().memory().close();
+        return request;
+    }
+
+    private void cancelInFlight() {
+        while (!inFlight.isEmpty()) {
+            removeFirst().response().cancel(false);
+        }
+    }
+
+    private void checkTimeouts() {
+        long now = now();
+        if (!frames.awaitsClient()) {
+            incompleteSinceNanos = null;
+        } else if (incompleteSinceNanos == null) {
+            incompleteSinceNanos = now;
+        }
+        if (phase == Phase.FINISHING) {
+            if (now - phaseStartNanos >= FINISH_TIMEOUT.toNanos()) {
+                channel.close();
+            }
+        } else if (!access.isAuthenticated() && now - phaseStartNanos >= AUTHENTICATION_TIMEOUT.toNanos()) {
+            abort(timeout("authenticate", AUTHENTICATION_TIMEOUT));
+        } else if (incompleteSinceNanos != null
+                && now - incompleteSinceNanos >= ServiceLimits.REQUEST_TIMEOUT.toNanos()) {
+            abort(timeout("send the whole request", ServiceLimits.REQUEST_TIMEOUT));
+        } else if (inFlight.isEmpty() && !frames.awaitsClient() && now - lastRequestNanos >= IDLE_TIMEOUT.toNanos()) {
+            finish(null);
+        }
+    }
+
+    private static Disconnect timeout(String action, Duration limit) {
+        return new Disconnect(Reason.TIMEOUT, "the client did not %s within %d s".formatted(action, limit.toSeconds()));
+    }
+
+    /** Stops accepting requests, and closes the connection after the responses to those in flight. */
+    private void finish(@Nullable Throwable failure) {
+        if (phase == Phase.OPEN) {
+            leaveOpenPhase(Phase.FINISHING, failure);
+            scheduleAdvance();
+        }
+    }
+
+    /** Closes the connection without sending further responses. */
+    private void abort(Throwable failure) {
+        if (phase == Phase.OPEN) {
+            leaveOpenPhase(Phase.CLOSED, failure);
+        }
         channel.close();
+    }
+
+    private void abortLater(Disconnect reason) {
+        channel.eventLoop().execute(() -> abort(reason));
+    }
+
+    private void leaveOpenPhase(Phase nextPhase, @Nullable Throwable failure) {
+        phase = nextPhase;
+        phaseStartNanos = now();
+        frames.close();
+        if (next != null) {
+            next.memory().close();
+            next = null;
+        }
+        Reason reason = failure == null ? null : resources.log().report(failure, client, access.principal());
+        if (reason != null) {
+            metrics.onDisconnect(reason);
+        }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext ignored) {
-        while (!inFlight.isEmpty()) {
-            inFlight.removeFirst().response().cancel(false);
+        leaveOpenPhase(Phase.CLOSED, null);
+        if (timer != null) {
+            timer.cancel(false);
+            metrics.connections.add(-1);
         }
+        stopCountingAsUnauthenticated();
+        access.close();
+        cancelInFlight();
         state.close();
+    }
+
+    private void stopCountingAsUnauthenticated() {
+        if (countedAsUnauthenticated) {
+            countedAsUnauthenticated = false;
+            resources.unauthenticated().leave(clientIp());
+        }
+    }
+
+    private String clientIp() {
+        return client.getAddress().getHostAddress();
+    }
+
+    private long now() {
+        return channel.eventLoop().ticker().nanoTime();
     }
 }

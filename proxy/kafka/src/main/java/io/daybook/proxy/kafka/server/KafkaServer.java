@@ -1,82 +1,84 @@
 package io.daybook.proxy.kafka.server;
 
+import io.daybook.base.exec.Loop;
+import io.daybook.base.metrics.MetricsByLoop;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.TransportException;
-import io.daybook.proxy.access.Authenticator;
+import io.daybook.base.time.SystemClock;
+import io.daybook.ledger.transport.NettyLoops;
+import io.daybook.ledger.transport.UnauthenticatedLimit;
 import io.daybook.proxy.kafka.api.ApiRegistry;
-import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.server.KafkaPort;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.service.StreamService;
-import io.netty.bootstrap.ServerBootstrap;
+import io.daybook.proxy.wire.ProxyTls;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
-import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The server for Kafka clients. The port is bound first, because the namespace publishes its address, and accepts
  * connections from {@link #serve} on.
  *
+ * <p>Connections have their own event loops, so that decompressing and converting records does not delay the loops that
+ * talk to the bookies.
+ *
  * <p>Thread safety: thread-safe. The constructor and {@link #close} block.
  */
 public final class KafkaServer implements KafkaPort {
-    private static final int REQUEST_BYTES_MAX = 8 << 20;
+    /** How long a shutdown waits for the responses to requests in flight. */
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
+
+    private record Serving(KafkaApis apis, ConnectionResources resources, MetricsByLoop<KafkaPortMetrics> metrics) {}
 
     private final ProxyConfig config;
-    private final ApiRegistry registry = new ApiRegistry();
-    private final EventLoopGroup loops;
+    private final Shared shared;
+    private final NettyLoops loops;
+    private final ChannelGroup connections = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE, true);
     private final Channel listener;
     private final HostPort address;
-    private volatile @Nullable KafkaApis apis;
+    private volatile @Nullable Serving serving;
 
     /** Opens a {@link KafkaServer} for a proxy. */
     public static final class Factory implements KafkaPort.Provider {
         @Override
-        public KafkaPort listen(ProxyConfig config, Authenticator authenticator, ProxyMemory memory) {
-            if (authenticator.isEnabled() || config.tls().on() || !config.bind().isLoopback()) {
-                throw new IllegalArgumentException(
-                        "proxy.kafka.port requires a loopback address without TLS or tokens");
-            }
-            return new KafkaServer(config);
+        public KafkaPort listen(ProxyConfig config, Shared shared) {
+            return new KafkaServer(config, shared);
         }
     }
 
-    private KafkaServer(ProxyConfig config) {
+    private KafkaServer(ProxyConfig config, Shared shared) {
         this.config = config;
-        this.loops = new MultiThreadIoEventLoopGroup(
-                Runtime.getRuntime().availableProcessors(),
-                new DefaultThreadFactory("db-kafka", true),
-                NioIoHandler.newFactory());
+        this.shared = shared;
+        this.loops = NettyLoops.start("db-kafka", Runtime.getRuntime().availableProcessors(), SystemClock.INSTANCE);
         HostPort bind = new HostPort(config.bind().host(), config.kafka().port());
-        ChannelFuture bound = new ServerBootstrap()
-                .group(loops)
-                .channel(NioServerSocketChannel.class)
+        ChannelFuture bound = loops.newServerBootstrap()
                 .option(ChannelOption.AUTO_READ, false)
+                .option(ChannelOption.SO_REUSEADDR, true)
+                .childOption(ChannelOption.TCP_NODELAY, true)
+                .childOption(ChannelOption.SO_KEEPALIVE, true)
+                .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        channel.pipeline()
-                                .addLast(
-                                        new LengthFieldBasedFrameDecoder(REQUEST_BYTES_MAX, 0, 4, 0, 4),
-                                        new KafkaConnection(registry, channel));
+                        accept(channel);
                     }
                 })
                 .bind(bind.host(), bind.port())
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
-            loops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+            loops.close();
             throw new TransportException(
                     "cannot listen for Kafka clients at %s: %s; is the port in use?"
                             .formatted(bind, bound.cause().getMessage()),
@@ -95,17 +97,64 @@ public final class KafkaServer implements KafkaPort {
 
     @Override
     public void serve(StreamService service, ProxyComponents components) {
-        apis = new KafkaApis(registry, config, address, service, components);
+        ApiRegistry registry = new ApiRegistry();
+        KafkaApis apis = new KafkaApis(registry, config, address, service, components);
+        serving = new Serving(
+                apis,
+                new ConnectionResources(
+                        new AnnouncedApis(registry),
+                        shared.authenticator(),
+                        protocol(),
+                        new UnauthenticatedLimit(),
+                        shared.memory(),
+                        new DisconnectLog()),
+                new MetricsByLoop<>(
+                        () -> new KafkaPortMetrics(components.namespace().metrics())));
         listener.config().setAutoRead(true);
+    }
+
+    private SecurityProtocol protocol() {
+        if (config.access().acceptsTokens()) {
+            return config.tls().on() ? SecurityProtocol.SASL_SSL : SecurityProtocol.SASL_PLAINTEXT;
+        }
+        return config.tls().on() ? SecurityProtocol.SSL : SecurityProtocol.PLAINTEXT;
+    }
+
+    private void accept(Channel channel) {
+        Serving current = Objects.requireNonNull(serving, "a connection was accepted too early");
+        ConnectionResources resources = current.resources();
+        Loop loop = loops.loopOf(channel);
+        KafkaPortMetrics metrics = current.metrics().of(loop);
+        InetSocketAddress client = (InetSocketAddress) channel.remoteAddress();
+        if (!shared.connections().admit(channel)) {
+            Disconnect full = new Disconnect(Disconnect.Reason.OVERLOADED, "the proxy has too many connections");
+            resources.log().report(full, client, KafkaPrincipal.ANONYMOUS);
+            metrics.onDisconnect(full.reason());
+            return;
+        }
+        ProxyTls tls = shared.tls();
+        if (tls != null) {
+            channel.pipeline()
+                    .addLast(tls.newServerHandler(channel.alloc(), config.tls().clients()));
+        }
+        channel.pipeline().addLast(new KafkaConnection(channel, client, loop, resources, metrics));
+        connections.add(channel);
     }
 
     @Override
     public void close() {
         listener.close().awaitUninterruptibly();
-        KafkaApis serving = apis;
-        if (serving != null) {
-            serving.close();
+        connections.forEach(channel -> channel.pipeline().fireUserEventTriggered(KafkaConnection.SHUT_DOWN));
+        Serving current = serving;
+        try {
+            if (current != null) {
+                // This ends the requests that wait for an event, such as a rebalance.
+                current.apis().close();
+            }
+            connections.newCloseFuture().awaitUninterruptibly(SHUTDOWN_TIMEOUT.toMillis());
+        } finally {
+            connections.close().awaitUninterruptibly(SHUTDOWN_TIMEOUT.toMillis());
+            loops.close();
         }
-        loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly();
     }
 }

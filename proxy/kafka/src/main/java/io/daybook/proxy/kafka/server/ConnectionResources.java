@@ -1,0 +1,25 @@
+package io.daybook.proxy.kafka.server;
+
+import io.daybook.ledger.transport.UnauthenticatedLimit;
+import io.daybook.proxy.access.Authenticator;
+import io.daybook.proxy.memory.ProxyMemory;
+import org.apache.kafka.common.security.auth.SecurityProtocol;
+
+/**
+ * The components that all connections of a port share.
+ *
+ * @param protocol the security protocol, which says whether the port accepts tokens
+ * @param unauthenticated limits the connections whose clients have yet to authenticate
+ */
+record ConnectionResources(
+        AnnouncedApis apis,
+        Authenticator authenticator,
+        SecurityProtocol protocol,
+        UnauthenticatedLimit unauthenticated,
+        ProxyMemory memory,
+        DisconnectLog log) {
+
+    boolean acceptsTokens() {
+        return protocol == SecurityProtocol.SASL_PLAINTEXT || protocol == SecurityProtocol.SASL_SSL;
+    }
+}

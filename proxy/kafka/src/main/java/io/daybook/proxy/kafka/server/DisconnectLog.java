@@ -1,0 +1,73 @@
+package io.daybook.proxy.kafka.server;
+
+import io.daybook.base.audit.AuditLog;
+import io.daybook.base.exec.Futures;
+import io.daybook.base.time.SystemClock;
+import io.daybook.proxy.kafka.server.Disconnect.Reason;
+import io.daybook.stream.StreamException;
+import io.netty.handler.codec.DecoderException;
+import io.netty.handler.ssl.NotSslRecordException;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLException;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs why connections are closed, at a limited rate. Only a bug gets a stack trace. Thread-safe. */
+final class DisconnectLog {
+    private static final Logger LOG = LoggerFactory.getLogger(DisconnectLog.class);
+
+    private final AuditLog lines;
+
+    DisconnectLog() {
+        this(LOG::warn);
+    }
+
+    /** Creates a log that passes the lines about clients to {@code lines} instead of the logger. */
+    DisconnectLog(Consumer<String> lines) {
+        this.lines = new AuditLog(lines);
+    }
+
+    /** Logs a failure that closes a connection. Returns its reason, or null if the client has merely gone away. */
+    @Nullable
+    Reason report(Throwable failure, InetSocketAddress client, KafkaPrincipal principal) {
+        Throwable cause = Futures.cause(
+                failure instanceof DecoderException && failure.getCause() != null ? failure.getCause() : failure);
+        Disconnect expected = expected(cause);
+        if (expected != null) {
+            lines.denied(
+                    principal.equals(KafkaPrincipal.ANONYMOUS) ? null : principal.getName(),
+                    client.getHostString() + ":" + client.getPort(),
+                    "closing the connection of a Kafka client: " + expected.getMessage(),
+                    SystemClock.INSTANCE.nanos());
+            return expected.reason();
+        }
+        if (cause instanceof IOException) {
+            LOG.debug("lost the connection of the Kafka client at {}: {}", client, cause.toString());
+            return null;
+        }
+        LOG.error("closing the connection of the Kafka client at {} after an unexpected failure", client, cause);
+        return Reason.FAILED;
+    }
+
+    private static @Nullable Disconnect expected(Throwable cause) {
+        if (cause instanceof Disconnect disconnect) {
+            return disconnect;
+        }
+        // The message of this exception may show the received bytes, which can include a token.
+        if (cause instanceof NotSslRecordException) {
+            return new Disconnect(
+                    Reason.MALFORMED, "the port uses TLS, but the client does not; check its security.protocol");
+        }
+        if (cause instanceof SSLException) {
+            return new Disconnect(Reason.UNAUTHENTICATED, "TLS failed: " + cause.getMessage());
+        }
+        return cause instanceof StreamException || cause instanceof ApiException
+                ? new Disconnect(Reason.FAILED, "a request failed: " + cause.getMessage())
+                : null;
+    }
+}

@@ -1,0 +1,217 @@
+package io.daybook.proxy.kafka.server;
+
+import io.daybook.base.exec.Loop;
+import io.daybook.proxy.kafka.server.Disconnect.Reason;
+import io.daybook.proxy.memory.MemoryBudget;
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.daybook.proxy.service.ServiceLimits;
+import io.daybook.proxy.transport.RequestMemory;
+import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Assembles the bytes of a connection into frames, within the memory budget for requests.
+ *
+ * <p>While memory is plentiful, the buffer of a frame grows with the bytes that have arrived, so a client cannot occupy
+ * the budget by declaring a size. While memory is scarce, a frame waits until all of it fits. Frames that may still
+ * have to wait thus hold at most half of the budget, and cannot block each other permanently.
+ *
+ * <p>Frames are on the heap and are not pooled, because a handler may still use one after its connection has closed.
+ *
+ * <p>Thread safety: confined to the connection's thread.
+ */
+final class RequestFrames implements AutoCloseable {
+    /** A request up to this size is served even while the budget is exhausted, if no other request is in flight. */
+    static final int FREE_BYTES = 4 << 10;
+
+    // The API key, the version, the correlation id and the length of the client id.
+    private static final int HEADER_BYTES_MIN = 10;
+    private static final int GROWTH_FACTOR = 16;
+    private static final int TLS_HANDSHAKE_PREFIX = 0x1603;
+    private static final byte[] EMPTY = {};
+
+    /** A request without its size field. The receiver must close {@code memory}. */
+    record Frame(ByteBuffer bytes, Reservation memory) {
+        short apiKey() {
+            return bytes.getShort(0);
+        }
+    }
+
+    private final MemoryBudget budget;
+    private final Loop loop;
+    private final Runnable onMemoryGranted;
+    private final Consumer<Disconnect> disconnect;
+    private final ArrayDeque<ByteBuf> unread = new ArrayDeque<>();
+
+    // The state of the current frame.
+    private int sizeFieldBytes;
+    private int size;
+    private byte[] body = EMPTY;
+    private int filled;
+    private Reservation memory;
+    private boolean fullyReserved;
+    private @Nullable Reservation awaited;
+
+    /**
+     * @param onMemoryGranted called when {@link #poll} can continue after a wait for memory
+     * @param disconnect closes the connection; called on any thread
+     */
+    RequestFrames(MemoryBudget budget, Loop loop, Runnable onMemoryGranted, Consumer<Disconnect> disconnect) {
+        this.budget = budget;
+        this.loop = loop;
+        this.onMemoryGranted = onMemoryGranted;
+        this.disconnect = disconnect;
+        this.memory = budget.newReservation();
+    }
+
+    /** Takes ownership of received bytes. */
+    void add(ByteBuf input) {
+        if (input.isReadable()) {
+            unread.add(input);
+        } else {
+            input.release();
+        }
+    }
+
+    /** Returns whether bytes were received that {@link #poll} has not consumed. */
+    boolean hasUnread() {
+        return !unread.isEmpty();
+    }
+
+    /** Returns whether a frame has begun, and only the client keeps it from being complete. */
+    boolean awaitsClient() {
+        return sizeFieldBytes > 0 && unread.isEmpty();
+    }
+
+    /**
+     * Returns the next frame, or null if more bytes or more memory are needed.
+     *
+     * @param alone whether the connection has no request in flight
+     * @throws Disconnect if the size of the frame is not valid
+     */
+    @Nullable
+    Frame poll(int sizeMax, boolean alone) {
+        while (awaited == null && !unread.isEmpty()) {
+            ByteBuf input = unread.getFirst();
+            if (sizeFieldBytes < Integer.BYTES) {
+                size = size << 8 | input.readUnsignedByte();
+                if (++sizeFieldBytes == Integer.BYTES) {
+                    checkSize(sizeMax);
+                }
+            } else if (filled < body.length || grow(input.readableBytes(), alone)) {
+                copy(input);
+            }
+            if (!input.isReadable()) {
+                unread.removeFirst().release();
+            }
+            if (filled > 0 && filled == size) {
+                return finish();
+            }
+        }
+        return null;
+    }
+
+    private void checkSize(int sizeMax) {
+        if (size >>> 16 == TLS_HANDSHAKE_PREFIX) {
+            throw new Disconnect(
+                    Reason.MALFORMED, "the client uses TLS, but the port does not; check its security.protocol");
+        }
+        if (size < HEADER_BYTES_MIN) {
+            throw new Disconnect(Reason.MALFORMED, "%d is not the size of a Kafka request".formatted(size));
+        }
+        if (size > sizeMax) {
+            throw new Disconnect(
+                    Reason.OVERSIZED, "a request has %d bytes, but the limit is %d".formatted(size, sizeMax));
+        }
+    }
+
+    private void copy(ByteBuf input) {
+        int length = Math.min(input.readableBytes(), body.length - filled);
+        input.readBytes(body, filled, length);
+        filled += length;
+        if (filled < size) {
+            watchForStall();
+        }
+    }
+
+    private void watchForStall() {
+        memory.awaitClient(() -> disconnect.accept(
+                new Disconnect(Reason.TIMEOUT, "the client stalled within a request while memory was scarce")));
+    }
+
+    /** Enlarges the buffer, or starts to wait for memory and returns false. */
+    private boolean grow(int arrived, boolean alone) {
+        int capacity = size;
+        if (!fullyReserved && !(alone && size <= FREE_BYTES)) {
+            int proportional = (int) Math.min(size, (long) GROWTH_FACTOR * (filled + arrived));
+            if (memory.tryResizeIfPlentiful(charge(proportional))) {
+                capacity = proportional;
+            } else if (!memory.tryResize(charge(size))) {
+                awaitMemory();
+                return false;
+            }
+        }
+        body = Arrays.copyOf(body, capacity);
+        return true;
+    }
+
+    // The callback handles every outcome of the wait.
+    @SuppressWarnings("FutureReturnValueIgnored")
+    private void awaitMemory() {
+        memory.clientDone();
+        // A reservation holds nothing while it waits, so a second one waits for the part that is missing.
+        Reservation missing = budget.newReservation();
+        awaited = missing;
+        missing.reserve(charge(size) - memory.bytes(), ServiceLimits.REQUEST_TIMEOUT, loop)
+                .thenAccept(granted -> {
+                    if (awaited != missing) {
+                        return;
+                    }
+                    if (!granted) {
+                        disconnect.accept(new Disconnect(
+                                Reason.OVERLOADED,
+                                String.valueOf(missing.rejection().getMessage())));
+                        return;
+                    }
+                    memory.resize(charge(size));
+                    missing.close();
+                    awaited = null;
+                    fullyReserved = true;
+                    onMemoryGranted.run();
+                });
+    }
+
+    private static long charge(int bytes) {
+        return (long) RequestMemory.COPIES * bytes;
+    }
+
+    private Frame finish() {
+        memory.clientDone();
+        Frame frame = new Frame(ByteBuffer.wrap(body), memory);
+        sizeFieldBytes = 0;
+        size = 0;
+        body = EMPTY;
+        filled = 0;
+        memory = budget.newReservation();
+        fullyReserved = false;
+        return frame;
+    }
+
+    /** Discards the unread bytes and the current frame. Idempotent. */
+    @Override
+    public void close() {
+        unread.forEach(ByteBuf::release);
+        unread.clear();
+        body = EMPTY;
+        Reservation missing = awaited;
+        awaited = null;
+        if (missing != null) {
+            missing.close();
+        }
+        memory.close();
+    }
+}
