@@ -60,7 +60,15 @@ public final class PeerRun {
      * @throws IOException if there is no compiler, or the adapter does not compile against this release
      */
     public static PeerRun of(StockRelease release, Path directory) throws IOException {
-        String adapter = release.product().adapter();
+        return of(release, release.product().adapter(), directory);
+    }
+
+    /**
+     * Prepares a client of {@code release}, by compiling one of the sources in the resource directory {@code adapters}.
+     *
+     * @throws IOException if there is no compiler, or the source does not compile against this release
+     */
+    public static PeerRun of(StockRelease release, String adapter, Path directory) throws IOException {
         Path classes = Directories.create(directory.resolve("adapter"));
         List<Path> entries = new ArrayList<>(List.of(classes));
         for (Class<?> type : LOAD_GENERATOR) {
@@ -116,21 +124,35 @@ public final class PeerRun {
      * @throws VerificationException if the records that were read back differ from the acknowledged ones
      */
     public Map<String, Object> run(PeerTask task, Children clients) throws IOException {
-        Path resultFile = directory.resolve("result");
-        List<String> args = new ArrayList<>(List.of(adapter, resultFile.toString()));
-        args.addAll(task.arguments());
-        Child client = clients.startLogged(
-                "the client",
-                new JavaCommand(PeerJvmOptions.client(directory), classPath, PeerClient.class.getName(), args),
-                directory.resolve("client.log"));
-        if (client.exitCode() != 0) {
-            throw new IOException("the client exited without a result: " + client.lastLogLine());
-        }
-        PeerResult result = PeerResult.parse(Files.readAllLines(resultFile));
+        PeerResult result = PeerResult.parse(run(PeerClient.class.getName(), List.of(adapter), task.arguments(), clients));
         String problem = result.problem();
         if (problem != null) {
             throw new VerificationException(problem);
         }
         return result.figures();
+    }
+
+    /**
+     * Runs the compiled source as a program whose first argument is its result file, and returns the lines of that file.
+     *
+     * @throws IOException if the program fails
+     */
+    public List<String> runProgram(List<String> arguments, Children clients) throws IOException {
+        return run(adapter, List.of(), arguments, clients);
+    }
+
+    private List<String> run(String mainClass, List<String> beforeResultFile, List<String> afterResultFile, Children clients) throws IOException {
+        Path resultFile = directory.resolve("result");
+        List<String> args = new ArrayList<>(beforeResultFile);
+        args.add(resultFile.toString());
+        args.addAll(afterResultFile);
+        Child client = clients.startLogged(
+                "the client",
+                new JavaCommand(PeerJvmOptions.client(directory), classPath, mainClass, args),
+                directory.resolve("client.log"));
+        if (client.exitCode() != 0) {
+            throw new IOException("the client exited without a result: " + client.lastLogLine());
+        }
+        return Files.readAllLines(resultFile);
     }
 }

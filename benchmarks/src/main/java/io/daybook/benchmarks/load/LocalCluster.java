@@ -44,6 +44,7 @@ public final class LocalCluster implements Servers {
     private final int bookies;
     private final List<String> memoryLimits;
     private final Children bookieProcesses = new Children(ENVIRONMENT);
+    private final Children proxyProcess = new Children();
     private final Children zooKeeperProcess = new Children();
 
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -93,7 +94,7 @@ public final class LocalCluster implements Servers {
                 directory.resolve("zookeeper"),
                 "--port",
                 0);
-        String metadata = awaitReady(zooKeeper, "metadata=");
+        String metadata = field(awaitReady(zooKeeper), "metadata=");
         init.initialize(metadata);
         uri = metadata;
         startBookies();
@@ -127,11 +128,28 @@ public final class LocalCluster implements Servers {
         }
         List<Integer> boundPorts = new ArrayList<>();
         for (Child child : started) {
-            String address = awaitReady(child, "address=");
+            String address = field(awaitReady(child), "address=");
             boundPorts.add(Integer.parseInt(address.substring(address.lastIndexOf(':') + 1)));
         }
         ports = boundPorts;
         starting = false;
+    }
+
+    /** The addresses of a proxy's ports. */
+    public record ProxyAddresses(String grpc, String kafka) {}
+
+    /**
+     * Starts a proxy with a Kafka port and the bookies' memory limits, and waits until it is ready.
+     *
+     * @param options further options of {@code proxy start}
+     */
+    public ProxyAddresses startProxy(List<String> options) throws IOException {
+        List<Object> args = new ArrayList<>(List.of("proxy", "start", "--metadata", uri, "--port", 0));
+        args.addAll(List.of("--set", "proxy.admin.port=0", "--set", "proxy.kafka.port=0"));
+        args.addAll(options);
+        
+        String ready = awaitReady(spawn(proxyProcess, "proxy", memoryLimits, args.toArray()));
+        return new ProxyAddresses(field(ready, "http="), field(ready, "kafka="));
     }
 
     private Child spawn(Children group, String name, List<String> jvmOptions, Object... args) throws IOException {
@@ -146,18 +164,26 @@ public final class LocalCluster implements Servers {
                 directory.resolve(name + ".log"));
     }
 
-    /** Waits for the "ready" line that a server prints first, and returns the value of {@code key} in that line. */
-    private static String awaitReady(Child server, String key) throws IOException {
+    /** Waits for the "ready" line that a server prints first, and returns that line. */
+    private static String awaitReady(Child server) throws IOException {
         String line = server.output().readLine();
-        int at = line == null ? -1 : line.indexOf(key);
-        if (line == null || !line.startsWith("ready ") || at < 0) {
+        
+        if (line == null || !line.startsWith("ready ") ) {
             throw new IOException("%s of the temporary cluster did not start%s: %s"
                     .formatted(
                             server.name(),
                             server.waitForExit(EXIT_WAIT_MILLIS) ? " and exited with status " + server.exitCode() : "",
                             server.lastLogLine()));
         }
-        return line.substring(at + key.length()).split(" ", 2)[0];
+        return line;
+    }
+
+    private static String field(String readyLine, String key) throws IOException {
+        int at = readyLine.indexOf(key);
+        if (at < 0) {
+            throw new IOException("a server's ready line has no '%s': %s".formatted(key, readyLine));
+        }
+        return readyLine.substring(at + key.length()).split(" ", 2)[0];
     }
 
     /** Returns the metadata URI. */
@@ -217,11 +243,12 @@ public final class LocalCluster implements Servers {
     }
 
     /**
-     * Stops the bookies and then ZooKeeper, and waits for them to exit, even if another thread called this method
+     * Stops the proxy, the bookies and then ZooKeeper, and waits for them to exit, even if another thread called this method
      * first.
      */
     @Override
     public void close() {
+        proxyProcess.close();
         bookieProcesses.close();
         zooKeeperProcess.close();
         closed.countDown();

@@ -1,5 +1,7 @@
 package io.daybook.cli.bench;
 
+import io.daybook.cli.output.Table;
+import picocli.CommandLine.ParseResult;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.config.Durations;
 import io.daybook.base.time.SystemClock;
@@ -38,12 +40,14 @@ import picocli.CommandLine.Spec;
         name = "compare",
         description = {
             "Compares appends on Daybook with BookKeeper, DistributedLog, Kafka or the floor, a minimal replicated append. It runs the same workload alternately on a temporary cluster of each system, and prints the ratios.",
+            "With only Kafka as the peer and no --target, Kafka's Java client runs a fixed set of loads on both systems: producing, consuming and committing.",
             "All servers and clients are separate processes with the same memory limits. The releases of the peers are downloaded on first use."
         },
         footer = {
             "",
             "Examples: daybook bench compare --with bookkeeper-tuned,floor --warmup 30s",
             "          daybook bench compare --target stream --with kafka,kafka-fsync",
+            "          daybook bench compare --with kafka",
             "          daybook bench compare --rate half"
         })
 final class BenchCompare implements Callable<Integer> {
@@ -115,13 +119,17 @@ final class BenchCompare implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        ParseResult given = spec.commandLine().getParseResult();
+        if (peerOptions.selectsOnlyKafka() && !given.hasMatchedOption("--target")) {
+            return compareTopics(given);
+        }
         ComparisonCase workload = workload();
         List<Peer> peers = peerOptions.peers(workload);
         load.checkData();
         Map<Product, StockRelease> releases = peerOptions.releases(peers);
         List<Pairs> results = new ArrayList<>();
         peers.forEach(peer -> results.add(new Pairs(peer, releases.get(peer.product()), new Comparison())));
-        Path data = Objects.requireNonNullElse(load.data(), Path.of(System.getProperty("java.io.tmpdir")));
+        Path data = dataDirectory();
         double bandwidth;
         try (ShutdownSignal shutdown = new ShutdownSignal()) {
             ComparisonWorkspace workspace = new ComparisonWorkspace(data, shutdown);
@@ -147,6 +155,32 @@ final class BenchCompare implements Callable<Integer> {
                 spec.root().commandLine().getParseResult().originalArgs());
         new ComparisonReport(workload, reps, environment, Math.round(bandwidth / 1e6), command, results).print(output);
         return ExitCode.OK;
+    }
+
+    private int compareTopics(ParseResult given) throws IOException {
+        for (String option : List.of("--size", "--streams", "--rate", "--replication", "--verify-last")) {
+            if (given.hasMatchedOption(option)) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "%s does not apply to the fixed loads of Kafka's client; omit it, or add --target stream".formatted(option));
+            }
+        }
+        target = BenchLoad.Target.STREAM;
+        ComparisonCase workload = workload();
+        List<Peer> peers = peerOptions.peers(workload);
+        load.checkData();
+        StockRelease release = Objects.requireNonNull(peerOptions.releases(peers).get(Product.KAFKA));
+        try (ShutdownSignal shutdown = new ShutdownSignal()) {
+            ComparisonWorkspace workspace = new ComparisonWorkspace(dataDirectory(), shutdown);
+            workspace.requireSpace(DataDisk.RESERVE_BYTES);
+            TopicReport report = new TopicComparison(workload, release, client, peerOptions, workspace).run(peers, reps);
+            output.print(new Table<>(TopicReport.Row.class, report.rows()));
+        }
+        return ExitCode.OK;
+    }
+
+    private Path dataDirectory() {
+        return Objects.requireNonNullElse(load.data(), Path.of(System.getProperty("java.io.tmpdir")));
     }
 
     /** One run of one system, which returns its figures by key. */

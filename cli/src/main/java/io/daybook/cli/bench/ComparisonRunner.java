@@ -177,7 +177,7 @@ final class ComparisonRunner {
         return figures;
     }
 
-    private static long count(Map<String, Object> figures, String key) throws IOException {
+    static long count(Map<String, Object> figures, String key) throws IOException {
         if (figures.get(key) instanceof Number number) {
             return number.longValue();
         }
@@ -202,6 +202,11 @@ final class ComparisonRunner {
         if (workload.verifiedBytes() < Long.MAX_VALUE) {
             arguments.addAll(List.of("--verify-last", workload.verifiedBytes() + "B"));
         }
+        return figures(runBench(arguments, clients, directory).get(0));
+    }
+
+    /** Runs a benchmark command with {@code -o json} in a new process, and returns its results. */
+    static List<String> runBench(List<String> arguments, Children clients, Path directory) throws IOException {
         Child client = clients.start(
                 "the client",
                 JavaCommand.withCurrentClassPath(PeerJvmOptions.CLIENT_MEMORY, ProgramInfo.MAIN_CLASS, arguments),
@@ -215,7 +220,7 @@ final class ComparisonRunner {
         if (results.isEmpty() || client.exitCode() != 0) {
             throw new IOException("the client exited without a result: " + client.lastLogLine());
         }
-        return figures(results.get(0));
+        return results;
     }
 
     /** Parses a line of JSON, and returns its top-level numbers, strings and arrays of numbers. */

@@ -1,5 +1,6 @@
 package io.daybook.cli.bench;
 
+import java.util.Set;
 import io.daybook.benchmarks.compare.Peer;
 import io.daybook.benchmarks.compare.ReleaseDownload;
 import io.daybook.benchmarks.compare.StockRelease;
@@ -45,6 +46,12 @@ final class PeerOptions {
             paramLabel = "KEY=VALUE",
             description = "a setting of the peer's client, such as useV2WireProtocol=true; may be repeated")
     private Map<String, String> clientSettings = new LinkedHashMap<>();
+
+    /** Returns whether peers are selected and all of them are Kafka. */
+    boolean selectsOnlyKafka() {
+        return !names.isEmpty()
+                && Set.of(Peer.KAFKA.toString(), Peer.KAFKA_FSYNC.toString()).containsAll(names);
+    }
 
     /** Returns the selected peers, or fails the command if one of them cannot run {@code workload}. */
     List<Peer> peers(ComparisonCase workload) {

@@ -47,6 +47,7 @@ final class BenchCompareTest {
         compare("--with", "floor", "--stock-set", "a=b").assertFailed(ExitCode.USAGE, "one product");
         compare("--target", "stream", "--with", "kafka,distributedlog", "--stock-client-set", "a=b")
                 .assertFailed(ExitCode.USAGE, "one product");
+        compare("--with", "kafka", "--size", "1KiB").assertFailed(ExitCode.USAGE, "--size", "--target stream");
         compare("--verify-last", "0B").assertFailed(ExitCode.USAGE, "--verify-last");
     }
 

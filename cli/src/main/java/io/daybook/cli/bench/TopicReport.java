@@ -1,0 +1,71 @@
+package io.daybook.cli.bench;
+
+import io.daybook.benchmarks.compare.TopicFigure;
+import java.util.Objects;
+import java.util.function.ToDoubleFunction;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+
+/** The results of a {@link TopicComparison}: each figure of Daybook's Kafka port, as a ratio and against its target. */
+final class TopicReport {
+    /** The name of the reference that is Daybook's own client, through the same proxy. */
+    static final String GRPC = "daybook-grpc";
+
+    private static final double GRPC_TARGET = 0.6;
+
+    private record Pair(double ours, double theirs) {
+        double ratio() {
+            return ours / theirs;
+        }
+    }
+
+    /** The medians of all runs. {@code from} and {@code to} are the lowest and highest ratio. */
+    record Row(String against, String figure, String unit, double daybook, double other, double ratio, double from, double to, String target, boolean met) {}
+
+    private final Map<String, Map<TopicFigure, List<Pair>>> pairs = new LinkedHashMap<>();
+
+    /** Adds the figures of one round. */
+    void add(String against, Map<TopicFigure, Double> ours, Map<TopicFigure, Double> theirs) {
+        Map<TopicFigure, List<Pair>> figures = pairs.computeIfAbsent(against, name -> new EnumMap<>(TopicFigure.class));
+        theirs.forEach((figure, value) -> figures.computeIfAbsent(figure, absent -> new ArrayList<>())
+                .add(new Pair(Objects.requireNonNull(ours.get(figure), figure.label()), value)));
+    }
+
+    List<Row> rows() {
+        List<Row> rows = new ArrayList<>();
+        pairs.forEach((against, figures) -> figures.forEach((figure, runs) -> rows.add(row(against, figure, runs))));
+        return rows;
+    }
+
+    private static Row row(String against, TopicFigure figure, List<Pair> runs) {
+        double target = against.equals(GRPC) ? GRPC_TARGET : figure.target();
+        double[] ratios = sorted(runs, Pair::ratio);
+        double ratio = median(ratios);
+        return new Row(
+                against,
+                figure.label(),
+                figure.unit(),
+                round(median(sorted(runs, Pair::ours))),
+                round(median(sorted(runs, Pair::theirs))),
+                round(ratio),
+                round(ratios[0]),
+                round(ratios[ratios.length - 1]),
+                (figure.higherIsBetter() ? "at least " : "at most ") + target,
+                figure.higherIsBetter() ? ratio >= target : ratio <= target);
+    }
+
+    private static double[] sorted(List<Pair> runs, ToDoubleFunction<Pair> value) {
+        return runs.stream().mapToDouble(value).sorted().toArray();
+    }
+
+    private static double median(double[] sorted) {
+        return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
+    }
+
+    private static double round(double value) {
+        return value >= 100 ? Math.rint(value) : Math.rint(value * 100) / 100;
+    }
+}

@@ -1,0 +1,37 @@
+package io.daybook.cli.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.daybook.benchmarks.compare.TopicFigure;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+final class TopicReportTest {
+    private final TopicReport report = new TopicReport();
+
+    @Test
+    void reportsTheMedianAndRangeOfTheRatios() {
+        add("kafka", TopicFigure.SMALL_RATE, 300, 100);
+        add("kafka", TopicFigure.SMALL_RATE, 100, 200);
+        add("kafka", TopicFigure.SMALL_RATE, 500, 400);
+
+        assertThat(report.rows())
+                .extracting(TopicReport.Row::ratio, TopicReport.Row::from, TopicReport.Row::to)
+                .containsExactly(tuple(1.25, 0.5, 3.0));
+    }
+
+    @Test
+    void comparesEachRatioWithItsOwnTarget() {
+        add("kafka", TopicFigure.SMALL_RATE, 80, 100);
+        add("kafka", TopicFigure.SMALL_P99, 80, 100);
+        add("kafka", TopicFigure.CATCH_UP, 80, 100);
+        add(TopicReport.GRPC, TopicFigure.SMALL_RATE, 80, 100);
+
+        assertThat(report.rows()).extracting(TopicReport.Row::met).containsExactly(false, true, true, true);
+    }
+
+    private void add(String against, TopicFigure figure, double ours, double theirs) {
+        report.add(against, Map.of(figure, ours), Map.of(figure, theirs));
+    }
+}
