@@ -186,8 +186,8 @@ public final class KafkaLoads {
 
     private void produceOneAtATime(TopicPartition partition) throws Exception {
         try (KafkaProducer<byte[], byte[]> producer = producer(1)) {
-            Histogram latencies =
-                    repeat(offset -> producer.send(record(partition, 100, offset)).get());
+            Histogram latencies = repeat(
+                    offset -> producer.send(record(partition, 100, offset)).get());
             put(TopicFigure.SINGLE_P50, millis(latencies, 50));
             put(TopicFigure.SINGLE_P99, millis(latencies, 99));
         }

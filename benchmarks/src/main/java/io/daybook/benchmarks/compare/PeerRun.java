@@ -124,7 +124,8 @@ public final class PeerRun {
      * @throws VerificationException if the records that were read back differ from the acknowledged ones
      */
     public Map<String, Object> run(PeerTask task, Children clients) throws IOException {
-        PeerResult result = PeerResult.parse(run(PeerClient.class.getName(), List.of(adapter), task.arguments(), clients));
+        PeerResult result =
+                PeerResult.parse(run(PeerClient.class.getName(), List.of(adapter), task.arguments(), clients));
         String problem = result.problem();
         if (problem != null) {
             throw new VerificationException(problem);
@@ -141,7 +142,9 @@ public final class PeerRun {
         return run(adapter, List.of(), arguments, clients);
     }
 
-    private List<String> run(String mainClass, List<String> beforeResultFile, List<String> afterResultFile, Children clients) throws IOException {
+    private List<String> run(
+            String mainClass, List<String> beforeResultFile, List<String> afterResultFile, Children clients)
+            throws IOException {
         Path resultFile = directory.resolve("result");
         List<String> args = new ArrayList<>(beforeResultFile);
         args.add(resultFile.toString());

@@ -147,7 +147,7 @@ public final class LocalCluster implements Servers {
         List<Object> args = new ArrayList<>(List.of("proxy", "start", "--metadata", uri, "--port", 0));
         args.addAll(List.of("--set", "proxy.admin.port=0", "--set", "proxy.kafka.port=0"));
         args.addAll(options);
-        
+
         String ready = awaitReady(spawn(proxyProcess, "proxy", memoryLimits, args.toArray()));
         return new ProxyAddresses(field(ready, "http="), field(ready, "kafka="));
     }
@@ -167,8 +167,8 @@ public final class LocalCluster implements Servers {
     /** Waits for the "ready" line that a server prints first, and returns that line. */
     private static String awaitReady(Child server) throws IOException {
         String line = server.output().readLine();
-        
-        if (line == null || !line.startsWith("ready ") ) {
+
+        if (line == null || !line.startsWith("ready ")) {
             throw new IOException("%s of the temporary cluster did not start%s: %s"
                     .formatted(
                             server.name(),

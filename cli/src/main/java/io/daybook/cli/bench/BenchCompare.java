@@ -1,7 +1,5 @@
 package io.daybook.cli.bench;
 
-import io.daybook.cli.output.Table;
-import picocli.CommandLine.ParseResult;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.config.Durations;
 import io.daybook.base.time.SystemClock;
@@ -17,6 +15,7 @@ import io.daybook.cli.bench.ComparisonReport.Pairs;
 import io.daybook.cli.config.ClientOptions;
 import io.daybook.cli.output.JsonOutput;
 import io.daybook.cli.output.OutputOptions;
+import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.cli.support.ShutdownSignal;
@@ -33,6 +32,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
 /** {@code daybook bench compare}: runs the same workload alternately on temporary clusters of Daybook and its peers. */
@@ -162,18 +162,21 @@ final class BenchCompare implements Callable<Integer> {
             if (given.hasMatchedOption(option)) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
-                        "%s does not apply to the fixed loads of Kafka's client; omit it, or add --target stream".formatted(option));
+                        "%s does not apply to the fixed loads of Kafka's client; omit it, or add --target stream"
+                                .formatted(option));
             }
         }
         target = BenchLoad.Target.STREAM;
         ComparisonCase workload = workload();
         List<Peer> peers = peerOptions.peers(workload);
         load.checkData();
-        StockRelease release = Objects.requireNonNull(peerOptions.releases(peers).get(Product.KAFKA));
+        StockRelease release =
+                Objects.requireNonNull(peerOptions.releases(peers).get(Product.KAFKA));
         try (ShutdownSignal shutdown = new ShutdownSignal()) {
             ComparisonWorkspace workspace = new ComparisonWorkspace(dataDirectory(), shutdown);
             workspace.requireSpace(DataDisk.RESERVE_BYTES);
-            TopicReport report = new TopicComparison(workload, release, client, peerOptions, workspace).run(peers, reps);
+            TopicReport report =
+                    new TopicComparison(workload, release, client, peerOptions, workspace).run(peers, reps);
             output.print(new Table<>(TopicReport.Row.class, report.rows()));
         }
         return ExitCode.OK;

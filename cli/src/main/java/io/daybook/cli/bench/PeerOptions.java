@@ -1,6 +1,5 @@
 package io.daybook.cli.bench;
 
-import java.util.Set;
 import io.daybook.benchmarks.compare.Peer;
 import io.daybook.benchmarks.compare.ReleaseDownload;
 import io.daybook.benchmarks.compare.StockRelease;
@@ -15,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 

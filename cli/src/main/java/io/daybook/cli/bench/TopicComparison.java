@@ -1,25 +1,25 @@
 package io.daybook.cli.bench;
 
-import io.daybook.cli.connection.Connection;
-import java.io.IOException;
-import io.daybook.benchmarks.load.LocalCluster;
-import io.daybook.benchmarks.compare.PeerRun;
-import java.util.EnumMap;
-import java.util.ArrayList;
-import io.daybook.benchmarks.compare.PeerJvmOptions;
-import java.nio.file.Path;
-import io.daybook.benchmarks.compare.Peer;
-import io.daybook.cli.config.ClientOptions;
-import io.daybook.benchmarks.compare.KafkaCluster;
-import io.daybook.cli.support.ProgramInfo;
-import java.util.stream.LongStream;
-import io.daybook.benchmarks.compare.StockRelease;
-import java.util.Map;
-import io.daybook.benchmarks.compare.TopicFigure;
 import io.daybook.benchmarks.child.Children;
+import io.daybook.benchmarks.compare.KafkaCluster;
+import io.daybook.benchmarks.compare.Peer;
+import io.daybook.benchmarks.compare.PeerJvmOptions;
+import io.daybook.benchmarks.compare.PeerRun;
+import io.daybook.benchmarks.compare.StockRelease;
+import io.daybook.benchmarks.compare.TopicFigure;
 import io.daybook.benchmarks.load.LoadPlan;
+import io.daybook.benchmarks.load.LocalCluster;
+import io.daybook.cli.config.ClientOptions;
+import io.daybook.cli.connection.Connection;
+import io.daybook.cli.support.ProgramInfo;
 import io.daybook.ledger.Replication;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
 
 /**
  * Runs Kafka's Java client against Kafka and against the Kafka port of one proxy, each time on a new cluster. For
@@ -72,7 +72,10 @@ final class TopicComparison {
     private Map<TopicFigure, Double> onDaybook(DaybookClient client) throws IOException {
         return workspace.run(directory -> {
             try (LocalCluster cluster = new LocalCluster(
-                    directory, ProgramInfo.MAIN_CLASS, BenchCluster.bookies(replication), PeerJvmOptions.SERVER_MEMORY)) {
+                    directory,
+                    ProgramInfo.MAIN_CLASS,
+                    BenchCluster.bookies(replication),
+                    PeerJvmOptions.SERVER_MEMORY)) {
                 workspace.onAbort(cluster::close);
                 cluster.start(Connection::init);
                 return client.run(cluster, cluster.startProxy(daybookOptions.arguments()), directory);
@@ -117,13 +120,14 @@ final class TopicComparison {
         }
     }
 
-    private Map<TopicFigure, Double> runGrpcLoads(LocalCluster cluster, LocalCluster.ProxyAddresses proxy, Path directory)
-            throws IOException {
+    private Map<TopicFigure, Double> runGrpcLoads(
+            LocalCluster cluster, LocalCluster.ProxyAddresses proxy, Path directory) throws IOException {
         Map<TopicFigure, Double> figures = new EnumMap<>(TopicFigure.class);
         for (TopicFigure.Load load : TopicFigure.Load.values()) {
             List<String> arguments = new ArrayList<>(List.of("bench", "write", "-o", "json", "--keep", "--numbered"));
             arguments.addAll(List.of("--metadata", cluster.uri(), "--target", "stream", "--proxy", proxy.grpc()));
-            arguments.addAll(List.of("--size", load.recordBytes() + "B", "--streams", Integer.toString(load.partitions())));
+            arguments.addAll(
+                    List.of("--size", load.recordBytes() + "B", "--streams", Integer.toString(load.partitions())));
             arguments.addAll(List.of("--window", Integer.toString(plan.window()), "--verify-last", "1MiB"));
             arguments.addAll(List.of("--warmup", plan.warmup().toMillis() + "ms"));
             arguments.addAll(List.of("--duration", plan.duration().toMillis() + "ms"));
@@ -131,7 +135,8 @@ final class TopicComparison {
                 workspace.onAbort(clients::kill);
                 // The first result is that of the direct client, and the second that of the proxy.
                 List<String> results = ComparisonRunner.runBench(arguments, clients, directory);
-                long rate = ComparisonRunner.count(ComparisonRunner.figures(results.get(results.size() - 1)), "entriesPerS");
+                long rate = ComparisonRunner.count(
+                        ComparisonRunner.figures(results.get(results.size() - 1)), "entriesPerS");
                 figures.put(load.rate(), (double) rate);
             }
         }

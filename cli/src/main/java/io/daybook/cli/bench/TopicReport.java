@@ -1,13 +1,13 @@
 package io.daybook.cli.bench;
 
 import io.daybook.benchmarks.compare.TopicFigure;
-import java.util.Objects;
-import java.util.function.ToDoubleFunction;
-import java.util.EnumMap;
-import java.util.Map;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.ToDoubleFunction;
 
 /** The results of a {@link TopicComparison}: each figure of Daybook's Kafka port, as a ratio and against its target. */
 final class TopicReport {
@@ -23,7 +23,17 @@ final class TopicReport {
     }
 
     /** The medians of all runs. {@code from} and {@code to} are the lowest and highest ratio. */
-    record Row(String against, String figure, String unit, double daybook, double other, double ratio, double from, double to, String target, boolean met) {}
+    record Row(
+            String against,
+            String figure,
+            String unit,
+            double daybook,
+            double other,
+            double ratio,
+            double from,
+            double to,
+            String target,
+            boolean met) {}
 
     private final Map<String, Map<TopicFigure, List<Pair>>> pairs = new LinkedHashMap<>();
 
