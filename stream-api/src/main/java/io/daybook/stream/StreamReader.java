@@ -1,5 +1,6 @@
 package io.daybook.stream;
 
+import io.daybook.base.Internal;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
@@ -56,6 +57,17 @@ public interface StreamReader extends AutoCloseable {
 
     /** Returns the offset of the next record that this reader will return. */
     long offset();
+
+    /**
+     * Returns a lower bound for the head of the stream. A direct reader watches the stream's metadata, so its value
+     * follows a truncation within milliseconds.
+     *
+     * @hidden
+     */
+    @Internal
+    default long knownHead() {
+        return 0;
+    }
 
     /** Returns the position of this reader as a token that can be stored and passed to {@link StartPosition#token}. */
     PositionToken position();

@@ -72,6 +72,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     private boolean closed;
     // Written on the loop, and read from any thread.
     private volatile Delivery delivery;
+    private volatile long head;
 
     /**
      * Creates a reader at {@code offset}.
@@ -90,6 +91,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             Loop loop,
             ReaderMetrics metrics) {
         this.stream = stream;
+        this.head = metadata.head();
         this.hint = hint;
         this.config = config;
         this.options = options;
@@ -158,6 +160,11 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     @Override
     public long offset() {
         return position().offset();
+    }
+
+    @Override
+    public long knownHead() {
+        return head;
     }
 
     @Override
@@ -497,6 +504,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
                     Outcome.NOT_APPLIED, "stream %s has been deleted".formatted(newer.name())));
             return;
         }
+        head = newer.head();
         switch (history.update(newer, readAhead.position())) {
             case CONTINUED -> advance();
             case LOST_AHEAD -> {

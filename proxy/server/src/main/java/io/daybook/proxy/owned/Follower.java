@@ -63,6 +63,8 @@ final class Follower implements StreamReader {
     private @Nullable StreamException closeReason;
     private volatile long offset;
     private volatile long knownTail;
+    private volatile @Nullable SharedTail lastSharedTail;
+    private volatile int sharers;
 
     private record Read(int maxRecords, long maxBytes, long deadlineNanos, Promise<Records> result) {}
 
@@ -207,7 +209,9 @@ final class Follower implements StreamReader {
     }
 
     private SharedTail sharedTail() {
-        return tails.tail(followed(), stream, options.stored());
+        SharedTail tail = tails.tail(followed(), stream, options.stored());
+        lastSharedTail = tail;
+        return tail;
     }
 
     /**
@@ -227,6 +231,7 @@ final class Follower implements StreamReader {
     }
 
     private void readShared(SharedTail tail, Read read) {
+        sharers = followed().followers();
         Records records = tail.take(offset, read.maxRecords(), read.maxBytes());
         if (records != null) {
             deliver(read, records, records.endOffset(offset));
@@ -311,6 +316,7 @@ final class Follower implements StreamReader {
      */
     private void readPrivately(StreamReader reader, Read read) {
         busy = true;
+        sharers = 0;
         Duration wait = Duration.ofNanos(Math.min(remainingNanos(read), PRIVATE_WAIT_NANOS));
         Promise<Records> next = loop.adopt(reader.next(read.maxRecords(), read.maxBytes(), wait));
         Futures.whenDone(next, loop, (records, failure) -> {
@@ -363,6 +369,14 @@ final class Follower implements StreamReader {
     /** Returns the tail offset of the stream as far as this follower knows it. May be called from any thread. */
     long tail() {
         return Math.max(offset, knownTail);
+    }
+
+    /** Returns what the shared tail knows now, also between reads. May be called from any thread. */
+    SharedTails.Progress progress() {
+        SharedTail tail = lastSharedTail;
+        return tail == null
+                ? new SharedTails.Progress(0, 0, 0)
+                : new SharedTails.Progress(tail.head(), Math.max(0, tail.end()), sharers);
     }
 
     @Override

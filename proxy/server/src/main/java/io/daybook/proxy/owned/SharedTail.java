@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The buffer starts at the offset that was the tail when the first follower arrived. A follower whose position is
  * before the buffer uses a private reader until it has caught up.
  *
- * <p>Thread safety: confined to one loop.
+ * <p>Thread safety: confined to one loop, except {@link #head} and {@link #end()}.
  */
 final class SharedTail {
     private static final int RECORDS_MAX = 10_000;
@@ -41,10 +41,10 @@ final class SharedTail {
     private final ArrayDeque<Chunk> chunks = new ArrayDeque<>();
     // The callbacks of the followers that wait for the next change.
     private final Set<Runnable> waiting = new LinkedHashSet<>();
-    private @Nullable StreamReader reader;
+    private volatile @Nullable StreamReader reader;
     private long bufferedBytes;
     // The offset after the last buffered record, or -1 until the reader is open.
-    private long next = -1;
+    private volatile long next = -1;
     private boolean closed;
 
     /** A listener that is notified when the shared tail stops. */
@@ -203,6 +203,12 @@ final class SharedTail {
         List<Runnable> callback = List.copyOf(waiting);
         waiting.clear();
         callback.forEach(Runnable::run);
+    }
+
+    /** Returns the head of the stream, or 0 until the reader is open. The buffer can start before the head. */
+    long head() {
+        StreamReader opened = reader;
+        return opened == null ? 0 : opened.knownHead();
     }
 
     /** Returns the offset after the newest record that was read, or -1 until the reader is open. */

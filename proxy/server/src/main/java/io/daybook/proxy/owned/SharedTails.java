@@ -34,6 +34,16 @@ public final class SharedTails implements AutoCloseable {
     private final ProxyMemory memory;
     private final List<TailShard> shards;
 
+    /**
+     * The state of a followed stream. The offsets do not depend on the follower's position, and are 0 until the shared
+     * tail is open.
+     *
+     * @param head the offset of the oldest record that has not been truncated
+     * @param tail the offset after the newest record that can be read
+     * @param sharers the number of followers of the shared tail, or 0 if the last read used a private reader
+     */
+    public record Progress(long head, long tail, int sharers) {}
+
     /** Creates an instance on one loop, with the default memory budgets for this JVM's heap. */
     public SharedTails(Namespace namespace, Loop loop) {
         this(namespace, loop, ProxyMemory.of(ProxyMemory.affordable(), loop.clock()));
@@ -152,5 +162,10 @@ public final class SharedTails implements AutoCloseable {
     /** Returns the end of the stream as far as a reader from {@link #open} knows it. */
     public static long tail(StreamReader reader) {
         return reader instanceof Follower follower ? follower.tail() : reader.offset();
+    }
+
+    /** Returns the current state of the stream of a follower from {@link #open} or {@link #follow}. */
+    public static Progress progress(StreamReader follower) {
+        return ((Follower) follower).progress();
     }
 }

@@ -67,6 +67,10 @@ final class TailShard {
             return failure;
         }
 
+        int followers() {
+            return followers;
+        }
+
         @Override
         public void failed(Throwable cause) {
             failure = cause;

@@ -1,0 +1,74 @@
+package io.daybook.proxy.kafka.fetch;
+
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Limits how many partitions of one connection catch up concurrently. Each of them needs a private reader and a buffer,
+ * so a consumer of many partitions would otherwise exhaust the proxy's memory budgets. Partitions get their turns in
+ * the order in which they asked.
+ *
+ * <p>Thread safety: confined to the connection's thread.
+ */
+final class CatchUpTurns {
+    private static final int TURNS_MAX = 16;
+    // Long enough to amortize the opening of a reader.
+    private static final long TURN_NANOS = 200_000_000;
+
+    // The holders of turns, with the times at which their turns began.
+    private final Map<Holder, Long> holders = new LinkedHashMap<>();
+    private final Set<Holder> waiting = new LinkedHashSet<>();
+
+    /** A partition that needs a turn. */
+    interface Holder {
+        /** Reports that the turn which {@link #take} refused has begun. */
+        void onTurn();
+    }
+
+    /** Returns whether {@code holder} has a turn. If not, it is queued for one. */
+    boolean take(Holder holder) {
+        if (holders.containsKey(holder)) {
+            return true;
+        }
+        if (holders.size() < TURNS_MAX) {
+            holders.put(holder, System.nanoTime());
+            return true;
+        }
+        waiting.add(holder);
+        return false;
+    }
+
+    /** Returns whether {@code holder} has had its turn for long enough, while other partitions are waiting. */
+    boolean isOver(Holder holder) {
+        return lastsLonger(holder, TURN_NANOS);
+    }
+
+    /** Returns whether {@code holder} has had its turn for more than {@code nanos}, while others are waiting. */
+    boolean lastsLonger(Holder holder, long nanos) {
+        Long began = waiting.isEmpty() ? null : holders.get(holder);
+        return began != null && System.nanoTime() - began > nanos;
+    }
+
+    boolean hasWaiters() {
+        return !waiting.isEmpty();
+    }
+
+    /** Ends the turn of {@code holder}, or its wait for one. */
+    void leave(Holder holder) {
+        waiting.remove(holder);
+        if (holders.remove(holder) != null && !waiting.isEmpty()) {
+            Holder next = waiting.iterator().next();
+            waiting.remove(next);
+            holders.put(next, System.nanoTime());
+            next.onTurn();
+        }
+    }
+
+    /** Ends all turns and waits without starting new turns. */
+    void clear() {
+        waiting.clear();
+        holders.clear();
+    }
+}

@@ -1,0 +1,102 @@
+package io.daybook.proxy.kafka.fetch;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.StreamRef;
+import io.daybook.proxy.service.WriteOperations;
+import io.daybook.proxy.wire.Redirects;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamOwner;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Finds the offset after the last acknowledged record of a stream. The callers that wait for one stream share a query,
+ * but a caller never joins a query that has already started, because its result could miss an acknowledged record.
+ *
+ * <p>Thread safety: thread-safe. The state is guarded by a lock, because the threads of all connections call this class.
+ */
+final class LatestOffsets {
+    // A shared query has no single client. Each caller has checked its client's permissions.
+    private static final Caller PORT = Caller.unrestricted("kafka-offsets");
+
+    private final WriteOperations writes;
+    // For each stream with a query in flight, the callers that wait for the next query.
+    private final Map<StreamId, List<CompletableFuture<Latest>>> waiting = new HashMap<>();
+
+    /**
+     * The end of a stream.
+     *
+     * @param certain false if a direct writer owns the stream, and so may have acknowledged later records
+     */
+    record Latest(long offset, boolean certain) {}
+
+    LatestOffsets(WriteOperations writes) {
+        this.writes = writes;
+    }
+
+    CompletableFuture<Latest> find(LogStream stream) {
+        CompletableFuture<Latest> result = new CompletableFuture<>();
+        synchronized (this) {
+            List<CompletableFuture<Latest>> next = waiting.putIfAbsent(stream.id(), new ArrayList<>());
+            if (next != null) {
+                next.add(result);
+                return result;
+            }
+        }
+        query(stream, List.of(result));
+        return result;
+    }
+
+    private void query(LogStream stream, List<CompletableFuture<Latest>> callers) {
+        stream.describe().thenCompose(this::confirm).whenComplete((latest, failure) -> {
+            for (CompletableFuture<Latest> caller : callers) {
+                if (failure == null) {
+                    caller.complete(latest);
+                } else {
+                    caller.completeExceptionally(Futures.cause(failure));
+                }
+            }
+            List<CompletableFuture<Latest>> next = takeWaiting(stream.id());
+            if (!next.isEmpty()) {
+                query(stream, next);
+            }
+        });
+    }
+
+    private synchronized List<CompletableFuture<Latest>> takeWaiting(StreamId stream) {
+        List<CompletableFuture<Latest>> next = Objects.requireNonNull(waiting.remove(stream));
+        if (!next.isEmpty()) {
+            waiting.put(stream, new ArrayList<>());
+        }
+        return next;
+    }
+
+    /** Asks the owning proxy, unless the metadata is conclusive. A segment without an owner is recovered first. */
+    private CompletableFuture<Latest> confirm(StreamInfo info) {
+        if (info.sealed() || info.segments().stream().allMatch(segment -> segment.endOffset() >= 0)) {
+            return CompletableFuture.completedFuture(new Latest(info.tail(), true));
+        }
+        CompletableFuture<Latest> committed = CompletableFuture.completedFuture(new Latest(info.tail(), false));
+        StreamOwner owner = info.owner();
+        if (owner != null && !Redirects.isProxy(owner.address())) {
+            return committed;
+        }
+        return writes.tail(PORT, StreamRef.of(info.name(), info.id()))
+                .thenApply(exact -> new Latest(exact.tail(), true))
+                .exceptionallyCompose(
+                        failure -> isDirectOwner(failure) ? committed : CompletableFuture.failedFuture(failure));
+    }
+
+    private static boolean isDirectOwner(Throwable failure) {
+        return Futures.cause(failure) instanceof StreamException.Owned
+                && Redirects.redirectTarget(failure).isEmpty();
+    }
+}

@@ -1,0 +1,376 @@
+package io.daybook.proxy.kafka.fetch;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.proxy.memory.MemoryBudget;
+import io.daybook.proxy.memory.MemoryBudget.Reservation;
+import io.daybook.proxy.memory.ResponseMemory;
+import io.daybook.proxy.owned.SharedTails;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.Records;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamReader;
+import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.OffsetOutOfRangeException;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads one partition for one connection, ahead of the consumer's fetches. A seek replaces the reader.
+ *
+ * <pre>
+ * LOCATING  -> FOLLOWING  the position is between the head and the tail
+ * LOCATING  -> FAILED     the position is out of range, or the stream cannot be described
+ * FOLLOWING -> LOCATING   the bookies do not show the position yet
+ * FOLLOWING -> FAILED     a read has failed; buffered records are still sent
+ * any       -> CLOSED
+ * </pre>
+ *
+ * <p>The head and the tail come from the stream's shared tail, so they are current wherever the consumer reads.
+ *
+ * <p>Thread safety: confined to the connection's thread.
+ */
+final class PartitionReader implements CatchUpTurns.Holder {
+    private static final ReaderOptions STORED = ReaderOptions.DEFAULT.withStored(true);
+    private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
+    private static final int READ_BYTES_MAX = 1 << 20;
+    // How long an offset beyond the committed tail of a direct writer has to appear.
+    private static final long UNCERTAIN_TAIL_NANOS = 5_000_000_000L;
+    private static final long LOCATE_BACKOFF_MILLIS = 100;
+    // A turn in which no record has arrived for this long is given up, so that it cannot block the other partitions.
+    private static final long STUCK_TURN_NANOS = 5_000_000_000L;
+
+    private enum State {
+        LOCATING,
+        FOLLOWING,
+        FAILED,
+        CLOSED
+    }
+
+    private final TopicPartition partition;
+    private final LogStream stream;
+    private final FetchComponents components;
+    private final EventExecutor executor;
+    private final CatchUpTurns turns;
+    private final Runnable onChange;
+    private final MemoryBudget responses;
+    private final BatchBuffer buffer;
+    private final long openedNanos = System.nanoTime();
+
+    private State state = State.LOCATING;
+    private Errors error = Errors.NONE;
+    private long failedNanos;
+    private long usedNanos = openedNanos;
+    private @Nullable Source source;
+    // How many bytes to read ahead; 0 while the consumer does not fetch this partition.
+    private int wantedBytes;
+    private long head = -1;
+    private long tail = -1;
+
+    /** A follower of the stream, and the state of its reads. */
+    private static final class Source {
+        private final StreamReader follower;
+        private final Reservation memory;
+        private boolean reading;
+        private boolean shared;
+        private boolean ended;
+
+        Source(StreamReader follower, Reservation memory) {
+            this.follower = follower;
+            this.memory = memory;
+        }
+    }
+
+    /**
+     * Creates a reader and starts to locate {@code position}.
+     *
+     * @param onChange called when records, offsets or an error have become available
+     */
+    PartitionReader(
+            TopicPartition partition,
+            LogStream stream,
+            long position,
+            FetchComponents components,
+            EventExecutor executor,
+            CatchUpTurns turns,
+            Runnable onChange) {
+        this.partition = partition;
+        this.stream = stream;
+        this.components = components;
+        this.executor = executor;
+        this.turns = turns;
+        this.onChange = onChange;
+        this.responses = components.tails().memory().responses();
+        this.buffer = new BatchBuffer(position, components.converted(), responses.newReservation());
+        locate(openedNanos);
+    }
+
+    // ---- locating the position
+
+    private void locate(long sinceNanos) {
+        whenDone(stream.describe(), info -> {
+            head = Math.max(head, info.head());
+            tail = Math.max(tail, info.tail());
+            if (buffer.position() < head) {
+                fail(new OffsetOutOfRangeException("the offset is before the head"));
+            } else if (buffer.end() <= info.tail()) {
+                follow();
+            } else {
+                whenDone(components.latest().find(stream), latest -> compare(latest, sinceNanos));
+            }
+        });
+    }
+
+    private void compare(LatestOffsets.Latest latest, long sinceNanos) {
+        tail = Math.max(tail, latest.offset());
+        if (buffer.end() <= latest.offset()) {
+            follow();
+        } else if (latest.certain() || System.nanoTime() - sinceNanos > UNCERTAIN_TAIL_NANOS) {
+            fail(new OffsetOutOfRangeException("the offset is beyond the tail"));
+        } else {
+            locateLater(sinceNanos);
+        }
+    }
+
+    private void locateLater(long sinceNanos) {
+        executor.schedule(
+                () -> {
+                    if (state == State.LOCATING) {
+                        locate(sinceNanos);
+                    }
+                },
+                LOCATE_BACKOFF_MILLIS,
+                TimeUnit.MILLISECONDS);
+    }
+
+    // ---- reading ahead
+
+    private void follow() {
+        state = State.FOLLOWING;
+        replaceSource();
+        readAhead();
+    }
+
+    /** Opens the new follower before it closes the old one, so that the shared tail stays open. */
+    private void replaceSource() {
+        Reservation memory = responses.newReservation();
+        StreamReader follower =
+                components.tails().follow(stream, buffer.end(), STORED, new ResponseMemory(memory, record -> 0));
+        closeSource();
+        source = new Source(follower, memory);
+    }
+
+    private void closeSource() {
+        Source old = source;
+        source = null;
+        if (old != null) {
+            old.memory.close();
+            old.follower.close();
+        }
+    }
+
+    /** Starts a read if the buffer has space, and takes or ends a turn as needed. */
+    private void readAhead() {
+        Source current = source;
+        if (current == null) {
+            return;
+        }
+        refreshOffsets();
+        boolean catchingUp = !current.shared && buffer.end() < tail;
+        if (buffer.isEmpty() && (!catchingUp || (current.reading && turns.lastsLonger(this, STUCK_TURN_NANOS)))) {
+            turns.leave(this);
+        }
+        if (current.reading || current.ended || buffer.availableBytes() >= wantedBytes) {
+            return;
+        }
+        if (!buffer.isEmpty() && (turns.isOver(this) || responses.isScarce())) {
+            return;
+        }
+        if (turns.isOver(this)) {
+            // A new follower has no private reader, whose memory the next partition needs.
+            replaceSource();
+            turns.leave(this);
+            turns.take(this);
+        } else if (!catchingUp || turns.take(this)) {
+            read(current);
+        }
+    }
+
+    private void read(Source from) {
+        from.reading = true;
+        long bytes = Math.min(READ_BYTES_MAX, wantedBytes - buffer.availableBytes());
+        from.follower
+                .next(Integer.MAX_VALUE, bytes, READ_TIMEOUT)
+                .whenComplete((records, failure) -> run(() -> {
+                    if (from != source) {
+                        return;
+                    }
+                    if (failure == null) {
+                        onRecords(from, records);
+                    } else if (Futures.cause(failure) instanceof StreamException.OffsetBeyondTail) {
+                        closeSource();
+                        turns.leave(this);
+                        state = State.LOCATING;
+                        locateLater(System.nanoTime());
+                    } else {
+                        fail(failure);
+                    }
+                }));
+    }
+
+    private void onRecords(Source from, Records records) {
+        int sharers = SharedTails.progress(from.follower).sharers();
+        buffer.add(records.batches(), sharers > 1);
+        from.memory.release();
+        from.reading = false;
+        from.shared = sharers > 0;
+        from.ended = records.endOfStream();
+        tail = Math.max(tail, buffer.end());
+        readAhead();
+    }
+
+    @Override
+    public void onTurn() {
+        run(this::readAhead);
+    }
+
+    private void refreshOffsets() {
+        Source current = source;
+        if (current != null) {
+            SharedTails.Progress progress = SharedTails.progress(current.follower);
+            head = Math.max(head, progress.head());
+            tail = Math.max(Math.max(tail, head), progress.tail());
+        }
+    }
+
+    private <T> void whenDone(CompletableFuture<T> future, Consumer<T> next) {
+        future.whenComplete((value, failure) -> run(() -> {
+            if (failure == null) {
+                next.accept(value);
+            } else {
+                fail(failure);
+            }
+        }));
+    }
+
+    /** Runs a step in a new task of the connection's thread, and then notifies the fetch that is waiting. */
+    private void run(Runnable step) {
+        executor.execute(() -> {
+            if (state == State.CLOSED || state == State.FAILED) {
+                return;
+            }
+            try {
+                step.run();
+            } catch (RuntimeException failure) {
+                fail(failure);
+            }
+            onChange.run();
+        });
+    }
+
+    private void fail(Throwable failure) {
+        state = State.FAILED;
+        failedNanos = System.nanoTime();
+        error = components.streams().report(partition, failure);
+        if (error == Errors.OFFSET_OUT_OF_RANGE || error == Errors.UNKNOWN_TOPIC_OR_PARTITION) {
+            buffer.clear();
+        }
+        closeSource();
+        turns.leave(this);
+    }
+
+    // ---- serving fetches
+
+    /** Reports that a fetch wants up to {@code bytes} of this partition. */
+    void request(int bytes) {
+        markUsed();
+        wantedBytes = Math.max(1, bytes);
+        readAhead();
+    }
+
+    /** Restarts the idle timeouts. */
+    void markUsed() {
+        usedNanos = System.nanoTime();
+    }
+
+    /** Updates the offsets, and returns the error to send. An error follows the records that were read before it. */
+    Errors poll() {
+        refreshOffsets();
+        // The buffer and the shared tail keep records that have been truncated since they were read.
+        if (state == State.FOLLOWING && buffer.position() < head) {
+            fail(new OffsetOutOfRangeException("the offset has been truncated"));
+        }
+        return buffer.isEmpty() ? error : Errors.NONE;
+    }
+
+    /** Takes records as {@link BatchBuffer#take} does. If they cannot be decoded, the reader fails instead. */
+    MemoryRecords take(int bytesMax, boolean atLeastOne, boolean maySplit) {
+        try {
+            MemoryRecords records = buffer.take(bytesMax, atLeastOne, maySplit);
+            readAhead();
+            return records;
+        } catch (StreamException undecodable) {
+            buffer.clear();
+            fail(undecodable);
+            return MemoryRecords.EMPTY;
+        }
+    }
+
+    /** Frees the memory and the turn of a partition that the consumer is not fetching. The position is kept. */
+    void suspend() {
+        wantedBytes = 0;
+        Source current = source;
+        boolean holdsMemory = !buffer.isEmpty() || (current != null && current.reading && !current.shared);
+        buffer.clear();
+        if (current != null && holdsMemory) {
+            replaceSource();
+        }
+        turns.leave(this);
+    }
+
+    void close() {
+        state = State.CLOSED;
+        buffer.clear();
+        closeSource();
+        turns.leave(this);
+    }
+
+    StreamId stream() {
+        return stream.id();
+    }
+
+    BatchBuffer buffer() {
+        return buffer;
+    }
+
+    /** Returns the log start offset, or −1 until it is known. */
+    long head() {
+        return head;
+    }
+
+    /** Returns the high watermark, or −1 until it is known. */
+    long tail() {
+        return tail;
+    }
+
+    long openedNanos() {
+        return openedNanos;
+    }
+
+    /** Returns when a fetch last asked for this partition or was answered. */
+    long usedNanos() {
+        return usedNanos;
+    }
+
+    /** Returns whether this reader has nothing left but an error that is at least {@code ageNanos} old. */
+    boolean hasFailed(long ageNanos) {
+        return state == State.FAILED && buffer.isEmpty() && System.nanoTime() - failedNanos >= ageNanos;
+    }
+}
