@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  */
 final class UnsupportedDefaultsTest {
     /**
-     * The methods for which the proxy's gRPC protocol has no call (see docs/proxy-client.md). The last three are
+     * The methods for which the proxy's gRPC protocol has no call (see docs/proxy-client.md). The last six are
      * internal.
      */
     private static final List<String> NOT_THROUGH_PROXIES = List.of(
@@ -33,6 +33,9 @@ final class UnsupportedDefaultsTest {
             "ProxyNamespace.processes",
             "ProxyNamespace.stream",
             "ProxyNamespace.createAtVersion",
+            "ProxyNamespace.registry",
+            "ProxyNamespace.systemStreams",
+            "ProxyNamespace.topics",
             "ProxyStream.resumeCursor");
 
     @Test

@@ -428,6 +428,16 @@ public interface Namespace extends AutoCloseable {
         throw new StreamException.Unsupported("topics need a direct connection to the metadata store", null);
     }
 
+    /**
+     * Returns the registrations of the processes that are connected directly to this namespace.
+     *
+     * @hidden
+     */
+    @Internal
+    default ProcessRegistry registry() {
+        throw new StreamException.Unsupported("the registry needs a direct connection to the metadata store", null);
+    }
+
     /** Returns the metrics of this connection; {@link Metrics#read} returns their current values. */
     default Metrics metrics() {
         return new Metrics();

@@ -79,6 +79,11 @@ final class RecoveringNamespace implements Namespace {
     }
 
     @Override
+    public ProcessRegistry registry() {
+        return delegate.registry();
+    }
+
+    @Override
     public CompletableFuture<List<String>> processes() {
         return delegate.processes();
     }

@@ -1,5 +1,6 @@
 package io.daybook.namespace.client;
 
+import io.daybook.namespace.ProcessRegistry;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.MetaStore;
@@ -142,6 +143,11 @@ final class StoredNamespace implements Namespace {
             }
         });
         return watch::close;
+    }
+
+    @Override
+    public ProcessRegistry registry() {
+        return components.instances();
     }
 
     @Override

@@ -1,5 +1,11 @@
 package io.daybook.namespace.ownership;
 
+import java.util.function.Supplier;
+import java.util.function.Predicate;
+import java.util.function.Consumer;
+import io.daybook.stream.metadata.proto.AdmissionState;
+import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.namespace.ProcessRegistry;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.config.Release;
 import io.daybook.base.exec.Async;
@@ -35,13 +41,14 @@ import org.slf4j.LoggerFactory;
  * The registry of the processes that can own streams, called instances. Registers this process with an ephemeral node,
  * creates that node again after a session expiry, and checks the nodes of other processes.
  *
- * <p>Thread safety: the methods of {@link Ownership}, {@link #opened}, {@link #newHolderId}, {@link #register} and
- * {@link #close} may be called from any thread. All other state is confined to the loop.
+ * <p>Thread safety: the methods of {@link Ownership} and {@link ProcessRegistry}, {@link #opened}, {@link #newHolderId},
+ * {@link #register} and {@link #close} may be called from any thread. All other state is confined to the loop.
  */
-public final class Instances implements Ownership {
+public final class Instances implements Ownership, ProcessRegistry {
     private static final Logger LOG = LoggerFactory.getLogger(Instances.class);
     private static final Backoff BACKOFF = Backoff.fixed(Duration.ofMillis(200));
     private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
+    private static final Duration PUBLISH_TIMEOUT = Duration.ofSeconds(30);
     private static final int READ_PARALLELISM = 32;
 
     private final MetaStore store;
@@ -57,6 +64,9 @@ public final class Instances implements Ownership {
 
     private MetaStore.@Nullable Watch sessionWatch;
 
+    private String kafkaAddress = "";
+    private boolean draining;
+    private long startedMillis;
     private boolean closed;
 
     /**
@@ -163,6 +173,18 @@ public final class Instances implements Ownership {
      * @param loop the loop on which the promise completes
      */
     public static Promise<List<Registered>> registered(MetaStore store, NamespaceLayout layout, Loop loop) {
+        return nodes(store, layout, loop)
+                .thenApply(nodes -> nodes.stream()
+                        .map(Instances::parse)
+                        .map(record -> new Registered(
+                                record.getAddress(),
+                                record.getAdminAddress(),
+                                record.getVersion(),
+                                record.getStartedMs()))
+                        .toList());
+    }
+
+    private static Promise<List<MetaStore.Node>> nodes(MetaStore store, NamespaceLayout layout, Loop loop) {
         return store.children(layout.instances(), loop)
                 .thenCompose(ids -> Async.map(
                         loop,
@@ -172,18 +194,71 @@ public final class Instances implements Ownership {
                 // A node is null if its process has ended since the listing.
                 .thenApply(nodes -> nodes.stream()
                         .filter(Objects::nonNull)
-                        .map(Instances::parse)
                         .toList());
     }
 
-    private static Registered parse(MetaStore.Node node) {
+    static Registration registration(MetaStore.Node node) {
+        InstanceRecord record = parse(node);
+        return new Registration(
+                record.getAddress(),
+                record.getKafkaAddress(),
+                record.getAdmission() == AdmissionState.DRAINING,
+                node.createdMillis());
+    }
+
+    private static InstanceRecord parse(MetaStore.Node node) {
         try {
-            InstanceRecord record = InstanceRecord.parseFrom(node.data());
-            return new Registered(
-                    record.getAddress(), record.getAdminAddress(), record.getVersion(), record.getStartedMs());
+            return InstanceRecord.parseFrom(node.data());
         } catch (InvalidProtocolBufferException e) {
             throw new StreamException.Corrupt("cannot parse the registration node of a process", e);
         }
+    }
+
+    @Override
+    public String namespaceId() {
+        String cluster = store instanceof SameClusterStore bound ? bound.cluster().instanceId() : null;
+        return Objects.requireNonNullElse(cluster, "") + layout.root();
+    }
+
+    @Override
+    public CompletableFuture<List<Registration>> registrations() {
+        return retrying("cannot list the processes", PUBLISH_TIMEOUT, () -> nodes(store, layout, loop))
+                .thenApply(nodes -> nodes.stream().map(Instances::registration).toList());
+    }
+
+    @Override
+    public Subscription subscribe(Predicate<String> addresses, Consumer<List<Registration>> listener) {
+        InstanceSubscription subscription = new InstanceSubscription(store, layout, addresses, listener, loop);
+        subscription.start();
+        return subscription;
+    }
+
+    @Override
+    public CompletableFuture<Void> publishKafkaAddress(String next) {
+        return Async.on(loop, () -> {
+            kafkaAddress = next;
+            return updateNode(PUBLISH_TIMEOUT);
+        });
+    }
+
+    @Override
+    public void publishDraining(boolean next) {
+        Async.on(loop, () -> {
+                    draining = next;
+                    return updateNode(NO_TIMEOUT);
+                })
+                .onComplete(updated -> {}, failure -> LOG.debug("cannot publish the state of a drain", failure));
+    }
+
+    /** Writes the current state to the node. A missing node is being created in a new session, so the write waits. */
+    private Promise<Void> updateNode(Duration timeout) {
+        return retrying(
+                "this process could not update its registration",
+                timeout,
+                () -> closed
+                        ? loop.completed(null)
+                        : store.cas(layout.instance(instanceId), encode(), MetaStore.ANY_VERSION, loop)
+                                .thenRun(() -> {}));
     }
 
     /**
@@ -201,18 +276,31 @@ public final class Instances implements Ownership {
     }
 
     private Promise<Void> createNode(Duration timeout) {
-        return Retry.until(
-                        loop,
-                        Deadline.after(loop.clock(), timeout),
-                        BACKOFF,
-                        Instances::isRetryable,
-                        this::tryCreateNode)
+        return retrying("this process could not register", timeout, this::tryCreateNode);
+    }
+
+    private <T extends @Nullable Object> Promise<T> retrying(
+            String problem, Duration timeout, Supplier<Promise<T>> attempt) {
+        return Retry.<T>until(loop, Deadline.after(loop.clock(), timeout), BACKOFF, Instances::isRetryable, attempt)
                 .recover(MetaException.class, failure -> {
                     throw new StreamException.Unavailable(
                             Outcome.NOT_APPLIED,
-                            "this process could not register at %s: %s".formatted(layout.root(), failure.getMessage()),
+                            "%s at %s: %s".formatted(problem, layout.root(), failure.getMessage()),
                             failure);
                 });
+    }
+
+    private byte[] encode() {
+        return InstanceRecord.newBuilder()
+                .setAddress(address)
+                .setNodeId(address)
+                .setAdminAddress(adminAddress)
+                .setKafkaAddress(kafkaAddress)
+                .setAdmission(draining ? AdmissionState.DRAINING : AdmissionState.ACCEPTING)
+                .setVersion(Release.VERSION)
+                .setStartedMs(startedMillis)
+                .build()
+                .toByteArray();
     }
 
     private static boolean isRetryable(Throwable failure) {
@@ -223,16 +311,9 @@ public final class Instances implements Ownership {
         if (closed) {
             return loop.completed(null);
         }
-        byte[] data = InstanceRecord.newBuilder()
-                .setAddress(address)
-                .setNodeId(address)
-                .setAdminAddress(adminAddress)
-                .setVersion(Release.VERSION)
-                .setStartedMs(loop.clock().millis())
-                .build()
-                .toByteArray();
+        startedMillis = loop.clock().millis();
         return store.ensure(layout.instances(), loop)
-                .thenCompose(ready -> store.create(layout.instance(instanceId), data, Mode.EPHEMERAL, loop))
+                .thenCompose(ready -> store.create(layout.instance(instanceId), encode(), Mode.EPHEMERAL, loop))
                 .thenRun(() -> {})
                 .recoverWith(
                         MetaException.class,

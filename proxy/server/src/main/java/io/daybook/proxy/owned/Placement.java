@@ -7,7 +7,6 @@ import io.daybook.base.exec.Promise;
 import io.daybook.namespace.Namespace;
 import io.daybook.proxy.wire.ProxyState;
 import io.daybook.proxy.wire.Redirects;
-import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.time.Duration;
@@ -15,15 +14,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Tracks the other proxies, and decides which proxy should own which stream. The order of preference comes from
- * rendezvous hashing of the proxy URL and the stream name. All proxies therefore compute the same order, and a proxy
- * that joins or leaves affects only its own streams.
+ * Tracks the other proxies, and decides from their {@link ProxyRanking} which proxy should own which stream.
  *
  * <p>Thread safety: all methods may be called from any thread. The list of proxies is refreshed on the main loop.
  */
@@ -79,14 +75,14 @@ final class Placement {
 
     /** Returns the other proxies in the order of preference for {@code stream}. */
     List<String> othersFor(String stream) {
-        return sorted(stream, others());
+        return ProxyRanking.sorted(stream, others());
     }
 
     /** Returns the proxies that are preferred to this one for {@code stream}, in the order of preference. */
     List<String> preferredToSelf(String stream) {
         List<String> all = new ArrayList<>(others());
         all.add(self);
-        List<String> sorted = sorted(stream, all);
+        List<String> sorted = ProxyRanking.sorted(stream, all);
         return sorted.subList(0, sorted.indexOf(self));
     }
 
@@ -130,14 +126,6 @@ final class Placement {
                         .thenApply(own -> Stream.concat(
                                         Stream.of(own), states.stream().filter(Objects::nonNull))
                                 .toList()));
-    }
-
-    private static List<String> sorted(String stream, List<String> proxies) {
-        TreeMap<Long, String> byWeight = new TreeMap<>();
-        for (String proxy : proxies) {
-            byWeight.put(ProducerSequence.idOf(proxy + " " + stream), proxy);
-        }
-        return List.copyOf(byWeight.values());
     }
 
     void close() {

@@ -183,6 +183,16 @@ public final class StreamTransfers {
         drainListener.accept(next);
     }
 
+    /** Returns the URL of this proxy. */
+    public String url() {
+        return self;
+    }
+
+    /** Reads the list of the proxies that are offered streams now, and not only at its next periodic refresh. */
+    public void refreshProxies() {
+        placement.refresh();
+    }
+
     /** Returns whether a drain has started and has not been ended with {@link #resume}. */
     public boolean isDraining() {
         return draining;

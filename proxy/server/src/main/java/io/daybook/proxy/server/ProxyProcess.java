@@ -1,5 +1,7 @@
 package io.daybook.proxy.server;
 
+import java.util.concurrent.CompletionException;
+import java.time.Duration;
 import io.daybook.admin.cluster.ClusterApi;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Closing;
@@ -82,9 +84,9 @@ public final class ProxyProcess implements AutoCloseable {
     /**
      * Starts a proxy, and returns when it serves requests. After a failure nothing is left running.
      *
-     * @throws IllegalArgumentException if a key file cannot be used
+     * @throws IllegalArgumentException if a key file cannot be used, or another proxy has the same Kafka node id
      * @throws io.daybook.base.seam.TransportException if a port is in use
-     * @throws java.util.concurrent.CompletionException if the cluster is unreachable or not initialized
+     * @throws CompletionException if the cluster is unreachable or not initialized
      */
     public static ProxyProcess start(Config config) {
         Deque<Runnable> closers = new ArrayDeque<>();
@@ -125,6 +127,9 @@ public final class ProxyProcess implements AutoCloseable {
                 .withReader(namespaceConfig.reader().withReadAheadSize(READ_AHEAD));
         Namespace namespace = Namespaces.open(published, cluster, ledgers).join();
         try {
+            if (kafka != null) {
+                claimNodeId(namespace, server.url(), kafka, config.client().sessionTimeout(), loop);
+            }
             server.serve(namespace, cluster.loops(), access).join();
         } catch (RuntimeException failure) {
             // The server takes ownership of the namespace only if serve() succeeds.
@@ -143,6 +148,14 @@ public final class ProxyProcess implements AutoCloseable {
         namespaceMetrics.start();
         server.export(namespaceMetrics);
         return new ProxyProcess(server, admin, kafka, access, new Closing("a proxy", List.copyOf(closers)));
+    }
+
+    private static void claimNodeId(Namespace namespace, String url, HostPort kafka, Duration sessionTimeout, Loop loop) {
+        try {
+            KafkaNodeIds.claim(namespace.registry(), url, kafka, sessionTimeout, loop).join();
+        } catch (CompletionException failure) {
+            throw failure.getCause() instanceof IllegalArgumentException collision ? collision : failure;
+        }
     }
 
     /** Returns the address for HTTP and gRPC clients. */

@@ -31,11 +31,6 @@ public record Topic(String name, Uuid id, StreamConfig config, List<Partition> p
                 : null;
     }
 
-    /** Returns whether both Kafka and Daybook allow a name. */
-    public static boolean isValidName(String name) {
-        return !name.startsWith(".") && org.apache.kafka.common.internals.Topic.isValid(name);
-    }
-
     /**
      * A partition of a topic.
      *

@@ -5,9 +5,7 @@ import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.StreamService;
-import io.daybook.proxy.service.StreamSettings;
 import io.daybook.stream.StreamException;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /** Creates the missing topics that Metadata requests name. Thread-safe. */
@@ -25,8 +23,8 @@ final class AutoCreation {
      * Denied if the caller may not create it.
      */
     CompletableFuture<Topic> create(Caller caller, String name) {
-        return service.streams()
-                .create(caller, name, new StreamSettings(), OptionalLong.empty())
+        return service.topics()
+                .create(caller, name)
                 .thenRun(() -> {})
                 .exceptionallyCompose(failure -> Futures.cause(failure) instanceof StreamException.AlreadyExists
                         ? CompletableFuture.completedFuture(null)

@@ -50,9 +50,11 @@ final class CachedValue<T> {
      * Returns the value. The future fails as the read does, or with Unavailable if the store does not respond and no
      * value is cached.
      *
+     * @param refreshAge the age from which the value is read again, in the background
+     * @param maxAge the age from which the caller waits for that read
      * @param changes a counter whose increase invalidates the value
      */
-    CompletableFuture<T> get(Duration maxAge, long changes) {
+    CompletableFuture<T> get(Duration refreshAge, Duration maxAge, long changes) {
         Read<T> read;
         Duration timeout;
         CompletableFuture<T> result;
@@ -60,7 +62,7 @@ final class CachedValue<T> {
             long now = loop.clock().nanos();
             long generation = changes + invalidations;
             Stored<T> valid = stored != null && stored.generation() >= generation ? stored : null;
-            if (valid != null && now - valid.readNanos() < maxAge.toNanos() / 4 * 3) {
+            if (valid != null && now - valid.readNanos() < refreshAge.toNanos()) {
                 return CompletableFuture.completedFuture(valid.value());
             }
             // A read that has timed out is not replaced, so that reads do not pile up during an outage.

@@ -1,5 +1,8 @@
 package io.daybook.proxy.kafka.metadata;
 
+import io.daybook.proxy.service.StreamRef;
+import io.daybook.namespace.TopicInfo;
+import io.daybook.namespace.Topics;
 import com.github.benmanes.caffeine.cache.Cache;
 import io.daybook.base.cache.Caches;
 import io.daybook.base.exec.Async;
@@ -40,7 +43,7 @@ final class CachingTopicCatalog implements TopicCatalog {
     private static final int TOPICS_MAX = 100_000;
     private static final Duration IDLE_EXPIRY = Duration.ofHours(1);
 
-    private final TopicReader reader;
+    private final Topics store;
     private final Loop loop;
     private final Cache<String, CachedValue<Topic>> topics;
     private final Cache<Uuid, String> namesById;
@@ -48,12 +51,12 @@ final class CachingTopicCatalog implements TopicCatalog {
     private final AtomicLong changes = new AtomicLong();
     private final List<Runnable> callbacks = new CopyOnWriteArrayList<>();
 
-    CachingTopicCatalog(TopicReader reader, Loop loop) {
-        this.reader = reader;
+    CachingTopicCatalog(Topics store, Loop loop) {
+        this.store = store;
         this.loop = loop;
         this.topics = newCache(loop);
         this.namesById = newCache(loop);
-        this.names = new CachedValue<>(reader::names, loop);
+        this.names = new CachedValue<>(store::names, loop);
     }
 
     private static <K, V> Cache<K, V> newCache(Loop loop) {
@@ -68,22 +71,33 @@ final class CachingTopicCatalog implements TopicCatalog {
         return topic(name, MAX_AGE);
     }
 
+    @Override
+    public CompletableFuture<Topic> lastKnown(String name) {
+        return topic(name, MAX_AGE, IDLE_EXPIRY);
+    }
+
     /** Returns a topic as it was at most {@code maxAge} ago, unless the metadata store is unavailable. */
     CompletableFuture<Topic> topic(String name, Duration maxAge) {
+        // The refresh starts early, so that the callers of a topic in use never wait for it.
+        return topic(name, Duration.ofNanos(maxAge.toNanos() / 4 * 3), maxAge);
+    }
+
+    private CompletableFuture<Topic> topic(String name, Duration refreshAge, Duration maxAge) {
         CachedValue<Topic> cached = topics.getIfPresent(name);
         if (cached == null) {
-            if (!Topic.isValidName(name)) {
-                return CompletableFuture.failedFuture(
-                        new StreamException.Invalid("a topic name has 1 to 249 letters, digits, dots, underscores"
-                                + " and hyphens, and does not start with a dot"));
+            try {
+                Topics.checkName(name);
+            } catch (StreamException.Invalid invalid) {
+                return CompletableFuture.failedFuture(invalid);
             }
             cached = topics.get(name, absent -> new CachedValue<>(() -> read(name), loop));
         }
-        return cached.get(maxAge, changes.get());
+        return cached.get(refreshAge, maxAge, changes.get());
     }
 
     private CompletableFuture<Topic> read(String name) {
-        return reader.topic(name)
+        return store.find(name)
+                .thenApply(CachingTopicCatalog::toTopic)
                 .thenApply(topic -> {
                     namesById.put(topic.id(), name);
                     return topic;
@@ -95,6 +109,19 @@ final class CachingTopicCatalog implements TopicCatalog {
                     topics.invalidate(name);
                     throw new StreamException.NotFound("there is no topic '%s'; create it first".formatted(name));
                 });
+    }
+
+    private static Topic toTopic(TopicInfo info) {
+        return new Topic(
+                info.name(),
+                Topic.idOf(info.id()),
+                info.config().effective(),
+                info.partitions().stream()
+                        .map(partition -> new Topic.Partition(
+                                partition.index(),
+                                StreamRef.of(partition.stream(), partition.id()),
+                                partition.owner() == null ? "" : partition.owner().address()))
+                        .toList());
     }
 
     /** Returns the last known state of a topic, however old, or null. */
@@ -122,12 +149,9 @@ final class CachingTopicCatalog implements TopicCatalog {
 
     private CompletableFuture<Topic> find(Uuid id, StreamId stream) {
         // The value is used once, for its timeout.
-        return new CachedValue<>(() -> reader.name(stream), loop)
-                .get(MAX_AGE, 0)
+        return new CachedValue<>(() -> store.find(stream).thenApply(TopicInfo::name), loop)
+                .get(MAX_AGE, MAX_AGE, 0)
                 .thenCompose(name -> {
-                    if (!Topic.isValidName(name)) {
-                        throw unknownId(id);
-                    }
                     invalidate(name);
                     return topicWithId(name, id);
                 })
@@ -146,7 +170,7 @@ final class CachingTopicCatalog implements TopicCatalog {
 
     /** Returns the sorted names of all topics. */
     CompletableFuture<List<String>> names() {
-        return names.get(LIST_MAX_AGE, changes.get());
+        return names.get(LIST_MAX_AGE, LIST_MAX_AGE, changes.get());
     }
 
     @Override

@@ -1,5 +1,13 @@
 package io.daybook.proxy.kafka.metadata;
 
+import java.util.function.Supplier;
+import io.daybook.base.exec.Promise;
+import io.daybook.proxy.wire.Redirects;
+import io.daybook.proxy.owned.StreamTransfers;
+import io.daybook.proxy.kafka.api.ApiHandler;
+import io.daybook.namespace.ProcessRegistry;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Async;
 import io.daybook.base.seam.HostPort;
 import io.daybook.proxy.kafka.api.ApiRegistry;
 import io.daybook.proxy.kafka.api.Brokers;
@@ -18,10 +26,12 @@ import org.apache.kafka.common.protocol.ApiKeys;
 public final class ClusterMetadata implements AutoCloseable {
     private final CachingTopicCatalog catalog;
     private final RegisteredBrokers brokers;
+    private final Loop loop;
+    private final ProcessRegistry.Subscription proxiesWatch;
     private final CompletableFuture<Void> namesWatch;
 
     /**
-     * Starts to watch the topics, and adds the handlers of Metadata and DescribeCluster.
+     * Starts to watch the proxies and topics, and adds the handlers of Metadata and DescribeCluster.
      *
      * @param apis the registry to add the handlers to
      * @param address the advertised address of this proxy's Kafka port
@@ -31,12 +41,35 @@ public final class ClusterMetadata implements AutoCloseable {
      */
     public ClusterMetadata(
             ApiRegistry apis, HostPort address, boolean autoCreate, StreamService service, ProxyComponents components) {
-        this.catalog = new CachingTopicCatalog(new TopicReader(components.namespace()), components.loop());
-        this.brokers = new RegisteredBrokers(address);
+        this.catalog = new CachingTopicCatalog(components.namespace().topics(), components.loop());
+        this.loop = components.loop();
+        ProcessRegistry registry = components.namespace().registry();
+        StreamTransfers transfers = components.owned().transfers();
+        this.brokers = new RegisteredBrokers(registry.namespaceId(), transfers.url(), address, transfers::isDraining);
+        this.proxiesWatch = registry.subscribe(Redirects::isProxy, proxies -> {
+            // A new leader would otherwise first offer its streams to their dead owner, and wait for a timeout.
+            transfers.refreshProxies();
+            // Streams change their owners when a proxy joins, drains or dies.
+            catalog.invalidateAll();
+            brokers.update(proxies);
+        });
+        Supplier<Promise<Void>> publishDraining = () -> {
+            registry.publishDraining(transfers.isDraining());
+            return loop.completed(null);
+        };
+        loop.run(() -> transfers.addDrainParticipant(publishDraining));
         this.namesWatch = service.streams().watch(Caller.unrestricted(""), catalog::onNamesChanged);
         AutoCreation creation = autoCreate ? new AutoCreation(service, catalog) : null;
-        apis.add(ApiKeys.METADATA, 0, 12, new MetadataHandler(catalog, brokers, creation, components.loop()));
-        apis.add(ApiKeys.DESCRIBE_CLUSTER, 0, 1, new DescribeClusterHandler(brokers));
+        apis.add(ApiKeys.METADATA, 0, 12, withBrokers(new MetadataHandler(catalog, brokers, creation, loop)));
+        apis.add(ApiKeys.DESCRIBE_CLUSTER, 0, 1, withBrokers(new DescribeClusterHandler(brokers)));
+    }
+
+    /** Delays requests until the brokers are known. A proxy that has just started would name only itself. */
+    private ApiHandler withBrokers(ApiHandler handler) {
+        return request -> brokers.loaded().isDone()
+                ? handler.handle(request)
+                : Async.withTimeout(loop, CachedValue.READ_TIMEOUT, "reading the list of proxies", brokers.loaded())
+                        .thenCompose(loaded -> handler.handle(request));
     }
 
     /** Returns the topics. */
@@ -52,5 +85,6 @@ public final class ClusterMetadata implements AutoCloseable {
     @Override
     public void close() {
         namesWatch.cancel(false);
+        proxiesWatch.close();
     }
 }

@@ -4,7 +4,6 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.proxy.kafka.api.ApiHandler;
-import io.daybook.proxy.kafka.api.Brokers;
 import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.service.Action;
@@ -41,13 +40,16 @@ final class MetadataHandler implements ApiHandler {
     private static final int NO_LEADER = -1;
     private static final int NO_LEADER_EPOCH = -1;
 
+    /** The maximum age of a topic with a draining owner. Producers wait until Metadata names the next owner. */
+    private static final Duration MOVING_MAX_AGE = Duration.ofMillis(50);
+
     private final CachingTopicCatalog catalog;
-    private final Brokers brokers;
+    private final RegisteredBrokers brokers;
     private final @Nullable AutoCreation autoCreation;
     private final Loop loop;
 
     /** @param autoCreation creates missing topics, or null if they are not created */
-    MetadataHandler(CachingTopicCatalog catalog, Brokers brokers, @Nullable AutoCreation autoCreation, Loop loop) {
+    MetadataHandler(CachingTopicCatalog catalog, RegisteredBrokers brokers, @Nullable AutoCreation autoCreation, Loop loop) {
         this.catalog = catalog;
         this.brokers = brokers;
         this.autoCreation = autoCreation;
@@ -78,6 +80,10 @@ final class MetadataHandler implements ApiHandler {
         }
         response.topics().addAll(topics);
         return response;
+    }
+
+    private boolean isMoving(Topic topic) {
+        return topic.partitions().stream().anyMatch(partition -> brokers.isDraining(partition.owner()));
     }
 
     private MetadataResponsePartition describe(Topic.Partition partition) {
@@ -173,10 +179,10 @@ final class MetadataHandler implements ApiHandler {
         }
 
         private CompletableFuture<Topic> topic(String name, Duration maxAge) {
-            if (!storeUnavailable) {
-                return catalog.topic(name, maxAge);
-            }
             Topic known = catalog.peek(name);
+            if (!storeUnavailable) {
+                return catalog.topic(name, known != null && isMoving(known) ? MOVING_MAX_AGE : maxAge);
+            }
             return known != null
                     ? CompletableFuture.completedFuture(known)
                     : CompletableFuture.failedFuture(new StreamException.Unavailable(

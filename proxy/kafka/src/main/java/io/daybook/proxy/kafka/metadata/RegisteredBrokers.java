@@ -1,24 +1,97 @@
 package io.daybook.proxy.kafka.metadata;
 
 import io.daybook.base.seam.HostPort;
+import io.daybook.namespace.ProcessRegistry.Registration;
 import io.daybook.proxy.kafka.api.Brokers;
-import io.daybook.stream.ProducerSequence;
+import io.daybook.proxy.owned.ProxyRanking;
+import io.daybook.proxy.server.KafkaNodeIds;
+import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.Uuid;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** The brokers that this proxy knows, which is only itself. */
+/**
+ * The brokers according to the registrations of the proxies. The last known registrations stay in use while the
+ * metadata store is unavailable.
+ *
+ * <p>The leader of a stream is chosen so that it accepts an append:
+ *
+ * <ul>
+ *   <li>A registered proxy that owns the stream leads it, also while it drains or does not respond, because no other
+ *       proxy can acquire the stream before the hand-over or the end of the owner's session.
+ *   <li>Otherwise the first broker in the {@link ProxyRanking} that is not draining leads. Any other proxy would offer
+ *       the stream to that one. This covers a dead owner, and an application that writes directly.
+ *   <li>If all brokers are draining, the first of them leads, so that consumers can still fetch.
+ * </ul>
+ *
+ * <p>Thread safety: thread-safe.
+ */
 final class RegisteredBrokers implements Brokers {
-    private final Node self;
+    private static final Logger LOG = LoggerFactory.getLogger(RegisteredBrokers.class);
 
-    RegisteredBrokers(HostPort address) {
-        this.self = new Node(
-                (int) ProducerSequence.idOf(address.toString()) & ((1 << 30) - 1), address.host(), address.port());
+    /** @param node the proxy as a broker, or null if it has no Kafka port */
+    private record Proxy(@Nullable Node node, boolean draining) {}
+
+    private final String clusterId;
+    private final String selfUrl;
+    private final Node self;
+    private final BooleanSupplier selfDraining;
+    private final CompletableFuture<Void> loaded = new CompletableFuture<>();
+    private final Set<String> reportedWithoutPort = ConcurrentHashMap.newKeySet();
+    // All proxies by URL. The map is replaced, and never changed.
+    private volatile Map<String, Proxy> proxies;
+
+    RegisteredBrokers(String namespaceId, String selfUrl, HostPort address, BooleanSupplier selfDraining) {
+        UUID hash = UUID.nameUUIDFromBytes(namespaceId.getBytes(StandardCharsets.UTF_8));
+        this.clusterId = new Uuid(hash.getMostSignificantBits(), hash.getLeastSignificantBits()).toString();
+        this.selfUrl = selfUrl;
+        this.self = node(address);
+        this.selfDraining = selfDraining;
+        this.proxies = Map.of(selfUrl, new Proxy(self, false));
+    }
+
+    private static Node node(HostPort address) {
+        return new Node(KafkaNodeIds.of(address.toString()), address.host(), address.port());
+    }
+
+    /** Replaces the registrations of the proxies. */
+    void update(List<Registration> registrations) {
+        Map<String, Proxy> next = new TreeMap<>();
+        // A proxy that was killed and restarted has two registrations for a while. The newer one counts.
+        registrations.stream()
+                .sorted(Comparator.comparingLong(Registration::createdMillis))
+                .forEach(each -> next.put(
+                        each.address(),
+                        new Proxy(
+                                each.kafkaAddress().isEmpty() ? null : node(HostPort.parse(each.kafkaAddress())),
+                                each.draining())));
+        // This proxy has no registration between the expiry of a session and the start of the next one.
+        next.put(selfUrl, new Proxy(self, false));
+        proxies = next;
+        reportedWithoutPort.retainAll(next.keySet());
+        loaded.complete(null);
+    }
+
+    /** Returns a future that completes with the first {@link #update}. Until then, only this proxy is known. */
+    CompletableFuture<Void> loaded() {
+        return loaded;
     }
 
     @Override
     public String clusterId() {
-        return "daybook";
+        return clusterId;
     }
 
     @Override
@@ -28,11 +101,45 @@ final class RegisteredBrokers implements Brokers {
 
     @Override
     public List<Node> all() {
-        return List.of(self);
+        Map<Integer, Node> byId = new TreeMap<>();
+        for (Proxy proxy : proxies.values()) {
+            if (proxy.node() != null) {
+                byId.put(proxy.node().id(), proxy.node());
+            }
+        }
+        byId.put(self.id(), self);
+        return List.copyOf(byId.values());
     }
 
     @Override
     public Optional<Node> leader(String stream, String owner) {
-        return Optional.of(self);
+        Map<String, Proxy> current = proxies;
+        Proxy owning = current.get(owner);
+        if (owning != null) {
+            if (owning.node() == null && reportedWithoutPort.add(owner)) {
+                LOG.warn(
+                        "Kafka clients cannot use stream {}, because its owner {} has no Kafka port; set"
+                                + " proxy.kafka.port on all proxies",
+                        stream,
+                        owner);
+            }
+            return Optional.ofNullable(owning.node());
+        }
+        Node firstDraining = null;
+        for (String url : ProxyRanking.sorted(stream, current.keySet())) {
+            Proxy proxy = current.get(url);
+            Node node = proxy == null ? null : proxy.node();
+            if (node != null && !isDraining(url)) {
+                return Optional.of(node);
+            }
+            firstDraining = firstDraining == null ? node : firstDraining;
+        }
+        return Optional.ofNullable(firstDraining);
+    }
+
+    /** Returns whether {@code address} is the URL of a draining proxy. */
+    boolean isDraining(String address) {
+        Proxy proxy = proxies.get(address);
+        return address.equals(selfUrl) ? selfDraining.getAsBoolean() : proxy != null && proxy.draining();
     }
 }

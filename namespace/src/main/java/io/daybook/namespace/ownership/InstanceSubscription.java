@@ -1,0 +1,119 @@
+package io.daybook.namespace.ownership;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.PeriodicTask;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.namespace.ProcessRegistry;
+import io.daybook.namespace.ProcessRegistry.Registration;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the registrations of selected processes. The node of any other process is read only once, because direct
+ * clients can be numerous and short-lived.
+ *
+ * <p>Thread safety: confined to the loop, except {@link #start} and {@link #close}.
+ */
+final class InstanceSubscription implements ProcessRegistry.Subscription {
+    /** Watches report the changes. The interval only matters after a failed read. */
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(5);
+
+    private static final int READ_PARALLELISM = 32;
+
+    private final MetaStore store;
+    private final NamespaceLayout layout;
+    private final Predicate<String> addresses;
+    private final Consumer<List<Registration>> listener;
+    private final Loop loop;
+    private final PeriodicTask refreshes;
+    // The watches of the selected processes, by instance id.
+    private final TreeMap<String, MetaStore.Watch> watches = new TreeMap<>();
+    private final TreeSet<String> ignoredIds = new TreeSet<>();
+    private @Nullable List<Registration> reported;
+
+    InstanceSubscription(
+            MetaStore store,
+            NamespaceLayout layout,
+            Predicate<String> addresses,
+            Consumer<List<Registration>> listener,
+            Loop loop) {
+        this.store = store;
+        this.layout = layout;
+        this.addresses = addresses;
+        this.listener = listener;
+        this.loop = loop;
+        this.refreshes = new PeriodicTask(loop, "the refresh of the registered proxies", REFRESH_INTERVAL, this::refresh);
+    }
+
+    void start() {
+        MetaStore.Watch members = store.watch(layout.instances(), refreshes::trigger, loop);
+        refreshes.stopped().whenComplete((stopped, loopEnded) -> {
+            members.close();
+            watches.values().forEach(MetaStore.Watch::close);
+        });
+        refreshes.start(Duration.ZERO);
+    }
+
+    private Promise<Void> refresh() {
+        return store.children(layout.instances(), loop)
+                .thenCompose(listed -> {
+                    TreeSet<String> ids = new TreeSet<>(listed == null ? List.of() : listed);
+                    forgetAllExcept(ids);
+                    ids.removeAll(ignoredIds);
+                    return Async.<String, @Nullable Registration>map(
+                            loop, List.copyOf(ids), READ_PARALLELISM, this::read);
+                })
+                .thenAccept(found -> {
+                    List<Registration> current =
+                            found.stream().filter(Objects::nonNull).toList();
+                    if (!current.equals(reported) && !refreshes.isClosed()) {
+                        reported = current;
+                        listener.accept(current);
+                    }
+                });
+    }
+
+    private void forgetAllExcept(Set<String> ids) {
+        ignoredIds.retainAll(ids);
+        for (String id : List.copyOf(watches.keySet())) {
+            if (!ids.contains(id)) {
+                Objects.requireNonNull(watches.remove(id)).close();
+            }
+        }
+    }
+
+    /** Completes with null if the process has ended or is not selected. */
+    private Promise<@Nullable Registration> read(String id) {
+        return store.get(layout.instance(id), loop).thenApply(node -> {
+            if (node == null) {
+                return null;
+            }
+            Registration found = Instances.registration(node);
+            if (!addresses.test(found.address())) {
+                ignoredIds.add(id);
+                return null;
+            }
+            if (!watches.containsKey(id) && !refreshes.isClosed()) {
+                watches.put(id, store.watch(layout.instance(id), refreshes::trigger, loop));
+                // The node may have changed between the read and the start of the watch.
+                refreshes.trigger();
+            }
+            return found;
+        });
+    }
+
+    @Override
+    public void close() {
+        refreshes.close();
+    }
+}
