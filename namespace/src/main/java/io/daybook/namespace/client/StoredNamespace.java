@@ -1,10 +1,10 @@
 package io.daybook.namespace.client;
 
-import io.daybook.namespace.ProcessRegistry;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.ProcessRegistry;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.SystemStreams;
 import io.daybook.namespace.Topics;

@@ -52,7 +52,8 @@ final class InstanceSubscription implements ProcessRegistry.Subscription {
         this.addresses = addresses;
         this.listener = listener;
         this.loop = loop;
-        this.refreshes = new PeriodicTask(loop, "the refresh of the registered proxies", REFRESH_INTERVAL, this::refresh);
+        this.refreshes =
+                new PeriodicTask(loop, "the refresh of the registered proxies", REFRESH_INTERVAL, this::refresh);
     }
 
     void start() {

@@ -1,11 +1,5 @@
 package io.daybook.namespace.ownership;
 
-import java.util.function.Supplier;
-import java.util.function.Predicate;
-import java.util.function.Consumer;
-import io.daybook.stream.metadata.proto.AdmissionState;
-import io.daybook.ledger.metadata.SameClusterStore;
-import io.daybook.namespace.ProcessRegistry;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.config.Release;
 import io.daybook.base.exec.Async;
@@ -19,6 +13,8 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Session;
 import io.daybook.base.time.Deadline;
+import io.daybook.ledger.metadata.SameClusterStore;
+import io.daybook.namespace.ProcessRegistry;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
@@ -26,6 +22,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.metadata.Ownership;
+import io.daybook.stream.metadata.proto.AdmissionState;
 import io.daybook.stream.metadata.proto.InstanceRecord;
 import java.time.Duration;
 import java.util.List;
@@ -33,6 +30,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -192,9 +192,7 @@ public final class Instances implements Ownership, ProcessRegistry {
                         READ_PARALLELISM,
                         id -> store.get(layout.instance(id), loop)))
                 // A node is null if its process has ended since the listing.
-                .thenApply(nodes -> nodes.stream()
-                        .filter(Objects::nonNull)
-                        .toList());
+                .thenApply(nodes -> nodes.stream().filter(Objects::nonNull).toList());
     }
 
     static Registration registration(MetaStore.Node node) {
@@ -216,7 +214,8 @@ public final class Instances implements Ownership, ProcessRegistry {
 
     @Override
     public String namespaceId() {
-        String cluster = store instanceof SameClusterStore bound ? bound.cluster().instanceId() : null;
+        String cluster =
+                store instanceof SameClusterStore bound ? bound.cluster().instanceId() : null;
         return Objects.requireNonNullElse(cluster, "") + layout.root();
     }
 

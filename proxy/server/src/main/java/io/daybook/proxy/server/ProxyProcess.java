@@ -1,7 +1,5 @@
 package io.daybook.proxy.server;
 
-import java.util.concurrent.CompletionException;
-import java.time.Duration;
 import io.daybook.admin.cluster.ClusterApi;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Closing;
@@ -23,10 +21,12 @@ import io.daybook.namespace.metadata.ClusterBinding;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.summary.NamespaceMetrics;
 import io.daybook.namespace.summary.ScanConfig;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -150,9 +150,11 @@ public final class ProxyProcess implements AutoCloseable {
         return new ProxyProcess(server, admin, kafka, access, new Closing("a proxy", List.copyOf(closers)));
     }
 
-    private static void claimNodeId(Namespace namespace, String url, HostPort kafka, Duration sessionTimeout, Loop loop) {
+    private static void claimNodeId(
+            Namespace namespace, String url, HostPort kafka, Duration sessionTimeout, Loop loop) {
         try {
-            KafkaNodeIds.claim(namespace.registry(), url, kafka, sessionTimeout, loop).join();
+            KafkaNodeIds.claim(namespace.registry(), url, kafka, sessionTimeout, loop)
+                    .join();
         } catch (CompletionException failure) {
             throw failure.getCause() instanceof IllegalArgumentException collision ? collision : failure;
         }

@@ -1,15 +1,15 @@
 package io.daybook.proxy.kafka.metadata;
 
-import io.daybook.proxy.service.StreamRef;
-import io.daybook.namespace.TopicInfo;
-import io.daybook.namespace.Topics;
 import com.github.benmanes.caffeine.cache.Cache;
 import io.daybook.base.cache.Caches;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
+import io.daybook.namespace.TopicInfo;
+import io.daybook.namespace.Topics;
 import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.kafka.api.TopicCatalog;
+import io.daybook.proxy.service.StreamRef;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import java.time.Duration;
@@ -120,7 +120,9 @@ final class CachingTopicCatalog implements TopicCatalog {
                         .map(partition -> new Topic.Partition(
                                 partition.index(),
                                 StreamRef.of(partition.stream(), partition.id()),
-                                partition.owner() == null ? "" : partition.owner().address()))
+                                partition.owner() == null
+                                        ? ""
+                                        : partition.owner().address()))
                         .toList());
     }
 

@@ -1,21 +1,21 @@
 package io.daybook.proxy.kafka.metadata;
 
-import java.util.function.Supplier;
-import io.daybook.base.exec.Promise;
-import io.daybook.proxy.wire.Redirects;
-import io.daybook.proxy.owned.StreamTransfers;
-import io.daybook.proxy.kafka.api.ApiHandler;
-import io.daybook.namespace.ProcessRegistry;
-import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.HostPort;
+import io.daybook.namespace.ProcessRegistry;
+import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.ApiRegistry;
 import io.daybook.proxy.kafka.api.Brokers;
 import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.owned.ProxyComponents;
+import io.daybook.proxy.owned.StreamTransfers;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.StreamService;
+import io.daybook.proxy.wire.Redirects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**

@@ -49,7 +49,8 @@ final class MetadataHandler implements ApiHandler {
     private final Loop loop;
 
     /** @param autoCreation creates missing topics, or null if they are not created */
-    MetadataHandler(CachingTopicCatalog catalog, RegisteredBrokers brokers, @Nullable AutoCreation autoCreation, Loop loop) {
+    MetadataHandler(
+            CachingTopicCatalog catalog, RegisteredBrokers brokers, @Nullable AutoCreation autoCreation, Loop loop) {
         this.catalog = catalog;
         this.brokers = brokers;
         this.autoCreation = autoCreation;

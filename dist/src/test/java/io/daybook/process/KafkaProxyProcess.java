@@ -1,0 +1,65 @@
+package io.daybook.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A proxy process with a Kafka port, which keeps its ports when it is restarted. */
+final class KafkaProxyProcess implements AutoCloseable {
+    private final Path log;
+    private final String metadata;
+    private String httpAddress = "127.0.0.1:0";
+    private String kafkaAddress = "127.0.0.1:0";
+    private DaybookProcess process;
+
+    KafkaProxyProcess(Path log, String metadata) throws IOException {
+        this.log = log;
+        this.metadata = metadata;
+        this.process = start();
+    }
+
+    private DaybookProcess start() throws IOException {
+        List<String> arguments = new ArrayList<>(List.of("proxy", "start", "--metadata", metadata));
+        arguments.addAll(List.of("--port", port(httpAddress), "--set", "proxy.kafka.port=" + port(kafkaAddress)));
+        DaybookProcess started = DaybookProcess.start(log, arguments);
+        String ready = started.awaitReady();
+        httpAddress = ready.replaceAll(".*http=(\\S+).*", "$1");
+        kafkaAddress = ready.replaceAll(".*kafka=(\\S+).*", "$1");
+        return started;
+    }
+
+    private static String port(String address) {
+        return address.substring(address.lastIndexOf(':') + 1);
+    }
+
+    /** Starts the proxy again after it has exited. */
+    void restart() throws IOException {
+        process = start();
+    }
+
+    DaybookProcess process() {
+        return process;
+    }
+
+    String kafkaAddress() {
+        return kafkaAddress;
+    }
+
+    /** Runs {@code daybook proxy drain} with the given options. */
+    void drain(String... options) throws IOException, InterruptedException {
+        List<String> arguments = new ArrayList<>(List.of("proxy", "drain", httpAddress));
+        arguments.addAll(List.of(options));
+        try (DaybookProcess command = DaybookProcess.start(log.resolveSibling("commands.log"), arguments)) {
+            assertThat(command.exitCode()).as(command.errors()).isZero();
+        }
+    }
+
+    /** Kills the proxy, which also works while it is paused. */
+    @Override
+    public void close() throws InterruptedException {
+        process.kill();
+    }
+}
