@@ -88,7 +88,8 @@ final class ArchitectureTest {
         "io.daybook.namespace.retention",
         "io.daybook.namespace.metadata",
         "io.daybook.namespace.summary",
-        "io.daybook.proxy.owned"
+        "io.daybook.proxy.owned",
+        "io.daybook.proxy.kafka.grouplog"
     };
 
     private static final String[] SOCKETS = {"io.netty.channel..", "io.netty.bootstrap..", "io.netty.handler.."};
@@ -209,6 +210,10 @@ final class ArchitectureTest {
                     "io.daybook.proxy..",
                     "io.daybook.benchmarks..")
             .mayNotImport(SOCKETS);
+
+    @ArchTest
+    static final ArchRule groupStreamsUseNoKafkaClasses =
+            in("io.daybook.proxy.kafka.grouplog").mayNotImport("org.apache.kafka..");
 
     @ArchTest
     static final ArchRule onlyTheProxyUsesGrpc =

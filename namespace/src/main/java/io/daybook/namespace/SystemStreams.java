@@ -54,5 +54,23 @@ public interface SystemStreams {
      * @param changed called soon after a system stream is created, and sometimes spuriously; must not block
      * @return an action that ends the watch
      */
-    Runnable watch(Runnable changed);
+    Runnable watchNames(Runnable changed);
+
+    /**
+     * Watches the metadata of a stream, which includes its owner.
+     *
+     * @param id the id of the stream
+     * @param changed called soon after a change, and sometimes spuriously; must not block
+     * @return an action that ends the watch
+     */
+    Runnable watchMetadata(StreamId id, Runnable changed);
+
+    /**
+     * Watches the registration of an owner, which ends with the owner's session.
+     *
+     * @param owner the owner
+     * @param changed called soon after a change, and sometimes spuriously; must not block
+     * @return an action that ends the watch
+     */
+    Runnable watchOwner(StreamOwner owner, Runnable changed);
 }

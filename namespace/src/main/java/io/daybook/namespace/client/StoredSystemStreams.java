@@ -36,8 +36,18 @@ record StoredSystemStreams(NamespaceComponents components, NamespaceLifecycle li
     }
 
     @Override
-    public Runnable watch(Runnable changed) {
-        return components.system().watch(changed)::close;
+    public Runnable watchNames(Runnable changed) {
+        return components.system().watchNames(changed)::close;
+    }
+
+    @Override
+    public Runnable watchMetadata(StreamId id, Runnable changed) {
+        return components.system().watchMetadata(id, changed)::close;
+    }
+
+    @Override
+    public Runnable watchOwner(StreamOwner owner, Runnable changed) {
+        return components.instances().watch(owner, changed, components.loop())::close;
     }
 
     private LogStream handle(String name, StreamId id) {

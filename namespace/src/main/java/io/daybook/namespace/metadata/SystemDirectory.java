@@ -71,8 +71,13 @@ public final class SystemDirectory {
     }
 
     /** Calls {@code changed} soon after a system stream is created. Spurious calls are possible. */
-    public MetaStore.Watch watch(Runnable changed) {
+    public MetaStore.Watch watchNames(Runnable changed) {
         return store.watch(layout.systemNames(), changed, loop);
+    }
+
+    /** Calls {@code changed} soon after the metadata of a stream changes. Spurious calls are possible. */
+    public MetaStore.Watch watchMetadata(StreamId id, Runnable changed) {
+        return store.watch(layout.stream(id), changed, loop);
     }
 
     private Promise<Void> readInto(SortedMap<String, StreamId> ids, String name) {

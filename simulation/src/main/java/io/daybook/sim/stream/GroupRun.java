@@ -104,11 +104,12 @@ final class GroupRun {
     }
 
     private void restart(String name) {
-        sim.node(name).kill();
-        proxies.remove(name);
         if (random.flip()) {
+            // Spares the next owner the session timeout.
             sim.metadata().expireSession(name);
         }
+        sim.node(name).kill();
+        proxies.remove(name);
         start(name);
     }
 

@@ -20,6 +20,11 @@ public final class GroupScenario implements Scenario {
     }
 
     @Override
+    public long runs(long requested) {
+        return Math.max(1, requested / 10);
+    }
+
+    @Override
     public ScenarioResult run(long seed, Options options) {
         SimRandom random = new SimRandom(seed).split("group mode");
         SimMode mode = SimMode.values()[random.below(SimMode.values().length)];

@@ -2,7 +2,6 @@ package io.daybook.proxy.kafka.grouplog;
 
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
-import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.time.Deadline;
@@ -34,7 +33,7 @@ public final class GroupLogs implements AutoCloseable {
     public static final int COUNT = 16;
 
     // A watch reports new streams. The interval only bounds the delay after a failed listing.
-    private static final Duration DISCOVERY_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration DISCOVERY_INTERVAL = Duration.ofSeconds(30);
     private static final Duration OWNER_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration OWNER_POLL_INTERVAL = Duration.ofMillis(50);
 
@@ -61,7 +60,7 @@ public final class GroupLogs implements AutoCloseable {
     private final Namespace namespace;
     private final SystemStreams system;
     private final StreamTransfers transfers;
-    private final Loops loops;
+    private final ProxyComponents components;
     private final Loop loop;
     private final String self;
     private final SnapshotPolicy policy;
@@ -101,7 +100,7 @@ public final class GroupLogs implements AutoCloseable {
         this.namespace = components.namespace();
         this.system = namespace.systemStreams();
         this.transfers = components.owned().transfers();
-        this.loops = components.loops();
+        this.components = components;
         this.loop = components.loop();
         this.self = self;
         this.policy = policy;
@@ -115,7 +114,7 @@ public final class GroupLogs implements AutoCloseable {
             if (!closed && !started) {
                 started = true;
                 transfers.addDrainParticipant(this::applyAcceptance);
-                stopWatch = system.watch(discovery::trigger);
+                stopWatch = system.watchNames(discovery::trigger);
                 discovery.start(Duration.ZERO);
                 applyAcceptance();
             }
@@ -193,9 +192,11 @@ public final class GroupLogs implements AutoCloseable {
     private GroupLogOwnership add(int index, LogStream stream) {
         GroupLogOwnership ownership = streams.get(index);
         if (ownership == null) {
-            ownership = new GroupLogOwnership(index, stream, policy, listener, loops);
+            ownership = new GroupLogOwnership(index, stream, components, self, policy, listener);
             streams.put(index, ownership);
-            if (isAccepting()) {
+            if (closed) {
+                ownership.close();
+            } else if (isAccepting()) {
                 ownership.accept();
             }
         }
@@ -225,7 +226,7 @@ public final class GroupLogs implements AutoCloseable {
             if (stopWatch != null) {
                 stopWatch.run();
             }
-            applyAcceptance();
+            streams.values().forEach(GroupLogOwnership::close);
         });
     }
 }

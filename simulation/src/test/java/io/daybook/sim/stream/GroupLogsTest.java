@@ -1,0 +1,348 @@
+package io.daybook.sim.stream;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.base.exec.Futures;
+import io.daybook.base.exec.Loops;
+import io.daybook.namespace.Namespace;
+import io.daybook.proxy.kafka.grouplog.GroupLog;
+import io.daybook.proxy.kafka.grouplog.GroupLogReader;
+import io.daybook.proxy.kafka.grouplog.GroupLogs;
+import io.daybook.proxy.kafka.grouplog.GroupRecord;
+import io.daybook.proxy.kafka.grouplog.SnapshotPolicy;
+import io.daybook.proxy.memory.ProxyMemory;
+import io.daybook.proxy.owned.Limits;
+import io.daybook.proxy.owned.OwnedStreams;
+import io.daybook.proxy.owned.ProxyComponents;
+import io.daybook.proxy.owned.SharedTails;
+import io.daybook.sim.SimWorld;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.RecordHeader;
+import io.daybook.stream.Retention;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamReader;
+import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Tests the ownership, format and maintenance of one group stream. {@link GroupSimulationTest} adds random faults. */
+class GroupLogsTest {
+    private static final int INDEX = 7;
+    private static final String NAME = ".kafka/groups/7";
+
+    private final StreamWorld world = new StreamWorld(1);
+    private final SimWorld sim = world.sim;
+    private final Namespace client = world.process("client");
+    private SnapshotPolicy policy = SnapshotPolicy.DEFAULT;
+
+    @Test
+    void hidesTheStreamFromClients() {
+        owner("http://a");
+        LogStream stream = stream();
+
+        assertThat(stream.name()).isEqualTo(NAME);
+        assertThat(world.await(client.list(""))).isEmpty();
+        assertThat(failureOf(client.open(NAME))).isInstanceOf(StreamException.Invalid.class);
+        assertThat(failureOf(client.create(NAME))).isInstanceOf(StreamException.Invalid.class);
+        assertThat(failureOf(client.find(stream.id()))).isInstanceOf(StreamException.NotFound.class);
+        assertThat(failureOf(
+                        client.stream(NAME, stream.id(), OptionalLong.empty()).delete()))
+                .isInstanceOf(StreamException.Invalid.class);
+        assertThat(failureOf(client.stream("other", stream.id(), OptionalLong.empty())
+                        .delete()))
+                .isInstanceOf(StreamException.NotFound.class);
+    }
+
+    @Test
+    void ignoresTheDefaultRetention() {
+        world.await(client.setDefaults(StreamConfig.DEFAULT.withRetention(Retention.of(Duration.ofMinutes(1)))));
+
+        owner("http://a");
+
+        assertThat(world.await(stream().describe()).config().retention()).isEqualTo(Retention.FOREVER);
+    }
+
+    @Test
+    void keepsAnIdleStreamWithoutPollingTheMetadataStore() {
+        Proxy first = owner("http://a");
+        Proxy second = new Proxy("http://b");
+        GroupLog log = first.log();
+        sim.runFor(Duration.ofSeconds(5));
+        int reads = world.metadataReads;
+
+        sim.runFor(Duration.ofMinutes(5));
+
+        assertThat(world.metadataReads - reads).isLessThan(100);
+        assertThat(first.log()).isSameAs(log);
+        assertThat(world.await(second.logs.coordinator(INDEX))).isEqualTo("http://a");
+    }
+
+    @Test
+    void handsTheStreamOverOnDrain() {
+        Proxy first = owner("http://a");
+        Proxy second = new Proxy("http://b");
+        first.commit("x=1", "y=1", "z=1", "x=2", "y");
+        sim.runFor(Duration.ofSeconds(5));
+
+        world.await(first.owned.transfers().drain());
+
+        assertThat(first.current).isNull();
+        assertThat(second.awaitState(Duration.ofMillis(500))).containsExactly("z=1", "x=2");
+        assertThat(world.await(first.logs.coordinator(INDEX))).isEqualTo("http://b");
+    }
+
+    @Test
+    void hasNoCoordinatorWhileTheOnlyProxyIsDrained() {
+        Proxy proxy = owner("http://a");
+        proxy.commit("x=1");
+
+        world.await(proxy.owned.transfers().drain());
+        assertThat(failureOf(proxy.logs.coordinator(INDEX))).isInstanceOf(StreamException.Unavailable.class);
+
+        world.await(proxy.owned.transfers().resume());
+        assertThat(proxy.awaitState(Duration.ofMillis(500))).containsExactly("x=1");
+        assertThat(proxy.log().epoch()).isEqualTo(2);
+    }
+
+    @Test
+    void takesOverWhenTheSessionOfAKilledOwnerExpires() {
+        owner("http://a").commit("x=1");
+        Proxy second = new Proxy("http://b");
+        sim.runFor(Duration.ofSeconds(5));
+
+        sim.node("http://a").kill();
+
+        // The session timeout of the simulator is 10 s.
+        assertThat(second.awaitState(Duration.ofMillis(10_500))).containsExactly("x=1");
+    }
+
+    @Test
+    void rejectsTheAppendsOfAReplacedOwner() {
+        Proxy first = owner("http://a");
+        GroupLog old = first.log();
+        Proxy second = replace(first);
+
+        assertThat(failureOf(old.append(List.of(record("x=stale"))))).isInstanceOf(StreamException.class);
+
+        second.commit("y=1");
+        assertThat(read()).containsExactly("y=1");
+    }
+
+    @Test
+    void reportsTheLossToAnIdleOwnerWhenItResumes() {
+        Proxy first = owner("http://a");
+        replace(first);
+
+        assertThat(sim.runUntil(() -> first.current == null, Duration.ofSeconds(7)))
+                .isTrue();
+    }
+
+    @Test
+    void writesTheDocumentedSnapshot() {
+        policy = new SnapshotPolicy(0, 1_000);
+        Proxy proxy = owner("http://a");
+
+        proxy.commit("x=1", "y=1", "x=2", "x=3", "x=4", "x=5", "x=6", "x=7", "x=8");
+        sim.runFor(Duration.ofSeconds(2));
+
+        StreamReader reader = world.await(stream().openReader(StartPosition.head()));
+        assertThat(reader.offset()).isEqualTo(9);
+        List<LogRecord> stored = new ArrayList<>();
+        while (stored.size() < 4) {
+            world.await(reader.next()).forEach(record -> stored.add(record.content()));
+        }
+        assertThat(stored)
+                .containsExactly(
+                        snapshot("begin", ""),
+                        snapshot("entry", "1").withKey(bytes("y")),
+                        snapshot("entry", "8").withKey(bytes("x")),
+                        snapshot("end", ""));
+    }
+
+    @Test
+    void ignoresASnapshotWithoutItsEnd() {
+        leaveBehind(snapshot("begin", ""), snapshot("entry", "partial").withKey(bytes("x")));
+
+        assertThat(read()).containsExactly("x=1");
+    }
+
+    @Test
+    void refusesRecordsOfANewerRelease() {
+        leaveBehind(snapshot("delta", ""));
+
+        assertThat(failureOf(reader().read())).isInstanceOf(StreamException.Unsupported.class);
+    }
+
+    @Test
+    void continuesAfterALostSegment() {
+        Proxy proxy = owner("http://a");
+        proxy.commit("x=1");
+        proxy.reload();
+        proxy.commit("y=1");
+
+        world.await(stream()
+                .forceClose(world.await(stream().describe()).segments().get(0).sequence()));
+
+        assertThat(proxy.reload()).containsExactly("y=1");
+        assertThat(read()).containsExactly("y=1");
+    }
+
+    @Test
+    void freesTheLedgersBeforeASnapshot() {
+        world.janitor();
+        policy = new SnapshotPolicy(0, 1_000);
+        Proxy proxy = owner("http://a");
+        proxy.commit("x=0");
+        List<Long> ledgers = world.ledgers.ids();
+        // The new owner writes to a new segment.
+        proxy.reload();
+
+        proxy.commit("x=1", "x=2", "x=3", "x=4", "x=5");
+
+        assertThat(sim.runUntil(() -> !world.ledgers.ids().contains(ledgers.get(0)), Duration.ofHours(1)))
+                .isTrue();
+        assertThat(proxy.reload()).containsExactly("x=5");
+    }
+
+    @Test
+    void snapshotsOnlyAfterSixteenMebibytes() {
+        Proxy proxy = owner("http://a");
+        GroupRecord largest = new GroupRecord(bytes("x"), new byte[GroupLog.APPEND_BYTES_MAX - 1]);
+        for (int i = 0; i < 16; i++) {
+            assertThat(world.await(stream().describe()).head()).isZero();
+            world.await(proxy.log().append(List.of(largest)));
+            sim.runFor(Duration.ofSeconds(1));
+        }
+
+        assertThat(world.await(stream().describe()).head()).isEqualTo(16);
+    }
+
+    /** Pauses an owner for five seconds and ends its session, and returns the proxy that has taken over. */
+    private Proxy replace(Proxy owner) {
+        Proxy next = new Proxy("http://b");
+        sim.runFor(Duration.ofSeconds(5));
+        sim.node(owner.name).pause(Duration.ofSeconds(5));
+        sim.metadata().expireSession(owner.name);
+        next.awaitState(Duration.ofSeconds(1));
+        return next;
+    }
+
+    /** Commits {@code x=1}, and then appends records as an owner does that stops. */
+    private void leaveBehind(LogRecord... records) {
+        Proxy proxy = owner("http://a");
+        proxy.commit("x=1");
+        world.await(proxy.owned.transfers().drain());
+        StreamWriter writer = world.await(stream().openWriter(WriterOptions.DEFAULT));
+        Stream.of(records).forEach(writer::append);
+        world.await(writer.close());
+    }
+
+    private Proxy owner(String name) {
+        Proxy proxy = new Proxy(name);
+        assertThat(world.await(proxy.logs.coordinator(INDEX))).isEqualTo(name);
+        assertThat(proxy.awaitState(Duration.ofSeconds(1))).isEmpty();
+        return proxy;
+    }
+
+    private LogStream stream() {
+        return world.await(client.systemStreams().list()).get(0);
+    }
+
+    private GroupLogReader reader() {
+        return new GroupLogReader(client, world.loops("client").of(0));
+    }
+
+    private List<String> read() {
+        sim.runFor(Duration.ofSeconds(2));
+        return texts(world.await(reader().read()));
+    }
+
+    private Throwable failureOf(CompletableFuture<?> future) {
+        return world.await(future.handle((result, failure) -> Futures.cause(Objects.requireNonNull(failure))));
+    }
+
+    private static LogRecord snapshot(String kind, String value) {
+        return LogRecord.of(value).withHeader(RecordHeader.of("snapshot", kind));
+    }
+
+    /** Parses {@code key=value}, or a key alone as a tombstone. */
+    private static GroupRecord record(String text) {
+        String[] parts = text.split("=", 2);
+        return new GroupRecord(bytes(parts[0]), parts.length == 1 ? null : bytes(parts[1]));
+    }
+
+    private static List<String> texts(List<GroupRecord> records) {
+        return records.stream()
+                .map(each ->
+                        new String(each.key(), UTF_8) + "=" + new String(Objects.requireNonNull(each.value()), UTF_8))
+                .toList();
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(UTF_8);
+    }
+
+    private final class Proxy implements GroupLogs.Listener {
+        private final String name;
+        private final OwnedStreams owned;
+        private final GroupLogs logs;
+        private @Nullable GroupLog current;
+
+        Proxy(String name) {
+            this.name = name;
+            Namespace namespace = world.process(name);
+            Loops loops = world.loops(name);
+            SimProxyLinks links = new SimProxyLinks(sim, sim.random("links"), name, other -> null, () -> true);
+            this.owned = new OwnedStreams(namespace, new Limits(Duration.ofSeconds(2), 0, 0, 0), name, links, loops);
+            SharedTails tails = new SharedTails(
+                    namespace,
+                    loops,
+                    ProxyMemory.of(ProxyMemory.affordable(), sim.node(name).clock()));
+            this.logs = new GroupLogs(new ProxyComponents(namespace, owned, tails, loops), name, policy, this);
+            logs.start();
+        }
+
+        @Override
+        public void onAcquired(GroupLog log) {
+            current = log;
+        }
+
+        @Override
+        public void onLost(GroupLog log) {
+            current = null;
+        }
+
+        GroupLog log() {
+            return Objects.requireNonNull(current);
+        }
+
+        List<String> awaitState(Duration virtualTime) {
+            assertThat(sim.runUntil(() -> current != null, virtualTime)).isTrue();
+            return texts(world.await(log().load()));
+        }
+
+        List<String> reload() {
+            log().abandon();
+            assertThat(sim.runUntil(() -> current == null, Duration.ofSeconds(1)))
+                    .isTrue();
+            return awaitState(Duration.ofSeconds(5));
+        }
+
+        void commit(String... changes) {
+            world.await(
+                    log().append(Stream.of(changes).map(GroupLogsTest::record).toList()));
+        }
+    }
+}
