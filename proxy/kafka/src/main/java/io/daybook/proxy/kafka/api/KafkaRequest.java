@@ -8,7 +8,7 @@ import org.apache.kafka.common.requests.RequestContext;
  * A request of a Kafka client.
  *
  * @param context the header, and the client's address and principal
- * @param message the body, whose buffers stay valid until the handler's future completes
+ * @param message the body, whose buffers are never reused, so they stay valid after the client has disconnected
  * @param caller the client, with whose permissions the request is served
  * @param connection the state of the client's connection
  */

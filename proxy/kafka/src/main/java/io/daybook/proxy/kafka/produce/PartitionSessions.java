@@ -30,10 +30,15 @@ final class PartitionSessions {
      * Returns the session for a batch. The caller must call {@link Session#leave} when the batch is no longer in flight.
      *
      * @throws StreamException.Denied if the caller may not append to the stream
+     * @throws StreamException.Throttled if the stream's session has been stopped, and still has batches in flight
      */
     Session join(Caller caller, StreamRef stream) {
         Session session = sessions.computeIfAbsent(
                 stream, absent -> new Session(stream, writes.openSession(caller, stream, Optional.empty())));
+        if (session.stopped) {
+            throw new StreamException.Throttled(
+                    "an earlier batch for stream %s has failed or is overdue; retry".formatted(stream.name()));
+        }
         session.batches++;
         return session;
     }
@@ -48,18 +53,6 @@ final class PartitionSessions {
         private Session(StreamRef stream, Appends appends) {
             this.stream = stream;
             this.appends = appends;
-        }
-
-        /**
-         * Checks that the session accepts further batches.
-         *
-         * @throws StreamException.Throttled if the session has been stopped
-         */
-        void checkRunning() {
-            if (stopped) {
-                throw new StreamException.Throttled(
-                        "an earlier batch for stream %s was refused or is overdue; retry".formatted(stream.name()));
-            }
         }
 
         CompletableFuture<AppendResult> append(BatchConversion.Converted batch) {

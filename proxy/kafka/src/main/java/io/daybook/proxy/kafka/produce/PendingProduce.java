@@ -11,7 +11,6 @@ import io.daybook.proxy.service.Action;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.StreamException;
 import io.netty.util.concurrent.EventExecutor;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +24,6 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
@@ -98,19 +96,6 @@ final class PendingProduce {
         }
     }
 
-    /** Copies the batches out of the request's buffer, which is released if the client disconnects while they wait. */
-    void copyRecords() {
-        for (TopicLookup lookup : lookups) {
-            for (PartitionProduceData partition : lookup.data().partitionData()) {
-                if (partition.records() instanceof MemoryRecords records) {
-                    ByteBuffer copy = ByteBuffer.allocate(records.sizeInBytes());
-                    partition.setRecords(MemoryRecords.readableRecords(
-                            copy.put(records.buffer()).flip()));
-                }
-            }
-        }
-    }
-
     /** Starts the appends. All lookups must be done. */
     void start(PartitionSessions sessions) {
         lookups.forEach(lookup -> startTopic(lookup, sessions));
@@ -155,7 +140,6 @@ final class PendingProduce {
         }
         Session session = sessions.join(request.caller(), partition.stream());
         joined.add(session);
-        session.checkRunning();
         Converted batch = BatchConversion.convert(data.records(), request.version(), topic.config());
         int bytes = batch.records().body().plainLength();
         if (bytes <= 2L * data.records().sizeInBytes()) {
@@ -171,6 +155,11 @@ final class PendingProduce {
     private void finish() {
         if (timeout != null) {
             timeout.cancel(false);
+        }
+        for (Append append : appends) {
+            if (append.stored().isCompletedExceptionally()) {
+                append.session().stop();
+            }
         }
         joined.forEach(Session::leave);
         respond();

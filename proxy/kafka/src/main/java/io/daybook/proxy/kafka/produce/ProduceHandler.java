@@ -32,7 +32,6 @@ final class ProduceHandler implements ApiHandler {
         pipeline.waiting.add(new Waiting(produce, lookups));
         pipeline.startReady();
         if (!pipeline.waiting.isEmpty()) {
-            produce.copyRecords();
             lookups.whenCompleteAsync(
                     (found, failure) -> pipeline.startReady(),
                     request.connection().executor());

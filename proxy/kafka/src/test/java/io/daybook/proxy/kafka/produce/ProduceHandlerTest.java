@@ -1,0 +1,223 @@
+package io.daybook.proxy.kafka.produce;
+
+import static io.daybook.proxy.kafka.produce.ProduceClient.request;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.daybook.namespace.Daybook;
+import io.daybook.namespace.LogReader;
+import io.daybook.namespace.SharedCluster;
+import io.daybook.namespace.client.Namespaces;
+import io.daybook.proxy.kafka.KafkaProxies;
+import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.StreamConfig;
+import io.daybook.stream.TxidMode;
+import java.io.EOFException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+final class ProduceHandlerTest {
+    private static final KafkaProxies PROXIES = KafkaProxies.shared();
+    private static final Daybook DAYBOOK = connect(PROXIES);
+    private static final StreamConfig EVENT_TIMES = StreamConfig.DEFAULT.withEventTimes(true);
+
+    private final String topic = KafkaProxies.uniqueName();
+    private final ProduceClient client = new ProduceClient(PROXIES.first());
+
+    ProduceHandlerTest() throws IOException {}
+
+    @AfterEach
+    void closeClient() throws IOException {
+        client.close();
+    }
+
+    @AfterAll
+    static void disconnect() {
+        DAYBOOK.close();
+    }
+
+    private static Daybook connect(KafkaProxies proxies) {
+        return Daybook.of(Namespaces.connect(SharedCluster.uri().toString(), proxies.namespace()).join());
+    }
+
+    private static SimpleRecord[] numbers(int first, int count) {
+        return IntStream.range(first, first + count)
+                .mapToObj(i -> new SimpleRecord(Integer.toString(i).getBytes(UTF_8)))
+                .toArray(SimpleRecord[]::new);
+    }
+
+    private ProduceRequestData plain(int first, int count) {
+        return request(topic, 0, MemoryRecords.withRecords(Compression.NONE, numbers(first, count)));
+    }
+
+    private ProduceRequestData idempotent(int epoch, int first, int count) {
+        return request(
+                topic,
+                0,
+                MemoryRecords.withIdempotentRecords(Compression.NONE, 7, (short) epoch, first, numbers(first, count)));
+    }
+
+    /** Asserts that the topic starts with the numbers below {@code count}, and returns those records. */
+    private List<ReadRecord> assertStored(Daybook daybook, int count) {
+        List<ReadRecord> records = new ArrayList<>();
+        try (LogReader reader = daybook.openReader(topic)) {
+            for (int i = 0; i < count; i++) {
+                records.add(reader.next(Duration.ofMinutes(1)));
+                assertThat(records.get(i).text()).isEqualTo(Integer.toString(i));
+            }
+        }
+        return records;
+    }
+
+    private static void assertFails(PartitionProduceResponse response, Errors error) {
+        assertThat(Errors.forCode(response.errorCode())).isEqualTo(error);
+        assertThat(response.baseOffset()).isEqualTo(-1);
+    }
+
+    @Test
+    void storesRecordsOfStockProducerInOrder() throws Exception {
+        DAYBOOK.create(topic, EVENT_TIMES);
+        List<Future<RecordMetadata>> results = new ArrayList<>();
+        try (var producer = PROXIES.producer(Map.of("batch.size", 200, "compression.type", "lz4"))) {
+            for (int i = 0; i < 300; i++) {
+                results.add(producer.send(new ProducerRecord<>(topic, 0, 1_000L + i, "key", Integer.toString(i))));
+            }
+        }
+
+        assertThat(results.get(299).get().offset()).isEqualTo(299);
+        assertThat(results.get(299).get().timestamp()).isEqualTo(1_299);
+        assertThat(assertStored(DAYBOOK, 300).get(299).content().eventTime()).isEqualTo(1_299);
+    }
+
+    @Test
+    void respondsWithAppendTimeIfStreamHasNoEventTimes() throws IOException {
+        DAYBOOK.create(topic);
+
+        assertThat(client.call(plain(0, 1)).logAppendTimeMs())
+                .isEqualTo(assertStored(DAYBOOK, 1).get(0).timestamp());
+    }
+
+    @Test
+    void storesPipelinedRequestsInOrderEvenIfClientDisconnects() throws IOException {
+        DAYBOOK.create(topic);
+        for (int i = 0; i < 40; i++) {
+            client.send(plain(2 * i, 2).setAcks((short) 0));
+        }
+        client.close();
+
+        assertStored(DAYBOOK, 80);
+    }
+
+    @Test
+    void closesConnectionIfRequestWithoutAcksFails() throws IOException {
+        client.send(plain(0, 1).setAcks((short) 0));
+
+        assertThatThrownBy(client::receive).isInstanceOf(EOFException.class);
+    }
+
+    @Test
+    void checksSequenceNumbersAndEpochs() throws IOException {
+        DAYBOOK.create(topic);
+        assertFails(client.call(idempotent(1, 3, 1)), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        client.send(idempotent(1, 0, 3));
+        client.send(idempotent(1, 3, 2));
+        client.send(idempotent(1, 3, 2));
+        assertThat(List.of(client.receive(), client.receive(), client.receive()))
+                .extracting(PartitionProduceResponse::baseOffset)
+                .containsExactly(0L, 3L, 3L);
+
+        assertFails(client.call(idempotent(1, 4, 2)), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertFails(client.call(idempotent(1, 6, 1)), Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertFails(client.call(idempotent(0, 5, 1)), Errors.INVALID_PRODUCER_EPOCH);
+        assertThat(client.call(idempotent(1, 5, 1)).baseOffset()).isEqualTo(5);
+        assertStored(DAYBOOK, 6);
+    }
+
+    @Test
+    void reportsDuplicateWhoseOffsetsAreForgotten() throws IOException {
+        DAYBOOK.create(topic);
+        for (int i = 0; i < 8; i++) {
+            client.call(idempotent(0, i, 1));
+            client.call(plain(0, 1));
+        }
+
+        assertFails(client.call(idempotent(0, 0, 1)), Errors.DUPLICATE_SEQUENCE_NUMBER);
+    }
+
+    @Test
+    void usesNoSequenceNumberForBatchThatIsTooLarge() throws IOException {
+        DAYBOOK.create(topic);
+        MemoryRecords large = MemoryRecords.withIdempotentRecords(
+                Compression.lz4().build(), 7, (short) 0, 0, new SimpleRecord(new byte[5 << 20]));
+
+        assertFails(client.call(request(topic, 0, large)), Errors.MESSAGE_TOO_LARGE);
+        assertThat(client.call(idempotent(0, 0, 1)).baseOffset()).isZero();
+    }
+
+    @Test
+    void refusesInvalidRequests() throws IOException {
+        assertFails(client.call(plain(0, 1)), Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        DAYBOOK.create(topic);
+
+        assertFails(client.call(request(topic, 1, MemoryRecords.EMPTY)), Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        assertFails(client.call(request(".kafka", 0, MemoryRecords.EMPTY)), Errors.INVALID_TOPIC_EXCEPTION);
+        assertFails(client.call(request(topic, 0, null)), Errors.INVALID_RECORD);
+        assertFails(client.call(plain(0, 1).setAcks((short) 2)), Errors.INVALID_REQUIRED_ACKS);
+        assertFails(client.call(plain(0, 1).setTransactionalId("t")), Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+        assertThat(client.call(plain(0, 1)).baseOffset()).isZero();
+    }
+
+    @Test
+    void refusesStreamsThatCanOnlyBeRead() throws IOException {
+        DAYBOOK.create(topic + "-txids", StreamConfig.DEFAULT.withTxidMode(TxidMode.APPLICATION));
+        DAYBOOK.create(topic + "-fenced", StreamConfig.DEFAULT.withFenceRequired(true));
+        DAYBOOK.create(topic + "-sealed");
+        DAYBOOK.seal(topic + "-sealed");
+
+        for (String suffix : List.of("-txids", "-fenced", "-sealed")) {
+            MemoryRecords records = MemoryRecords.withRecords(Compression.NONE, numbers(0, 1));
+            assertFails(client.call(request(topic + suffix, 0, records)), Errors.INVALID_RECORD);
+        }
+    }
+
+    @Test
+    void respondsToRetryAtNextOwnerWithOriginalOffset() throws IOException {
+        try (KafkaProxies proxies = new KafkaProxies()) {
+            ProxyProcess first = proxies.start(KafkaProxies.CONFIG);
+            try (Daybook daybook = connect(proxies);
+                    ProduceClient toFirst = new ProduceClient(first)) {
+                daybook.create(topic, EVENT_TIMES);
+                toFirst.call(idempotent(0, 0, 3));
+                toFirst.call(idempotent(0, 3, 20));
+            }
+            ProxyProcess second = proxies.start(KafkaProxies.CONFIG);
+            try (Daybook daybook = connect(proxies);
+                    ProduceClient toSecond = new ProduceClient(second)) {
+                assertFails(toSecond.call(idempotent(0, 3, 20)), Errors.NOT_LEADER_OR_FOLLOWER);
+                proxies.stop(first);
+
+                assertThat(toSecond.call(idempotent(0, 3, 20)).baseOffset()).isEqualTo(3);
+                assertThat(toSecond.call(idempotent(0, 23, 1)).baseOffset()).isEqualTo(23);
+                assertStored(daybook, 24);
+            }
+        }
+    }
+}
