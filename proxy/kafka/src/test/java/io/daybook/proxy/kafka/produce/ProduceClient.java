@@ -35,7 +35,8 @@ final class ProduceClient implements AutoCloseable {
 
     /** Returns a request with acks=all for one partition. */
     static ProduceRequestData request(String topic, int partition, MemoryRecords records) {
-        ProduceRequestData request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(60_000);
+        ProduceRequestData request =
+                new ProduceRequestData().setAcks((short) -1).setTimeoutMs(60_000);
         request.topicData()
                 .add(new TopicProduceData()
                         .setName(topic)
@@ -59,7 +60,12 @@ final class ProduceClient implements AutoCloseable {
         DataInputStream input = new DataInputStream(socket.getInputStream());
         ByteBuffer frame = ByteBuffer.wrap(input.readNBytes(input.readInt()));
         ProduceResponse response = (ProduceResponse) AbstractResponse.parseResponse(frame, unanswered.remove());
-        return response.data().responses().iterator().next().partitionResponses().get(0);
+        return response.data()
+                .responses()
+                .iterator()
+                .next()
+                .partitionResponses()
+                .get(0);
     }
 
     PartitionProduceResponse call(ProduceRequestData request) throws IOException {

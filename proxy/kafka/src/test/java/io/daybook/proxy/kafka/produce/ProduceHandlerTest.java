@@ -55,7 +55,8 @@ final class ProduceHandlerTest {
     }
 
     private static Daybook connect(KafkaProxies proxies) {
-        return Daybook.of(Namespaces.connect(SharedCluster.uri().toString(), proxies.namespace()).join());
+        return Daybook.of(Namespaces.connect(SharedCluster.uri().toString(), proxies.namespace())
+                .join());
     }
 
     private static SimpleRecord[] numbers(int first, int count) {
