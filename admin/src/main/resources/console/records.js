@@ -112,6 +112,9 @@ function valuePane(browser, record, { format, showAll = false }) {
   );
 }
 
+/** An application can set an event time beyond the range of Date, which is then shown as a number. */
+const eventTime = (record) => new Date(record.eventTime).toJSON() ?? `${exact(record, "eventTime")} ms`;
+
 function metadataPane(browser, record) {
   const offset = exact(record, "offset");
   const entry = (name, value) => [h("dt", null, name), h("dd", null, value)];
@@ -123,12 +126,13 @@ function metadataPane(browser, record) {
       null,
       entry("Offset", h("a", { href: streamHref(browser.stream.name, "records", offset), title: "Link to this record" }, String(offset))),
       entry("Time (UTC)", new Date(record.timestamp).toISOString()),
+      record.eventTime !== undefined && entry("Event time (UTC)", eventTime(record)),
       record.txid !== undefined && entry("Transaction id", String(exact(record, "txid"))),
       entry("Key", hasKey(record) ? h("code", null, whole(record.key, record.keyBase64)) : "none"),
     ),
     record.headers?.length > 0 && [
       h("h3", null, "Headers"),
-      h("dl.pairs.headers", null, record.headers.map((header) => entry(h("code", null, whole(header.name, header.nameBase64)), h("code", null, whole(header.value, header.valueBase64 ?? ""))))),
+      h("dl.pairs.headers", null, record.headers.map((header) => entry(h("code", null, whole(header.name, header.nameBase64)), header.value === null ? h("span.quiet", null, "null") : h("code", null, whole(header.value, header.valueBase64 ?? ""))))),
     ],
   );
 }

@@ -23,6 +23,7 @@ const SETTINGS = {
   digest: { label: "Checksum", help: "The checksum of ledger entries.", options: ["CRC32C", "CRC32", "HMAC", "DUMMY"] },
   fenceRequired: { label: "Fencing token required", help: "Whether every append must have a fencing token.", options: BOOLEAN },
   txidMode: { label: "Transaction ids", help: "The source of transaction ids. Fixed at creation.", fixed: true },
+  eventTimes: { label: "Event times", help: "Whether records may have event times and null header values. Fixed at creation.", fixed: true },
   initialOffset: { label: "Initial offset", help: "The offset of the first record. Fixed at creation.", fixed: true },
 };
 

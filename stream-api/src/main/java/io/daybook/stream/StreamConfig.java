@@ -1,5 +1,6 @@
 package io.daybook.stream;
 
+import io.daybook.base.Internal;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.config.Durations;
 import io.daybook.base.error.Check;
@@ -64,6 +65,12 @@ public record StreamConfig(
     // Leaves 2^62 offsets for records.
     private static final long INITIAL_OFFSET_MAX = 1L << 62;
 
+    /**
+     * The canonical constructor changes when a setting is added. Use {@link #builder}.
+     *
+     * @hidden
+     */
+    @Internal
     public StreamConfig {
         Objects.requireNonNull(replication, "the replication must not be null");
         Objects.requireNonNull(digestType, "the digest type must not be null");

@@ -34,7 +34,7 @@ enum RecordEncoding {
     TEXT,
     /** The whole input is the value of one record. On output, values are printed without separators. */
     RAW,
-    /** Each line is a JSON object with {@code value}, and optionally {@code key} and {@code headers}. */
+    /** Each line is a JSON object with {@code value}, and optionally {@code key}, {@code headers} and {@code eventTime}. */
     JSON,
     /** Each line is the value of a record in base64. */
     BASE64,
@@ -179,6 +179,7 @@ enum RecordEncoding {
         byte[] key = null;
         byte[] value = null;
         boolean hasValue = false;
+        long eventTime = LogRecord.NO_EVENT_TIME;
         List<RecordHeader> headers = new ArrayList<>();
         Set<String> seen = new HashSet<>();
         try (JsonParser json = FACTORY.createParser(line)) {
@@ -198,14 +199,26 @@ enum RecordEncoding {
                             headers.add(header(json));
                         }
                     }
+                    case "eventTime" -> eventTime = eventTime(json);
                     case "offset", "timestamp", "txid" ->
                         require(json.currentToken().isNumeric());
-                    default -> throw unknownField(field, "a record has value, key and headers");
+                    default -> throw unknownField(field, "a record has value, key, headers and eventTime");
                 }
             }
             require(hasValue && json.nextToken() == null);
         }
-        return LogRecord.read(key, headers, value);
+        LogRecord record = LogRecord.read(key, headers, value);
+        return eventTime == LogRecord.NO_EVENT_TIME ? record : record.withEventTime(eventTime);
+    }
+
+    private static long eventTime(JsonParser json) throws IOException {
+        if (json.currentToken() == JsonToken.VALUE_NULL) {
+            return LogRecord.NO_EVENT_TIME;
+        }
+        if (json.currentToken() != JsonToken.VALUE_NUMBER_INT || json.getLongValue() < 0) {
+            throw new InvalidRecord("'eventTime' must be a whole number of milliseconds since 1970");
+        }
+        return json.getLongValue();
     }
 
     private static RecordHeader header(JsonParser json) throws IOException {
@@ -222,10 +235,10 @@ enum RecordEncoding {
                 default -> throw unknownField(field, "a header has name and value");
             }
         }
-        if (name == null || value == null) {
+        if (name == null || !seen.contains("value")) {
             throw new IllegalArgumentException("a header has a name and a value");
         }
-        return new RecordHeader(name, value);
+        return value == null ? RecordHeader.withoutValue(name) : new RecordHeader(name, value);
     }
 
     private static byte @Nullable [] bytes(JsonParser json, String field) throws IOException {
@@ -266,6 +279,7 @@ enum RecordEncoding {
     /**
      * A record in the {@link #JSON} format.
      *
+     * @param eventTime null if the record has none
      * @param txid null if it equals the timestamp
      * @param headers null if there are none
      * @param value a string, or a {@link NullNode} for a record without a value, which must be printed as JSON null
@@ -273,6 +287,7 @@ enum RecordEncoding {
     private record JsonRecord(
             long offset,
             long timestamp,
+            @Nullable Long eventTime,
             @Nullable Long txid,
             @Nullable String key,
             @Nullable String keyBase64,
@@ -287,6 +302,7 @@ enum RecordEncoding {
             return new JsonRecord(
                     record.offset(),
                     record.timestamp(),
+                    content.eventTime() == LogRecord.NO_EVENT_TIME ? null : content.eventTime(),
                     record.txid() == record.timestamp() ? null : record.txid(),
                     key.text(),
                     key.base64(),
@@ -298,16 +314,17 @@ enum RecordEncoding {
         }
     }
 
+    /** A header in the {@link #JSON} format. Its {@code value} is a string, or a {@link NullNode} for JSON null. */
     private record JsonHeader(
             @Nullable String name,
             @Nullable String nameBase64,
-            @Nullable String value,
+            @Nullable Object value,
             @Nullable String valueBase64) {
 
         static JsonHeader of(RecordHeader header) {
             TextOrBase64 name = TextOrBase64.of(header.name());
             TextOrBase64 value = TextOrBase64.of(header.value());
-            return new JsonHeader(name.text(), name.base64(), value.text(), value.base64());
+            return new JsonHeader(name.text(), name.base64(), header.hasValue() ? value.text() : NullNode.getInstance(), value.base64());
         }
     }
 }

@@ -98,10 +98,7 @@ final class ResumeCheck {
             }
             throw failure;
         }
-        if (!stored.equals(LogRecord.read(
-                skipped.record().key(),
-                skipped.record().headers(),
-                skipped.record().value()))) {
+        if (!stored.equals(withoutTxid(skipped.record()))) {
             throw mismatch(skipped, stored, offset);
         }
         return null;
@@ -123,13 +120,17 @@ final class ResumeCheck {
                 .join()) {
             for (ReadRecord record :
                     reader.next(1, Integer.MAX_VALUE, READ_TIMEOUT).join()) {
-                LogRecord content = record.content();
-                return LogRecord.read(content.key(), content.headers(), content.value());
+                return withoutTxid(record.content());
             }
         }
         throw new CommandFailure(
                 ExitCode.UNAVAILABLE,
                 "timed out reading offset %d to compare it with the input; run the command again".formatted(offset));
+    }
+
+    private static LogRecord withoutTxid(LogRecord record) {
+        LogRecord copy = LogRecord.read(record.key(), record.headers(), record.value());
+        return record.eventTime() == LogRecord.NO_EVENT_TIME ? copy : copy.withEventTime(record.eventTime());
     }
 
     private CommandFailure mismatch(Skipped skipped, LogRecord stored, long offset) {

@@ -16,7 +16,7 @@ final class StreamDefaults extends StreamCommand.Base {
     @Mixin
     private final StreamCommand.CreateOptions options = new StreamCommand.CreateOptions();
 
-    record Defaults(String replication, String segmentSize, String retention) {}
+    record Defaults(String replication, String segmentSize, String retention, boolean eventTimes) {}
 
     @Override
     protected void check() {
@@ -34,7 +34,8 @@ final class StreamDefaults extends StreamCommand.Base {
         output.printFields(new Defaults(
                 after.replication().toString(),
                 after.segmentSizeMax().toString(),
-                RetentionOptions.text(after.retention())));
+                RetentionOptions.text(after.retention()),
+ after.eventTimes()));
         return ExitCode.OK;
     }
 }

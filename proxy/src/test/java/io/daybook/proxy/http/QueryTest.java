@@ -107,6 +107,7 @@ class QueryTest {
         assertThat(start("from=tail")).isEqualTo(StartPosition.tail());
         assertThat(start("from=7")).isEqualTo(StartPosition.offset(7));
         assertThat(start("last=7")).isEqualTo(StartPosition.last(7));
+        assertThat(start("fromEventTime=1970-01-01T00:00:02Z")).isEqualTo(StartPosition.eventTime(2_000));
         assertThat(start("fromTxid=7")).isEqualTo(StartPosition.txid(7));
         assertThat(start("cursor=a;b+%C3%A9")).isEqualTo(StartPosition.cursor("a;b \u00e9"));
     }

@@ -27,6 +27,9 @@ public final class BatchTargets {
             for (boolean applicationTxids : new boolean[] {false, true}) {
                 samples.add(toBytes(batch(applicationTxids).seal(STAMP, codec)));
             }
+            OpenBatch timed = new OpenBatch(ByteBufAllocator.DEFAULT, 5, false, true, false, 256);
+            timedRecords().forEach(timed::add);
+            samples.add(toBytes(timed.seal(new BatchStamp(77, 3, 7, 0, false, 10, 0, 0, 4), codec)));
         }
         for (ControlRecord control : List.of(
                 new ControlRecord.SegmentStart(77, 3, 7, new TailState(5, 6, 7, 8), List.of()),
@@ -53,9 +56,8 @@ public final class BatchTargets {
     private static List<byte[]> encoded() {
         List<byte[]> samples = new ArrayList<>();
         for (Codec codec : Codec.values()) {
-            for (boolean applicationTxids : new boolean[] {false, true}) {
-                EncodedBody body =
-                        EncodedRecords.encode(records(applicationTxids), codec).body();
+            for (List<LogRecord> records : List.of(records(false), records(true), timedRecords())) {
+                EncodedBody body = EncodedRecords.encode(records, codec).body();
                 samples.add(ByteBuffer.allocate(DECLARED_PROPERTIES_BYTES + body.bytes().length)
                         .put((byte) body.codec().number())
                         .putInt(body.count())
@@ -108,6 +110,14 @@ public final class BatchTargets {
             records.add(applicationTxids ? record.withTxid(i * 200L) : record);
         }
         return records;
+    }
+
+    private static List<LogRecord> timedRecords() {
+        return records(false).stream()
+                .map(record -> record.key() == null
+                        ? record.withEventTime(1_700_000_000_000L)
+                        : record.withHeader(RecordHeader.withoutValue(new byte[] {'n'})))
+                .toList();
     }
 
     private static byte[] toBytes(RecordBatch batch) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.RecordHeader;
 import io.daybook.stream.StreamException;
@@ -68,6 +69,34 @@ class RecordBatchTest {
                         new BatchStamp(STREAM, 3, 7, 0, false, 1_700_000_000_124L, 310, 5),
                         ALLOCATOR),
                 "segment-end");
+    }
+
+    @Test
+    void writesAndReadsTheGoldenBytesOfVersion2() {
+        List<LogRecord> records = List.of(
+                LogRecord.of("a").withTxid(10).withEventTime(1_700_000_000_500L),
+                LogRecord.of("b").withTxid(11).withEventTime(300).withKey(bytes("k"))
+                        .withHeader(RecordHeader.withoutValue(bytes("n")))
+                        .withHeader(RecordHeader.of("n", ""))
+                        .withHeader(RecordHeader.of("n", "x")),
+                LogRecord.of("c").withTxid(11));
+        OpenBatch open = new OpenBatch(ALLOCATOR, 1_000, true, true, true, 256);
+        open.beginAppend(new ProducerSequence(42, 1, 9), 3);
+        records.forEach(open::add);
+        assertBytes(open.seal(new BatchStamp(STREAM, 3, 7, 0, false, 1_700_000_000_123L, 0, 5, 97), Codec.NONE), "v2-data");
+        TailState from = new TailState(1_000, 99, 98, 5, 97);
+        ControlRecord start = new ControlRecord.SegmentStart(STREAM, 3, 7, from, List.of());
+        assertBytes(ControlRecord.encode(start, 1_000, new BatchStamp(STREAM, 3, 7, 0, false, 99, 98, 5, 97), ALLOCATOR), "v2-segment-start");
+
+        try (RecordBatch batch = parse("v2-data")) {
+            assertThat(batch.records(0)).extracting(ReadRecord::content).isEqualTo(records);
+            assertThat(batch.header().maxEventTime()).isEqualTo(1_700_000_000_500L);
+            assertThat(batch.header().frames()).containsExactly(new BatchHeader.ProducerFrame(42, 1, 9, 0, 3));
+        }
+        try (RecordBatch batch = parse("v2-segment-start")) {
+            assertThat(batch.control()).isEqualTo(start);
+            assertThat(TailState.after(batch.header())).isEqualTo(from);
+        }
     }
 
     @Test

@@ -231,8 +231,19 @@ public final class ProxyNamespace implements Namespace {
             return new RetriedChange<Stream>(pool, failure -> false)
                     .sendAtNameVersion(version -> (proxy, response) -> proxy.admin()
                             .create(request.toBuilder().setNameVersion(version).build(), response))
-                    .thenApply(this::handle);
+                    .thenApply(created -> {
+                        requireEventTimes(request.getConfig(), created.getConfig(), "stream " + name + " was created");
+                        return handle(created);
+                    });
         });
+    }
+
+    /** Fails if a proxy of an earlier release has ignored the request for event times, a field that it does not know. */
+    private static void requireEventTimes(Config requested, Config applied, String change) {
+        if (requested.getEventTimes() && !applied.hasEventTimes()) {
+            throw new StreamException.Unsupported(
+                    change + " without event times, because the proxy does not support them; upgrade the proxy", null);
+        }
     }
 
     @Override
@@ -337,7 +348,7 @@ public final class ProxyNamespace implements Namespace {
     public CompletableFuture<Void> setDefaults(StreamConfig next) {
         Config request = Messages.of(Objects.requireNonNull(next, "the configuration must not be null"));
         return call(() -> this.<Config>admin((admin, response) -> admin.setDefaults(request, response))
-                .thenRun(() -> {}));
+                .thenAccept(applied -> requireEventTimes(request, applied, "the defaults were set")));
     }
 
     @Override

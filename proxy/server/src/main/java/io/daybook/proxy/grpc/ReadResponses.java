@@ -24,6 +24,7 @@ final class ReadResponses {
     private static final int GAP_BYTES = 22;
 
     private static final int RECORD_OVERHEAD_BYTES = 48;
+    private static final int EVENT_TIME_BYTES = 10;
     private static final int HEADER_OVERHEAD_BYTES = 15;
 
     private final Page page;
@@ -51,6 +52,7 @@ final class ReadResponses {
     private static long encodedSizeBound(ReadRecord record) {
         LogRecord content = record.content();
         return RECORD_OVERHEAD_BYTES
+                + (content.eventTime() == LogRecord.NO_EVENT_TIME ? 0 : EVENT_TIME_BYTES)
                 + content.contentBytes()
                 + (long) HEADER_OVERHEAD_BYTES * content.headers().size();
     }

@@ -150,6 +150,10 @@ final class Requests {
         if (config.hasBatchSizeMax()) {
             settings.batchSizeMax(size("batch_size_max", config.getBatchSizeMax()));
         }
+        // The complete configuration of an older client lacks this field, which must not count as a change to false.
+        if (config.hasEventTimes()) {
+            settings.eventTimes(config.getEventTimes());
+        }
         addZeroableSettings(config, complete, settings);
         return settings;
     }

@@ -1,5 +1,6 @@
 package io.daybook.proxy.http;
 
+import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.RecordHeader;
 import org.jspecify.annotations.Nullable;
@@ -10,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class EncodedSize {
     private static final int FIELDS_BYTES = 320;
+    private static final int EVENT_TIME_FIELDS_BYTES = 72;
     private static final int HEADER_FIELDS_BYTES = 48;
 
     private EncodedSize() {}
@@ -17,6 +19,7 @@ final class EncodedSize {
     /** Returns a bound for a record as JSON, including the lines of a server-sent event around it. */
     static long json(ReadRecord record) {
         long size = FIELDS_BYTES
+                + (record.content().eventTime() == LogRecord.NO_EVENT_TIME ? 0 : EVENT_TIME_FIELDS_BYTES)
                 + textAndBase64(record.content().key())
                 + textAndBase64(record.content().value());
         for (RecordHeader header : record.content().headers()) {

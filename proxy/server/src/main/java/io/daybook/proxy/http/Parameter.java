@@ -11,6 +11,7 @@ public enum Parameter {
     LAST("last"),
     CURSOR("cursor"),
     FROM_TXID("fromTxid"),
+    FROM_EVENT_TIME("fromEventTime"),
     WAIT("wait"),
     MIN_OFFSET("minOffset"),
     LAST_EVENT_ID("lastEventId"),

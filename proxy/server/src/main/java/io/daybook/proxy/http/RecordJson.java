@@ -50,6 +50,9 @@ public final class RecordJson {
         out.writeStartObject();
         JsonBytes.writeLong(out, "offset", record.offset());
         out.writeNumberField("timestamp", record.timestamp());
+        if (content.eventTime() != LogRecord.NO_EVENT_TIME) {
+            JsonBytes.writeLong(out, "eventTime", content.eventTime());
+        }
         if (content.txid() != LogRecord.NO_TXID || record.txid() != record.timestamp()) {
             JsonBytes.writeLong(out, "txid", record.txid());
         }
@@ -62,7 +65,11 @@ public final class RecordJson {
             for (RecordHeader header : content.headers()) {
                 out.writeStartObject();
                 writeTextOrBase64(out, "name", header.name());
-                writeTextOrBase64(out, "value", header.value());
+                if (header.hasValue()) {
+                    writeTextOrBase64(out, "value", header.value());
+                } else {
+                    out.writeNullField("value");
+                }
                 out.writeEndObject();
             }
             out.writeEndArray();
@@ -97,6 +104,7 @@ public final class RecordJson {
         boolean hasOffset = false;
         boolean hasTimestamp = false;
         ExactInteger txid = new ExactInteger("txid");
+        ExactInteger eventTime = new ExactInteger("eventTime");
         List<RecordHeader> headers = List.of();
         for (String field = in.nextField(); field != null; field = in.nextField()) {
             switch (field) {
@@ -115,6 +123,11 @@ public final class RecordJson {
                         txid.read(in, field);
                     }
                 }
+                case "eventTime", "eventTimeString" -> {
+                    if (!in.isNull()) {
+                        eventTime.read(in, field);
+                    }
+                }
                 case "offset" -> {
                     in.stringOrNumber(field);
                     hasOffset = true;
@@ -124,7 +137,7 @@ public final class RecordJson {
                     in.stringOrNumber(field);
                     hasTimestamp = true;
                 }
-                default -> throw JsonInput.unknownField(field, "text, value, key, keyBase64, headers or txid");
+                default -> throw JsonInput.unknownField(field, "text, value, key, keyBase64, headers, txid or eventTime");
             }
         }
         require(hasValue, "a record needs the field text, or value in base64, such as {\"text\":\"hello\"}");
@@ -133,8 +146,9 @@ public final class RecordJson {
         require(
                 hasOffset == hasTimestamp,
                 "the stream assigns offset and timestamp; remove the field. For a conditional append use"
-                        + " expectedOffset, and for a time of your own use a header");
+                        + " expectedOffset, and for a time of your own use eventTime or a header");
         LogRecord record = LogRecord.read(key, headers, value);
+        record = eventTime.isPresent() ? record.withEventTime(eventTime.value()) : record;
         return txid.isPresent() ? record.withTxid(txid.value()) : record;
     }
 
@@ -143,9 +157,8 @@ public final class RecordJson {
         List<RecordHeader> headers = new ArrayList<>();
         if (in.isObject()) {
             for (String name = in.nextField(); name != null; name = in.nextField()) {
-                headers.add(new RecordHeader(
-                        JsonInput.requireUnicode("a header name", name).getBytes(StandardCharsets.UTF_8),
-                        in.utf8("a header value")));
+                byte[] nameBytes = JsonInput.requireUnicode("a header name", name).getBytes(StandardCharsets.UTF_8);
+                headers.add(in.isNull() ? RecordHeader.withoutValue(nameBytes) : new RecordHeader(nameBytes, in.utf8("a header value")));
             }
             return headers;
         }
@@ -155,14 +168,20 @@ public final class RecordJson {
             in.requireObject("a header");
             byte[] name = null;
             byte[] value = null;
+            boolean nullValue = false;
             for (String field = in.nextField(); field != null; field = in.nextField()) {
                 switch (field) {
                     case "name", "nameBase64" -> name = readTextOrBase64(in, field, "name", name);
-                    case "value", "valueBase64" -> value = readTextOrBase64(in, field, "value", value);
+                    case "value", "valueBase64" -> {
+                        nullValue |= in.isNull();
+                        value = in.isNull() ? value : readTextOrBase64(in, field, "value", value);
+                    }
                     default -> throw JsonInput.unknownField(field, "name, nameBase64, value or valueBase64");
                 }
             }
-            headers.add(new RecordHeader(name == null ? NO_BYTES : name, value == null ? NO_BYTES : value));
+            // As in a record, null in one field yields to a value in the other. A missing value is empty.
+            boolean hasValue = value != null || !nullValue;
+            headers.add(new RecordHeader(name == null ? NO_BYTES : name, value == null ? NO_BYTES : value, hasValue));
         }
         return headers;
     }

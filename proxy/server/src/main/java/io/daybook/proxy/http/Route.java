@@ -12,6 +12,7 @@ import static io.daybook.proxy.http.Parameter.EPOCH;
 import static io.daybook.proxy.http.Parameter.EXPECTED_OFFSET;
 import static io.daybook.proxy.http.Parameter.FENCE;
 import static io.daybook.proxy.http.Parameter.FROM;
+import static io.daybook.proxy.http.Parameter.FROM_EVENT_TIME;
 import static io.daybook.proxy.http.Parameter.FROM_TXID;
 import static io.daybook.proxy.http.Parameter.ID;
 import static io.daybook.proxy.http.Parameter.KEY;
@@ -77,7 +78,7 @@ public enum Route {
             "/v1/streams/{stream}/records",
             "records",
             Action.READ,
-            List.of(ID, FROM, SINCE, LAST, CURSOR, FROM_TXID, LIMIT, WAIT, MIN_OFFSET, LAST_EVENT_ID, TICKET),
+            List.of(ID, FROM, SINCE, LAST, CURSOR, FROM_TXID, FROM_EVENT_TIME, LIMIT, WAIT, MIN_OFFSET, LAST_EVENT_ID, TICKET),
             List.of(),
             List.of(JSON, NDJSON, TEXT, EVENTS)),
     READ_RECORD(

@@ -32,7 +32,8 @@ final class SettingsJson {
             "retentionSize",
             "retentionUnread",
             "retentionUnreadSize",
-            "fenceRequired");
+            "fenceRequired",
+            "eventTimes");
 
     private static final DataSize NO_LIMIT = DataSize.bytes(0);
 
@@ -55,6 +56,7 @@ final class SettingsJson {
         out.writeBooleanField("retentionUnread", retention.unread());
         out.writeStringField("retentionUnreadSize", retention.unreadSizeMax().toString());
         out.writeBooleanField("fenceRequired", config.fenceRequired());
+        out.writeBooleanField("eventTimes", config.eventTimes());
         out.writeEndObject();
     }
 
@@ -91,6 +93,7 @@ final class SettingsJson {
                     case "retentionUnreadSize" ->
                         settings.retentionWaitsSizeMax(in.isNull() ? NO_LIMIT : size(in, field));
                     case "fenceRequired" -> settings.fenceRequired(in.bool(field));
+                    case "eventTimes" -> settings.eventTimes(in.bool(field));
                     default -> throw JsonInput.unknownField(field, "one of " + String.join(", ", FIELDS));
                 }
             } catch (IllegalArgumentException invalid) {

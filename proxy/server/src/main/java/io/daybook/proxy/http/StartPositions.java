@@ -10,7 +10,7 @@ import java.util.List;
 /** Parses the query parameters that say where a read starts. */
 final class StartPositions {
     private static final List<Parameter> PARAMETERS =
-            List.of(Parameter.FROM, Parameter.SINCE, Parameter.LAST, Parameter.CURSOR, Parameter.FROM_TXID);
+            List.of(Parameter.FROM, Parameter.SINCE, Parameter.LAST, Parameter.CURSOR, Parameter.FROM_TXID, Parameter.FROM_EVENT_TIME);
     private static final int DATE_LENGTH = "2026-01-31".length();
 
     // Values of "since" in this range are almost certainly seconds that were sent instead of milliseconds. As seconds
@@ -37,7 +37,8 @@ final class StartPositions {
         Parameter parameter = given.get(0);
         String value = query.get(parameter, "");
         return switch (parameter) {
-            case SINCE -> StartPosition.time(time(value));
+            case SINCE -> StartPosition.time(time("since", value));
+            case FROM_EVENT_TIME -> StartPosition.eventTime(Math.max(0, time("fromEventTime", value).toEpochMilli()));
             case LAST -> StartPosition.last(query.integer(parameter, 0));
             case CURSOR -> {
                 JsonInput.require(!value.isEmpty(), "query parameter 'cursor' is empty; name a cursor");
@@ -60,13 +61,13 @@ final class StartPositions {
         return StartPosition.offset(Integers.parse("from", value, 0, Long.MAX_VALUE));
     }
 
-    private static Instant time(String value) {
+    private static Instant time(String name, String value) {
         if (value.matches("\\d+")) {
-            long millis = Integers.parse("since", value, 0, Long.MAX_VALUE);
+            long millis = Integers.parse(name, value, 0, Long.MAX_VALUE);
             if (millis >= LIKELY_SECONDS_MIN && millis <= LIKELY_SECONDS_MAX) {
                 throw new StreamException.Invalid(
-                        "since is in milliseconds since 1970, but %d looks like seconds; send since=%d or an RFC 3339 time"
-                                .formatted(millis, millis * 1_000));
+                        "%s is in milliseconds since 1970, but %d looks like seconds; send %s=%d or an RFC 3339 time"
+                                .formatted(name, millis, name, millis * 1_000));
             }
             return Instant.ofEpochMilli(millis);
         }
@@ -78,8 +79,8 @@ final class StartPositions {
             return Instant.ofEpochMilli(time.plusNanos(999_999).toEpochMilli());
         } catch (DateTimeParseException | ArithmeticException malformed) {
             throw new StreamException.Invalid(
-                    "since is an RFC 3339 time such as 2026-01-31T12:00:00Z, or milliseconds since 1970, not '%s'"
-                            .formatted(value));
+                    "%s is an RFC 3339 time such as 2026-01-31T12:00:00Z, or milliseconds since 1970, not '%s'"
+                            .formatted(name, value));
         }
     }
 }

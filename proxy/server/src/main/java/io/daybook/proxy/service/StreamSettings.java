@@ -38,6 +38,7 @@ public final class StreamSettings {
     private @Nullable Boolean retentionWaits;
     private @Nullable DataSize retentionWaitsSizeMax;
     private @Nullable Boolean fenceRequired;
+    private @Nullable Boolean eventTimes;
 
     /** Sets the number of bookies that store a segment. */
     public StreamSettings ensemble(int value) {
@@ -135,6 +136,12 @@ public final class StreamSettings {
         return this;
     }
 
+    /** Sets whether records may have event times and null header values. Fixed once the stream is created. */
+    public StreamSettings eventTimes(boolean value) {
+        eventTimes = value;
+        return this;
+    }
+
     /** Returns whether every setting is set, so that the result of {@link #applyTo} does not depend on its argument. */
     boolean isComplete() {
         return Stream.of(
@@ -153,7 +160,8 @@ public final class StreamSettings {
                         retentionSize,
                         retentionWaits,
                         retentionWaitsSizeMax,
-                        fenceRequired)
+                        fenceRequired,
+                        eventTimes)
                 .allMatch(Objects::nonNull);
     }
 
@@ -180,6 +188,7 @@ public final class StreamSettings {
                     .recordSizeMax(requireNonNullElse(recordSizeMax, base.recordSizeMax()))
                     .batchSizeMax(requireNonNullElse(batchSizeMax, base.batchSizeMax()))
                     .fenceRequired(requireNonNullElse(fenceRequired, base.fenceRequired()))
+                    .eventTimes(requireNonNullElse(eventTimes, base.eventTimes()))
                     .retention(new Retention(
                             requireNonNullElse(retentionAge, retention.ageMax()),
                             requireNonNullElse(retentionSize, retention.sizeMax()),
