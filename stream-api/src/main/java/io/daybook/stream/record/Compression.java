@@ -7,6 +7,7 @@ import io.daybook.stream.StreamException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 
@@ -29,9 +30,7 @@ final class Compression {
      */
     static @org.jspecify.annotations.Nullable ByteBuf compress(
             Codec codec, ByteBuf plain, int index, int length, int headerBytes, ByteBufAllocator allocator) {
-        int bound = codec == Codec.LZ4
-                ? LZ4.fastCompressor().maxCompressedLength(length)
-                : (int) Zstd.compressBound(length);
+        int bound = bound(codec, length);
         ByteBuf compressed = allocator.directBuffer(headerBytes + bound, headerBytes + bound);
         ByteBuffer from = plain.nioBuffer(index, length);
         ByteBuffer to = compressed.nioBuffer(headerBytes, bound);
@@ -95,17 +94,38 @@ final class Compression {
         };
     }
 
+    /** Compresses the first {@code length} bytes of {@code plain}. Returns null if that would save less than 10%. */
+    static byte @org.jspecify.annotations.Nullable [] compress(Codec codec, byte[] plain, int length) {
+        int bound = bound(codec, length);
+        ByteBuf scratch = ByteBufAllocator.DEFAULT.heapBuffer(bound, bound);
+        try {
+            byte[] to = scratch.array();
+            int at = scratch.arrayOffset();
+            long size = codec == Codec.LZ4
+                    ? LZ4.fastCompressor().compress(plain, 0, length, to, at, bound)
+                    : Zstd.compressByteArray(to, at, bound, plain, 0, length, ZSTD_LEVEL);
+            return size < 0 || size > length - length / 10 ? null : Arrays.copyOfRange(to, at, at + (int) size);
+        } finally {
+            scratch.release();
+        }
+    }
+
+    private static int bound(Codec codec, int length) {
+        return codec == Codec.LZ4 ? LZ4.fastCompressor().maxCompressedLength(length) : (int) Zstd.compressBound(length);
+    }
+
     /**
-     * Decompresses {@code compressed} into {@code plain}, starting at index {@code at}.
+     * Decompresses the bytes of {@code compressed} from index {@code from} into {@code plain}, starting at {@code at}.
      *
      * @throws StreamException.Corrupt unless the result is exactly {@code plainLength} bytes
      */
-    static void decompress(Codec codec, byte[] compressed, byte[] plain, int at, int plainLength) {
+    static void decompress(Codec codec, byte[] compressed, int from, byte[] plain, int at, int plainLength) {
+        int length = compressed.length - from;
         long size;
         try {
             size = codec == Codec.LZ4
-                    ? LZ4.safeDecompressor().decompress(compressed, 0, compressed.length, plain, at, plainLength)
-                    : Zstd.decompressByteArray(plain, at, plainLength, compressed, 0, compressed.length);
+                    ? LZ4.safeDecompressor().decompress(compressed, from, length, plain, at, plainLength)
+                    : Zstd.decompressByteArray(plain, at, plainLength, compressed, from, length);
         } catch (LZ4Exception | ZstdException damaged) {
             throw new StreamException.Corrupt(
                     "cannot use a body that does not decompress: " + damaged.getMessage(), damaged);

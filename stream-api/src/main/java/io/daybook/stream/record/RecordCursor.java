@@ -5,7 +5,6 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
 import io.netty.buffer.Unpooled;
-import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -84,8 +83,7 @@ public final class RecordCursor {
         int length = header.control() ? 0 : header.bodyLengthUncompressed();
         if (header.codec() != Codec.NONE && length > 0) {
             plain = new byte[length];
-            byte[] compressed = Arrays.copyOfRange(batch.bytes(), from, batch.bytes().length);
-            Compression.decompress(header.codec(), compressed, plain, 0, length);
+            Compression.decompress(header.codec(), batch.bytes(), from, plain, 0, length);
             from = 0;
         }
         long firstTxid = header.hasTxids() ? header.firstTxid() : LogRecord.NO_TXID;

@@ -6,8 +6,6 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.RecordHeader;
 import io.daybook.stream.StreamException;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -113,26 +111,11 @@ public final class RecordEncoder {
         finished = true;
         int length = size();
         byte[] compressed =
-                codec == Codec.NONE || length < EncodedRecords.STORED_UNCHANGED_BYTES_MIN ? null : compress(codec);
+                codec == Codec.NONE || length < EncodedRecords.STORED_UNCHANGED_BYTES_MIN ? null : Compression.compress(codec, bytes.array(), length);
         byte[] stored = compressed == null ? Arrays.copyOf(bytes.array(), length) : compressed;
         int crc = RecordFormat.crc(Unpooled.wrappedBuffer(stored), 0, stored.length);
         Codec used = compressed == null ? Codec.NONE : codec;
         return new EncodedRecords(
                 new EncodedBody(used, stored, crc, count, length, LogRecord.NO_TXID, LogRecord.NO_TXID), summary);
-    }
-
-    /** Returns the compressed records, or null if compression saves too little. */
-    private byte @Nullable [] compress(Codec codec) {
-        ByteBuf plain = ByteBufAllocator.DEFAULT.directBuffer(size()).writeBytes(bytes, 0, size());
-        ByteBuf compressed = null;
-        try {
-            compressed = Compression.compress(codec, plain, 0, size(), 0, ByteBufAllocator.DEFAULT);
-            return compressed == null ? null : ByteBufUtil.getBytes(compressed);
-        } finally {
-            plain.release();
-            if (compressed != null) {
-                compressed.release();
-            }
-        }
     }
 }

@@ -147,7 +147,7 @@ final class ProxyWriter implements StreamWriter {
             throw new StreamException.Invalid("an append to stream %s has no records".formatted(stream.name()));
         }
         long queued = 0;
-        long encoded = RecordFormat.HEADER_BYTES;
+        long encoded = RecordFormat.headerBytes(config.eventTimes());
         boolean needsTxids = config.txidMode() == TxidMode.APPLICATION;
         for (LogRecord record : records) {
             long content = record.contentBytes();
@@ -165,6 +165,9 @@ final class ProxyWriter implements StreamWriter {
                                 ? "stream %s requires a txid on every record".formatted(stream.name())
                                 : "stream %s assigns txids itself; append records without one"
                                         .formatted(stream.name()));
+            }
+            if (!config.eventTimes() && RecordFormat.needsEventTimes(record)) {
+                throw RecordFormat.noEventTimes(stream.name());
             }
             queued += content + RECORD_OVERHEAD_BYTES;
             encoded += OpenBatch.sizeMax(record);
