@@ -30,6 +30,7 @@ import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.ReadRecord;
+import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.RecordHeader;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StartPosition;
@@ -39,6 +40,8 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.record.RecordCursor;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -47,6 +50,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -99,6 +103,7 @@ final class CompatibilityWithB5f88e7Test {
             assertThat(namespace.list("").join()).containsExactly("archive/sealed", "orders", "paged");
             checkDefaults(namespace);
             checkPagesAndTruncation(namespace, cluster);
+            checkOldFormatIsKept(namespace, cluster);
             checkProducersAndFence(namespace);
             checkCursors(namespace);
             checkSealedStream(namespace);
@@ -145,6 +150,33 @@ final class CompatibilityWithB5f88e7Test {
         assertThat(read(namespace, "paged", StartPosition.head(), 28))
                 .extracting(ReadRecord::text)
                 .isEqualTo(texts("paged-", 33, 61));
+    }
+
+    /** After appends and a truncation by this release, the earlier release must still be able to open the stream. */
+    private static void checkOldFormatIsKept(Namespace namespace, Cluster cluster) {
+        StreamWriter writer = namespace.openWriter("paged").join();
+        assertThatThrownBy(() ->
+                        writer.append(LogRecord.of("timed").withEventTime(1)).join())
+                .hasCauseInstanceOf(StreamException.Invalid.class);
+        writer.close().join();
+        assertThat(read(namespace, "paged", StartPosition.eventTime(1), 1)
+                        .get(0)
+                        .offset())
+                .isEqualTo(33);
+
+        byte[] node = Objects.requireNonNull(cluster.store()
+                        .get(LAYOUT.stream(writer.stream()), cluster.loops().of(0))
+                        .join())
+                .data();
+        assertThat(StreamMetadataFormat.parse(node).getFormat()).isEqualTo(2);
+        ReaderOptions stored = ReaderOptions.DEFAULT.withStored(true);
+        try (StreamReader reader =
+                namespace.openReader("paged", StartPosition.offset(60), stored).join()) {
+            assertThat(RecordCursor.of(reader.next().join().batches().get(0))
+                            .header()
+                            .eventTimes())
+                    .isFalse();
+        }
     }
 
     /** One producer wrote to a closed segment, the other to the segment that was open when the bookie crashed. */

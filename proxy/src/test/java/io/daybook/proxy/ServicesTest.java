@@ -10,9 +10,12 @@ import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogWriter;
 import io.daybook.proxy.owned.Limits;
 import io.daybook.proxy.peer.ProxyCalls;
+import io.daybook.proxy.proto.AdminGrpc;
 import io.daybook.proxy.proto.AppendRequest;
 import io.daybook.proxy.proto.AppendResponse;
 import io.daybook.proxy.proto.Attempt;
+import io.daybook.proxy.proto.Config;
+import io.daybook.proxy.proto.ConfigureRequest;
 import io.daybook.proxy.proto.DataGrpc;
 import io.daybook.proxy.proto.Encoded;
 import io.daybook.proxy.proto.Failure;
@@ -87,6 +90,24 @@ class ServicesTest {
             records.add(LogRecord.of(i + " text".repeat(20)));
         }
         return records;
+    }
+
+    @Test
+    void letsAClientThatDoesNotKnowEventTimesConfigureAStreamWithThem() {
+        daybook.create("timed", StreamConfig.DEFAULT.withEventTimes(true));
+        Config complete =
+                Messages.of(StreamConfig.DEFAULT).toBuilder().clearEventTimes().build();
+
+        Config changed = GrpcClients.newClient(first, AdminGrpc.AdminBlockingStub.class)
+                .configure(ConfigureRequest.newBuilder()
+                        .setStream("timed")
+                        .setBefore(complete)
+                        .setAfter(complete.toBuilder().setCodec("ZSTD"))
+                        .build())
+                .getConfig();
+
+        assertThat(changed.getCodec()).isEqualTo("ZSTD");
+        assertThat(changed.getEventTimes()).isTrue();
     }
 
     @Test

@@ -324,7 +324,11 @@ enum RecordEncoding {
         static JsonHeader of(RecordHeader header) {
             TextOrBase64 name = TextOrBase64.of(header.name());
             TextOrBase64 value = TextOrBase64.of(header.value());
-            return new JsonHeader(name.text(), name.base64(), header.hasValue() ? value.text() : NullNode.getInstance(), value.base64());
+            return new JsonHeader(
+                    name.text(),
+                    name.base64(),
+                    header.hasValue() ? value.text() : NullNode.getInstance(),
+                    value.base64());
         }
     }
 }

@@ -35,7 +35,7 @@ final class StreamDefaults extends StreamCommand.Base {
                 after.replication().toString(),
                 after.segmentSizeMax().toString(),
                 RetentionOptions.text(after.retention()),
- after.eventTimes()));
+                after.eventTimes()));
         return ExitCode.OK;
     }
 }

@@ -31,6 +31,7 @@ import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
 import io.daybook.stream.ReadRecord;
+import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
@@ -85,7 +86,8 @@ class BackupRestoreTest {
         int written;
         String lostStream;
         try (Daybook daybook = Daybook.connect(uri)) {
-            Stream.of("busy", "moved", "idle", "deleted").forEach(name -> daybook.create(name, TWO_COPIES));
+            Stream.of("moved", "idle", "deleted").forEach(name -> daybook.create(name, TWO_COPIES));
+            daybook.create("busy", TWO_COPIES.withEventTimes(true));
             write(daybook, "idle", 0, 3);
             write(daybook, "deleted", 0, 3);
             try (LogReader reader = daybook.openReader("idle", "cursor")) {
@@ -172,6 +174,7 @@ class BackupRestoreTest {
                     .singleElement()
                     .satisfies(cursor -> assertThat(cursor.offset()).isOne());
             assertContinues(daybook, "busy", written);
+            assertFindsEventTimes(daybook, "busy", written - 15);
             assertContinues(daybook, "moved", 10);
             assertContinues(daybook, "idle", 6);
             assertContinues(daybook, "deleted", 3);
@@ -401,6 +404,19 @@ class BackupRestoreTest {
     private static void append(LogWriter writer, int from, int to) {
         for (int i = from; i < to; i++) {
             assertThat(writer.append(Integer.toString(i)).firstOffset()).isEqualTo(i);
+        }
+    }
+
+    /** Asserts that the search by event time finds the time of each record from offset {@code from}. */
+    private static void assertFindsEventTimes(Daybook daybook, String stream, int from) {
+        List<Long> times = new ArrayList<>();
+        try (LogReader reader = daybook.openReader(stream)) {
+            reader.toTail().forEach(each -> times.add(each.eventTimeOrTimestamp()));
+        }
+        for (long time : times.subList(from, times.size())) {
+            try (LogReader reader = daybook.openReader(stream, StartPosition.eventTime(time))) {
+                assertThat(reader.offset()).isEqualTo(times.indexOf(time));
+            }
         }
     }
 

@@ -46,7 +46,9 @@ class EventTimeContractTest extends ClientContract {
         assertThat(read.subList(0, 2)).isEqualTo(small.subList(1, 3));
         assertThat(read.subList(2, read.size())).isEqualTo(large);
         assertThat(daybook.describe(name).config().eventTimes()).isTrue();
-        assertThat(await(namespace.truncate(name, StartPosition.eventTime(2_001))).head()).isEqualTo(3);
+        assertThat(await(namespace.truncate(name, StartPosition.eventTime(2_001)))
+                        .head())
+                .isEqualTo(3);
     }
 
     @Test
@@ -55,7 +57,8 @@ class EventTimeContractTest extends ClientContract {
         StreamWriter writer = await(namespace.openWriter(name));
 
         for (LogRecord record : List.of(TIMED, NULL_HEADER)) {
-            for (List<LogRecord> records : List.of(List.of(record), EncodedRecords.encode(List.of(record), Codec.NONE))) {
+            for (List<LogRecord> records :
+                    List.of(List.of(record), EncodedRecords.encode(List.of(record), Codec.NONE))) {
                 assertThatFailureOf(writer.append(records, AppendOptions.DEFAULT))
                         .isInstanceOf(StreamException.Invalid.class)
                         .hasMessageContaining("created without event times");
@@ -75,7 +78,10 @@ class EventTimeContractTest extends ClientContract {
             assertThatFailureOf(namespace.configure(stream, config -> config.withEventTimes(!eventTimes)))
                     .isInstanceOf(StreamException.Invalid.class)
                     .hasMessageContaining("fixed");
-            assertThat(await(namespace.configure(stream, config -> config.withCodec(Codec.ZSTD))).config().eventTimes()).isEqualTo(eventTimes);
+            assertThat(await(namespace.configure(stream, config -> config.withCodec(Codec.ZSTD)))
+                            .config()
+                            .eventTimes())
+                    .isEqualTo(eventTimes);
         }
     }
 }

@@ -45,7 +45,8 @@ class RecordJsonTest {
         LogRecord record = LogRecord.of("").withEventTime(5).withHeader(RecordHeader.withoutValue("a".getBytes(UTF_8)));
 
         assertThat(write(3, 7, record)).contains("\"eventTime\":5,\"headers\":[{\"name\":\"a\",\"value\":null}]");
-        assertThat(parse("{\"text\":\"\",\"eventTime\":5,\"headers\":{\"a\":null}}")).isEqualTo(record);
+        assertThat(parse("{\"text\":\"\",\"eventTime\":5,\"headers\":{\"a\":null}}"))
+                .isEqualTo(record);
         assertRejected("{\"text\":\"\",\"eventTime\":-1}", "eventTime");
     }
 
@@ -58,7 +59,10 @@ class RecordJsonTest {
                 LogRecord.of("x").withHeader(RecordHeader.of("a", "1")).withHeader(RecordHeader.of("a", "2")),
                 LogRecord.tombstone("k".getBytes(UTF_8)),
                 LogRecord.of("its txid equals its timestamp").withTxid(7),
-                LogRecord.of("x").withEventTime(0).withHeader(RecordHeader.withoutValue(BINARY)).withHeader(RecordHeader.of("a", "")),
+                LogRecord.of("x")
+                        .withEventTime(0)
+                        .withHeader(RecordHeader.withoutValue(BINARY))
+                        .withHeader(RecordHeader.of("a", "")),
                 LogRecord.of("x").withEventTime(Long.MAX_VALUE),
                 LogRecord.of("x").withTxid(Long.MAX_VALUE))) {
             String json = write(1L << 60, 7, record);

@@ -29,7 +29,8 @@ import org.junit.jupiter.api.Test;
 
 /** Compares the search by event time with a linear search, after each event that changes a stream's segments. */
 class EventTimeSearchTest {
-    private static final StreamConfig ONE_SEGMENT = StreamConfig.DEFAULT.withEventTimes(true).withCodec(Codec.NONE);
+    private static final StreamConfig ONE_SEGMENT =
+            StreamConfig.DEFAULT.withEventTimes(true).withCodec(Codec.NONE);
     private static final StreamConfig SMALL_SEGMENTS = ONE_SEGMENT.withSegmentSizeMax(DataSize.kibibytes(64));
     private static final long FAR_FUTURE = Long.MAX_VALUE / 2;
 
@@ -54,7 +55,8 @@ class EventTimeSearchTest {
         for (int i = 0; i < appends; i++) {
             int bytes = i % 3 == 2 ? 6_000 : 1_000;
             List<LogRecord> records = List.of(next(bytes), next(bytes), next(bytes));
-            world.await(writer.append(i % 3 == 0 ? records : EncodedRecords.encode(records, Codec.NONE), AppendOptions.DEFAULT));
+            world.await(writer.append(
+                    i % 3 == 0 ? records : EncodedRecords.encode(records, Codec.NONE), AppendOptions.DEFAULT));
         }
         world.await(writer.barrier());
     }
@@ -70,16 +72,20 @@ class EventTimeSearchTest {
         LongStream around = records.stream()
                 .mapToLong(ReadRecord::eventTimeOrTimestamp)
                 .flatMap(time -> LongStream.of(time, time + 1));
-        LongStream.concat(LongStream.of(0, FAR_FUTURE, Long.MAX_VALUE), around).distinct().forEach(time -> {
-            long expected = records.stream()
-                    .filter(record -> record.eventTimeOrTimestamp() >= time)
-                    .mapToLong(ReadRecord::offset)
-                    .findFirst()
-                    .orElse(tail);
-            try (StreamReader reader = world.await(namespace.openReader("s", StartPosition.eventTime(time)))) {
-                assertThat(reader.offset()).as("the first record at or after %d", time).isEqualTo(expected);
-            }
-        });
+        LongStream.concat(LongStream.of(0, FAR_FUTURE, Long.MAX_VALUE), around)
+                .distinct()
+                .forEach(time -> {
+                    long expected = records.stream()
+                            .filter(record -> record.eventTimeOrTimestamp() >= time)
+                            .mapToLong(ReadRecord::offset)
+                            .findFirst()
+                            .orElse(tail);
+                    try (StreamReader reader = world.await(namespace.openReader("s", StartPosition.eventTime(time)))) {
+                        assertThat(reader.offset())
+                                .as("the first record at or after %d", time)
+                                .isEqualTo(expected);
+                    }
+                });
     }
 
     @Test

@@ -122,7 +122,8 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
         }
         ByteBuf plain = ByteBufAllocator.DEFAULT.heapBuffer(body.plainLength(), body.plainLength());
         try {
-            Compression.decompress(body.codec(), body.bytes(), 0, plain.array(), plain.arrayOffset(), body.plainLength());
+            Compression.decompress(
+                    body.codec(), body.bytes(), 0, plain.array(), plain.arrayOffset(), body.plainLength());
             return plain.writerIndex(body.plainLength());
         } catch (StreamException.Corrupt damaged) {
             plain.release();

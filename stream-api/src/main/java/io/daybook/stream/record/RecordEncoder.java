@@ -110,8 +110,9 @@ public final class RecordEncoder {
         }
         finished = true;
         int length = size();
-        byte[] compressed =
-                codec == Codec.NONE || length < EncodedRecords.STORED_UNCHANGED_BYTES_MIN ? null : Compression.compress(codec, bytes.array(), length);
+        byte[] compressed = codec == Codec.NONE || length < EncodedRecords.STORED_UNCHANGED_BYTES_MIN
+                ? null
+                : Compression.compress(codec, bytes.array(), length);
         byte[] stored = compressed == null ? Arrays.copyOf(bytes.array(), length) : compressed;
         int crc = RecordFormat.crc(Unpooled.wrappedBuffer(stored), 0, stored.length);
         Codec used = compressed == null ? Codec.NONE : codec;

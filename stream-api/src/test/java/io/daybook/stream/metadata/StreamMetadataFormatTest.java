@@ -94,21 +94,31 @@ class StreamMetadataFormatTest {
 
     @Test
     void usesFormat3OnlyWithEventTimesAndKeepsTheLargestEventTime() {
-        assertThat(StreamMetadataFormat.parse(StreamMetadataFormat.encode(NEW_STREAM)).getFormat()).isEqualTo(1);
+        assertThat(StreamMetadataFormat.parse(StreamMetadataFormat.encode(NEW_STREAM))
+                        .getFormat())
+                .isEqualTo(1);
         Map<Integer, byte[]> nodes = new TreeMap<>();
-        StreamMetadata created = StreamMetadata.created(NEW_STREAM.id(), "orders", NEW_STREAM.config().withEventTimes(true), 1);
+        StreamMetadata created = StreamMetadata.created(
+                NEW_STREAM.id(), "orders", NEW_STREAM.config().withEventTimes(true), 1);
         assertThat(store(created, nodes).stored().getFormat()).isEqualTo(3);
 
-        StreamMetadata metadata = OWNER.openSegment(1, new LedgerId(1), 9, 1).apply(OWNER.claim().apply(created));
+        StreamMetadata metadata =
+                OWNER.openSegment(1, new LedgerId(1), 9, 1).apply(OWNER.claim().apply(created));
         for (int seq = 2; seq <= 5; seq++) {
-            SegmentEnding ending = new SegmentEnding(seq - 1, 7 + seq, 8 + seq, 4, 400, 1, 3, 3, false, 0, 0, 100L * seq);
+            SegmentEnding ending =
+                    new SegmentEnding(seq - 1, 7 + seq, 8 + seq, 4, 400, 1, 3, 3, false, 0, 0, 100L * seq);
             TailState tail = new TailState(8 + seq, 3, 3, 0, 100L * seq);
-            metadata = store(OWNER.replaceSegment(ending, seq, new LedgerId(seq), tail, 4).apply(metadata), nodes);
+            metadata = store(
+                    OWNER.replaceSegment(ending, seq, new LedgerId(seq), tail, 4)
+                            .apply(metadata),
+                    nodes);
         }
 
         assertThat(metadata.stored().getFormat()).isEqualTo(3);
         assertThat(metadata.config().eventTimes()).isTrue();
-        assertThat(metadata.segments()).extracting(SegmentInfo::maxEventTime).containsExactly(200L, 300L, 400L, 500L, 0L);
+        assertThat(metadata.segments())
+                .extracting(SegmentInfo::maxEventTime)
+                .containsExactly(200L, 300L, 400L, 500L, 0L);
         assertThat(metadata.stored().getPages(0).getMaxEventTime()).isEqualTo(300);
         assertThat(metadata.tail().maxEventTime()).isEqualTo(500);
     }

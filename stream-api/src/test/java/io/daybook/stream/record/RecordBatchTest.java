@@ -75,7 +75,10 @@ class RecordBatchTest {
     void writesAndReadsTheGoldenBytesOfVersion2() {
         List<LogRecord> records = List.of(
                 LogRecord.of("a").withTxid(10).withEventTime(1_700_000_000_500L),
-                LogRecord.of("b").withTxid(11).withEventTime(300).withKey(bytes("k"))
+                LogRecord.of("b")
+                        .withTxid(11)
+                        .withEventTime(300)
+                        .withKey(bytes("k"))
                         .withHeader(RecordHeader.withoutValue(bytes("n")))
                         .withHeader(RecordHeader.of("n", ""))
                         .withHeader(RecordHeader.of("n", "x")),
@@ -83,10 +86,13 @@ class RecordBatchTest {
         OpenBatch open = new OpenBatch(ALLOCATOR, 1_000, true, true, true, 256);
         open.beginAppend(new ProducerSequence(42, 1, 9), 3);
         records.forEach(open::add);
-        assertBytes(open.seal(new BatchStamp(STREAM, 3, 7, 0, false, 1_700_000_000_123L, 0, 5, 97), Codec.NONE), "v2-data");
+        assertBytes(
+                open.seal(new BatchStamp(STREAM, 3, 7, 0, false, 1_700_000_000_123L, 0, 5, 97), Codec.NONE), "v2-data");
         TailState from = new TailState(1_000, 99, 98, 5, 97);
         ControlRecord start = new ControlRecord.SegmentStart(STREAM, 3, 7, from, List.of());
-        assertBytes(ControlRecord.encode(start, 1_000, new BatchStamp(STREAM, 3, 7, 0, false, 99, 98, 5, 97), ALLOCATOR), "v2-segment-start");
+        assertBytes(
+                ControlRecord.encode(start, 1_000, new BatchStamp(STREAM, 3, 7, 0, false, 99, 98, 5, 97), ALLOCATOR),
+                "v2-segment-start");
 
         try (RecordBatch batch = parse("v2-data")) {
             assertThat(batch.records(0)).extracting(ReadRecord::content).isEqualTo(records);

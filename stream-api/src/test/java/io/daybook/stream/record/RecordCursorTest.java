@@ -32,7 +32,8 @@ import org.junit.jupiter.api.Test;
 class RecordCursorTest {
     private static final long TIMESTAMP = 5_000;
     private static final long EARLIER_MAX_EVENT_TIME = 100;
-    private static final BatchStamp VERSION_2 = new BatchStamp(7, 2, 3, 0, false, TIMESTAMP, 0, 0, EARLIER_MAX_EVENT_TIME);
+    private static final BatchStamp VERSION_2 =
+            new BatchStamp(7, 2, 3, 0, false, TIMESTAMP, 0, 0, EARLIER_MAX_EVENT_TIME);
     private static final LogRecord FULL = LogRecord.of("value".repeat(4))
             .withEventTime(300)
             .withKey(new byte[] {1})
@@ -44,11 +45,17 @@ class RecordCursorTest {
             @ForAll("records") List<LogRecord> records, @ForAll Codec codec) {
         EncodedRecords encoded = encode(records, codec);
         EncodedRecords checked = EncodedRecords.checked(encoded.body(), RecordFormat.BODY_BYTES_MAX);
-        assertThat(checked.contentBytes()).isEqualTo(encoded.contentBytes()).isEqualTo(records.stream().mapToLong(LogRecord::contentBytes).sum());
-        assertThat(checked.needsEventTimes()).isEqualTo(encoded.needsEventTimes()).isEqualTo(records.stream().anyMatch(RecordFormat::needsEventTimes));
+        assertThat(checked.contentBytes())
+                .isEqualTo(encoded.contentBytes())
+                .isEqualTo(records.stream().mapToLong(LogRecord::contentBytes).sum());
+        assertThat(checked.needsEventTimes())
+                .isEqualTo(encoded.needsEventTimes())
+                .isEqualTo(records.stream().anyMatch(RecordFormat::needsEventTimes));
         OpenBatch fromObjects = new OpenBatch(ByteBufAllocator.DEFAULT, 17, false, true, false, 256);
         records.forEach(fromObjects::add);
-        assertThat(fromObjects.size()).isLessThanOrEqualTo(RecordFormat.headerBytes(true) + records.stream().mapToInt(OpenBatch::sizeMax).sum());
+        assertThat(fromObjects.size())
+                .isLessThanOrEqualTo(RecordFormat.headerBytes(true)
+                        + records.stream().mapToInt(OpenBatch::sizeMax).sum());
         OpenBatch merged = new OpenBatch(ByteBufAllocator.DEFAULT, 17, false, true, false, 256);
         merged.add(checked);
         long maxEventTime = records.stream()
@@ -83,8 +90,10 @@ class RecordCursorTest {
     @Test
     void compressesOnlyBodiesThatAWriterStoresUnchanged() {
         for (Codec codec : Codec.values()) {
-            assertThat(encode(Collections.nCopies(100, FULL), codec).body().codec()).isEqualTo(Codec.NONE);
-            assertThat(encode(Collections.nCopies(1_000, FULL), codec).body().codec()).isEqualTo(codec);
+            assertThat(encode(Collections.nCopies(100, FULL), codec).body().codec())
+                    .isEqualTo(Codec.NONE);
+            assertThat(encode(Collections.nCopies(1_000, FULL), codec).body().codec())
+                    .isEqualTo(codec);
         }
     }
 
@@ -104,12 +113,15 @@ class RecordCursorTest {
         BatchStamp version1 = new BatchStamp(7, 2, 3, 0, false, TIMESTAMP, 0, 0);
         for (StoredBatch whole : List.of(
                 stored(encode(List.of(FULL, plain), Codec.NONE).batch(17, null, VERSION_2, ByteBufAllocator.DEFAULT)),
-                stored(encode(List.of(plain, plain), Codec.NONE).batch(17, null, version1, ByteBufAllocator.DEFAULT)))) {
+                stored(encode(List.of(plain, plain), Codec.NONE)
+                        .batch(17, null, version1, ByteBufAllocator.DEFAULT)))) {
             int headerLength = RecordCursor.of(whole).header().headerLength();
             for (int at = headerLength; at < whole.bytes().length; at++) {
                 for (int value : new int[] {0, 1, 2, 4, 8, 16, 18, 27, 32, 0x7F, 0x80, 0xFF}) {
                     StoredBatch changed = withByte(whole, headerLength, at, value);
-                    assertThat(nullIfCorrupt(() -> iterate(changed))).as("%d at %d", value, at).isEqualTo(nullIfCorrupt(() -> decode(changed)));
+                    assertThat(nullIfCorrupt(() -> iterate(changed)))
+                            .as("%d at %d", value, at)
+                            .isEqualTo(nullIfCorrupt(() -> decode(changed)));
                 }
             }
         }
@@ -118,10 +130,14 @@ class RecordCursorTest {
     @Test
     void rejectsTheAttributesOfVersion2InVersion1() {
         BatchStamp version1 = new BatchStamp(7, 2, 3, 0, false, TIMESTAMP, 0, 0);
-        StoredBatch whole = stored(encode(List.of(LogRecord.of("x")), Codec.NONE).batch(17, null, version1, ByteBufAllocator.DEFAULT));
-        StoredBatch timed = withByte(whole, RecordFormat.HEADER_BYTES, RecordFormat.HEADER_BYTES + 1, RecordFormat.ATTR_EVENT_TIME);
+        StoredBatch whole = stored(
+                encode(List.of(LogRecord.of("x")), Codec.NONE).batch(17, null, version1, ByteBufAllocator.DEFAULT));
+        StoredBatch timed =
+                withByte(whole, RecordFormat.HEADER_BYTES, RecordFormat.HEADER_BYTES + 1, RecordFormat.ATTR_EVENT_TIME);
 
-        assertThatThrownBy(() -> iterate(timed)).isInstanceOf(StreamException.Corrupt.class).hasMessageContaining("attributes");
+        assertThatThrownBy(() -> iterate(timed))
+                .isInstanceOf(StreamException.Corrupt.class)
+                .hasMessageContaining("attributes");
     }
 
     private static StoredBatch withByte(StoredBatch batch, int headerLength, int at, int value) {
@@ -157,7 +173,9 @@ class RecordCursorTest {
 
     /** Returns a buffer whose content does not start at position 0. */
     private static @Nullable ByteBuffer buffer(byte @Nullable [] bytes) {
-        return bytes == null ? null : ByteBuffer.allocate(bytes.length + 1).put((byte) 9).put(bytes).position(1);
+        return bytes == null
+                ? null
+                : ByteBuffer.allocate(bytes.length + 1).put((byte) 9).put(bytes).position(1);
     }
 
     private static List<LogRecord> decode(StoredBatch stored) {
@@ -175,7 +193,8 @@ class RecordCursorTest {
             cursor.rewindHeaders();
             List<RecordHeader> headers = new ArrayList<>();
             while (cursor.nextHeader()) {
-                byte[] name = Objects.requireNonNull(field(cursor, cursor.headerNameIndex(), cursor.headerNameLength()));
+                byte[] name =
+                        Objects.requireNonNull(field(cursor, cursor.headerNameIndex(), cursor.headerNameLength()));
                 byte[] value = field(cursor, cursor.headerValueIndex(), cursor.headerValueLength());
                 headers.add(value == null ? RecordHeader.withoutValue(name) : new RecordHeader(name, value));
             }
@@ -192,7 +211,8 @@ class RecordCursorTest {
         return length < 0 ? null : Arrays.copyOfRange(cursor.bytes(), index, index + length);
     }
 
-    private static LogRecord record(byte @Nullable [] key, List<RecordHeader> headers, byte @Nullable [] value, long eventTime) {
+    private static LogRecord record(
+            byte @Nullable [] key, List<RecordHeader> headers, byte @Nullable [] value, long eventTime) {
         LogRecord record = LogRecord.read(key, headers, value);
         return eventTime == LogRecord.NO_EVENT_TIME ? record : record.withEventTime(eventTime);
     }

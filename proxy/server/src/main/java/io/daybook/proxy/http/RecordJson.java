@@ -137,7 +137,8 @@ public final class RecordJson {
                     in.stringOrNumber(field);
                     hasTimestamp = true;
                 }
-                default -> throw JsonInput.unknownField(field, "text, value, key, keyBase64, headers, txid or eventTime");
+                default ->
+                    throw JsonInput.unknownField(field, "text, value, key, keyBase64, headers, txid or eventTime");
             }
         }
         require(hasValue, "a record needs the field text, or value in base64, such as {\"text\":\"hello\"}");
@@ -157,8 +158,12 @@ public final class RecordJson {
         List<RecordHeader> headers = new ArrayList<>();
         if (in.isObject()) {
             for (String name = in.nextField(); name != null; name = in.nextField()) {
-                byte[] nameBytes = JsonInput.requireUnicode("a header name", name).getBytes(StandardCharsets.UTF_8);
-                headers.add(in.isNull() ? RecordHeader.withoutValue(nameBytes) : new RecordHeader(nameBytes, in.utf8("a header value")));
+                byte[] nameBytes =
+                        JsonInput.requireUnicode("a header name", name).getBytes(StandardCharsets.UTF_8);
+                headers.add(
+                        in.isNull()
+                                ? RecordHeader.withoutValue(nameBytes)
+                                : new RecordHeader(nameBytes, in.utf8("a header value")));
             }
             return headers;
         }

@@ -9,8 +9,13 @@ import java.util.List;
 
 /** Parses the query parameters that say where a read starts. */
 final class StartPositions {
-    private static final List<Parameter> PARAMETERS =
-            List.of(Parameter.FROM, Parameter.SINCE, Parameter.LAST, Parameter.CURSOR, Parameter.FROM_TXID, Parameter.FROM_EVENT_TIME);
+    private static final List<Parameter> PARAMETERS = List.of(
+            Parameter.FROM,
+            Parameter.SINCE,
+            Parameter.LAST,
+            Parameter.CURSOR,
+            Parameter.FROM_TXID,
+            Parameter.FROM_EVENT_TIME);
     private static final int DATE_LENGTH = "2026-01-31".length();
 
     // Values of "since" in this range are almost certainly seconds that were sent instead of milliseconds. As seconds
@@ -38,7 +43,8 @@ final class StartPositions {
         String value = query.get(parameter, "");
         return switch (parameter) {
             case SINCE -> StartPosition.time(time("since", value));
-            case FROM_EVENT_TIME -> StartPosition.eventTime(Math.max(0, time("fromEventTime", value).toEpochMilli()));
+            case FROM_EVENT_TIME ->
+                StartPosition.eventTime(Math.max(0, time("fromEventTime", value).toEpochMilli()));
             case LAST -> StartPosition.last(query.integer(parameter, 0));
             case CURSOR -> {
                 JsonInput.require(!value.isEmpty(), "query parameter 'cursor' is empty; name a cursor");
