@@ -3,6 +3,7 @@ package io.daybook.cli.stream;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.namespace.Namespace;
 import io.daybook.stream.StreamConfig;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -16,7 +17,12 @@ final class StreamDefaults extends StreamCommand.Base {
     @Mixin
     private final StreamCommand.CreateOptions options = new StreamCommand.CreateOptions();
 
-    record Defaults(String replication, String segmentSize, String retention, boolean eventTimes) {}
+    /** The result. {@code eventTimes} is null, and therefore not printed, unless it is true. */
+    record Defaults(
+            String replication,
+            String segmentSize,
+            String retention,
+            @Nullable Boolean eventTimes) {}
 
     @Override
     protected void check() {
@@ -35,7 +41,7 @@ final class StreamDefaults extends StreamCommand.Base {
                 after.replication().toString(),
                 after.segmentSizeMax().toString(),
                 RetentionOptions.text(after.retention()),
-                after.eventTimes()));
+                after.eventTimes() ? true : null));
         return ExitCode.OK;
     }
 }
