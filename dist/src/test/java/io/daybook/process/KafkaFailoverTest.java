@@ -2,6 +2,8 @@ package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
@@ -28,6 +30,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.Node;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -35,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /**
  * Kills, pauses and drains one of three proxies after another, while a stock producer writes 16 partitions and a group
@@ -96,16 +100,22 @@ final class KafkaFailoverTest {
         System.out.printf("KafkaFailoverTest seed %d; the proxies log to %s%n", seed, directory);
         // Use the cheap level of leak detection, because this test measures pauses.
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.SIMPLE);
+        // The clients log a warning for each retry.
+        Logger clientLog = (Logger) LoggerFactory.getLogger("org.apache.kafka");
+        Level level = clientLog.getLevel();
+        clientLog.setLevel(Level.ERROR);
+        resources.push(() -> clientLog.setLevel(level));
         String metadata = own(EmbeddedBookies.start(3)).uri().toString();
         List<KafkaProxyProcess> proxies = new ArrayList<>();
         for (int i = 0; i < PROXIES; i++) {
             proxies.add(own(new KafkaProxyProcess(directory.resolve("proxy-" + i + ".log"), metadata)));
         }
-        KafkaProducerLoad producer = startClients(
-                proxies.stream().map(KafkaProxyProcess::kafkaAddress).collect(Collectors.joining(",")));
+        String bootstrap = proxies.stream().map(KafkaProxyProcess::kafkaAddress).collect(Collectors.joining(","));
+        Admin admin = own(Admin.create(Map.of("bootstrap.servers", bootstrap)));
+        KafkaProducerLoad producer = startClients(admin, bootstrap);
         awaitResumed();
 
-        injectFaults(proxies, new Random(seed), duration);
+        injectFaults(admin, proxies, new Random(seed), duration);
 
         producer.finish();
         for (KafkaGroupLoad group : groups) {
@@ -118,8 +128,7 @@ final class KafkaFailoverTest {
         printPauses(checkStreams(metadata, producer));
     }
 
-    private KafkaProducerLoad startClients(String bootstrap) throws Exception {
-        Admin admin = own(Admin.create(Map.of("bootstrap.servers", bootstrap)));
+    private KafkaProducerLoad startClients(Admin admin, String bootstrap) throws Exception {
         admin.createTopics(List.of(new NewTopic(TOPIC, Optional.of(PARTITIONS), Optional.empty())))
                 .all()
                 .get();
@@ -135,7 +144,8 @@ final class KafkaFailoverTest {
         return producer;
     }
 
-    private void injectFaults(List<KafkaProxyProcess> proxies, Random random, Duration duration) throws Exception {
+    private void injectFaults(Admin admin, List<KafkaProxyProcess> proxies, Random random, Duration duration)
+            throws Exception {
         long endNanos = System.nanoTime() + duration.toNanos();
         List<Fault> remaining = new ArrayList<>();
         while (System.nanoTime() - endNanos < 0) {
@@ -145,7 +155,7 @@ final class KafkaFailoverTest {
                 Collections.shuffle(remaining, random);
             }
             Fault fault = remaining.remove(0);
-            int victim = random.nextInt(PROXIES);
+            int victim = chooseVictim(admin, proxies, random);
             operations.values().forEach(Progress::takeLongestPause);
             System.out.printf("%tT %s of proxy %d%n", System.currentTimeMillis(), fault, victim);
             inject(fault, proxies.get(victim));
@@ -158,6 +168,30 @@ final class KafkaFailoverTest {
             }
             runFor(Duration.ofMillis(random.nextInt(3_000)));
         }
+    }
+
+    /** Chooses the coordinator of a group or the leader of a partition. A restarted proxy may own nothing. */
+    private int chooseVictim(Admin admin, List<KafkaProxyProcess> proxies, Random random) throws Exception {
+        String group = groups.get(random.nextInt(groups.size())).protocol;
+        int partition = random.nextInt(PARTITIONS);
+        Node node = random.nextBoolean()
+                ? admin.describeConsumerGroups(List.of(group))
+                        .all()
+                        .get()
+                        .values()
+                        .iterator()
+                        .next()
+                        .coordinator()
+                : admin.describeTopics(List.of(TOPIC))
+                        .allTopicNames()
+                        .get()
+                        .values()
+                        .iterator()
+                        .next()
+                        .partitions()
+                        .get(partition)
+                        .leader();
+        return proxies.stream().map(KafkaProxyProcess::kafkaAddress).toList().indexOf(node.host() + ":" + node.port());
     }
 
     private void inject(Fault fault, KafkaProxyProcess proxy) throws Exception {

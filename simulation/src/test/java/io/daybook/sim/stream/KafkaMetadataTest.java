@@ -3,6 +3,7 @@ package io.daybook.sim.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.exec.Loops;
 import io.daybook.base.seam.HostPort;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.TopicConfig;
@@ -10,7 +11,7 @@ import io.daybook.proxy.kafka.api.ApiRegistry;
 import io.daybook.proxy.kafka.api.ConnectionState;
 import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.proxy.kafka.api.Topic;
-import io.daybook.proxy.kafka.metadata.ClusterMetadata;
+import io.daybook.proxy.kafka.metadata.MetadataApis;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.OwnedStreams;
 import io.daybook.proxy.owned.ProxyComponents;
@@ -20,7 +21,6 @@ import io.daybook.proxy.server.KafkaNodeIds;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.StreamService;
-import io.daybook.base.exec.Loops;
 import io.daybook.sim.SimNode;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
@@ -60,9 +60,9 @@ final class KafkaMetadataTest {
     private final Namespace application = world.process("application");
     private final ApiRegistry apis = new ApiRegistry();
     private final ProxyCalls calls = new ProxyCalls();
-    private final ClusterMetadata metadata = startProxy();
+    private final MetadataApis metadata = startProxy();
 
-    private ClusterMetadata startProxy() {
+    private MetadataApis startProxy() {
         Namespace namespace = world.process(SELF);
         SimNode node = world.sim.node(SELF);
         Loops loops = node.loops("proxy", 1);
@@ -71,7 +71,7 @@ final class KafkaMetadataTest {
                 new OwnedStreams(namespace, ProxyConfig.DEFAULT.limits(), SELF, calls, loops),
                 new SharedTails(namespace, loops, ProxyMemory.of(ProxyConfig.DEFAULT.memory(), node.clock())),
                 loops);
-        return new ClusterMetadata(
+        return new MetadataApis(
                 apis, new HostPort("self", 9092), true, new StreamService(components, calls), components);
     }
 
@@ -114,8 +114,10 @@ final class KafkaMetadataTest {
                 new MetadataRequest(data, (short) version),
                 Caller.unrestricted("test"),
                 new ConnectionState(ImmediateEventExecutor.INSTANCE));
-        MetadataResponse response = (MetadataResponse) world.sim.await(
-                Objects.requireNonNull(apis.all().get(ApiKeys.METADATA)).handler().handle(request));
+        MetadataResponse response = (MetadataResponse)
+                world.sim.await(Objects.requireNonNull(apis.all().get(ApiKeys.METADATA))
+                        .handler()
+                        .handle(request));
         // Serialization fails if the response has a field that its version lacks.
         RequestUtils.serialize(header.toResponseHeader().data(), (short) 0, response.data(), (short) version);
         return response.data();
@@ -216,8 +218,7 @@ final class KafkaMetadataTest {
         assertThat(leaders("orders")).containsExactly(OTHER_ID);
 
         world.sim.node(OTHER).kill();
-        world.sim.metadata().expireSession(OTHER);
-        settle();
+        world.sim.runFor(Duration.ofSeconds(15));
 
         assertThat(leaders("orders")).containsExactly(SELF_ID);
         assertThat(metadata.brokers().all()).hasSize(1);

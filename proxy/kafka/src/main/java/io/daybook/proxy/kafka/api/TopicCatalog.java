@@ -18,12 +18,6 @@ public interface TopicCatalog {
     /** Returns the topic with a name. */
     CompletableFuture<Topic> topic(String name);
 
-    /**
-     * Returns the topic with a name, without waiting for the refresh of an expired entry. The streams are as current as
-     * with {@link #topic(String)}, but the owners and the configuration can be of any age.
-     */
-    CompletableFuture<Topic> lastKnown(String name);
-
     /** Returns the topic with an id. */
     CompletableFuture<Topic> topic(Uuid id);
 

@@ -45,9 +45,9 @@ final class CachingTopicCatalog implements TopicCatalog {
 
     private final Topics store;
     private final Loop loop;
-    private final Cache<String, CachedValue<Topic>> topics;
+    private final Cache<String, RefreshingValue<Topic>> topics;
     private final Cache<Uuid, String> namesById;
-    private final CachedValue<List<String>> names;
+    private final RefreshingValue<List<String>> names;
     private final AtomicLong changes = new AtomicLong();
     private final List<Runnable> callbacks = new CopyOnWriteArrayList<>();
 
@@ -56,7 +56,7 @@ final class CachingTopicCatalog implements TopicCatalog {
         this.loop = loop;
         this.topics = newCache(loop);
         this.namesById = newCache(loop);
-        this.names = new CachedValue<>(store::names, loop);
+        this.names = new RefreshingValue<>(store::names, loop);
     }
 
     private static <K, V> Cache<K, V> newCache(Loop loop) {
@@ -71,28 +71,18 @@ final class CachingTopicCatalog implements TopicCatalog {
         return topic(name, MAX_AGE);
     }
 
-    @Override
-    public CompletableFuture<Topic> lastKnown(String name) {
-        return topic(name, MAX_AGE, IDLE_EXPIRY);
-    }
-
     /** Returns a topic as it was at most {@code maxAge} ago, unless the metadata store is unavailable. */
     CompletableFuture<Topic> topic(String name, Duration maxAge) {
-        // The refresh starts early, so that the callers of a topic in use never wait for it.
-        return topic(name, Duration.ofNanos(maxAge.toNanos() / 4 * 3), maxAge);
-    }
-
-    private CompletableFuture<Topic> topic(String name, Duration refreshAge, Duration maxAge) {
-        CachedValue<Topic> cached = topics.getIfPresent(name);
+        RefreshingValue<Topic> cached = topics.getIfPresent(name);
         if (cached == null) {
             try {
                 Topics.checkName(name);
             } catch (StreamException.Invalid invalid) {
                 return CompletableFuture.failedFuture(invalid);
             }
-            cached = topics.get(name, absent -> new CachedValue<>(() -> read(name), loop));
+            cached = topics.get(name, absent -> new RefreshingValue<>(() -> read(name), loop));
         }
-        return cached.get(refreshAge, maxAge, changes.get());
+        return cached.get(maxAge, changes.get());
     }
 
     private CompletableFuture<Topic> read(String name) {
@@ -129,7 +119,7 @@ final class CachingTopicCatalog implements TopicCatalog {
     /** Returns the last known state of a topic, however old, or null. */
     @Nullable
     Topic peek(String name) {
-        CachedValue<Topic> cached = topics.getIfPresent(name);
+        RefreshingValue<Topic> cached = topics.getIfPresent(name);
         return cached == null ? null : cached.peek();
     }
 
@@ -151,8 +141,8 @@ final class CachingTopicCatalog implements TopicCatalog {
 
     private CompletableFuture<Topic> find(Uuid id, StreamId stream) {
         // The value is used once, for its timeout.
-        return new CachedValue<>(() -> store.find(stream).thenApply(TopicInfo::name), loop)
-                .get(MAX_AGE, MAX_AGE, 0)
+        return new RefreshingValue<>(() -> store.find(stream).thenApply(TopicInfo::name), loop)
+                .get(MAX_AGE, 0)
                 .thenCompose(name -> {
                     invalidate(name);
                     return topicWithId(name, id);
@@ -172,7 +162,7 @@ final class CachingTopicCatalog implements TopicCatalog {
 
     /** Returns the sorted names of all topics. */
     CompletableFuture<List<String>> names() {
-        return names.get(LIST_MAX_AGE, LIST_MAX_AGE, changes.get());
+        return names.get(LIST_MAX_AGE, changes.get());
     }
 
     @Override
@@ -199,7 +189,7 @@ final class CachingTopicCatalog implements TopicCatalog {
 
     @Override
     public void invalidate(String name) {
-        CachedValue<Topic> cached = topics.getIfPresent(name);
+        RefreshingValue<Topic> cached = topics.getIfPresent(name);
         if (cached != null) {
             cached.invalidate();
         }

@@ -5,7 +5,7 @@ import io.daybook.proxy.kafka.admin.TopicAdminApis;
 import io.daybook.proxy.kafka.api.ApiRegistry;
 import io.daybook.proxy.kafka.fetch.ReadApis;
 import io.daybook.proxy.kafka.group.GroupApis;
-import io.daybook.proxy.kafka.metadata.ClusterMetadata;
+import io.daybook.proxy.kafka.metadata.MetadataApis;
 import io.daybook.proxy.kafka.produce.ProduceApis;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.server.ProxyConfig;
@@ -18,8 +18,7 @@ final class KafkaApis implements AutoCloseable {
 
     KafkaApis(
             ApiRegistry apis, ProxyConfig config, HostPort address, StreamService service, ProxyComponents components) {
-        ClusterMetadata metadata =
-                new ClusterMetadata(apis, address, config.kafka().autoCreate(), service, components);
+        MetadataApis metadata = new MetadataApis(apis, address, config.kafka().autoCreate(), service, components);
         closers.push(metadata::close);
         TopicAdminApis.register(apis, service.topics(), metadata.catalog());
         ProduceApis.register(apis, service, metadata.catalog());

@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-final class CachedValueTest {
+final class RefreshingValueTest {
     private static final Duration REFRESH_AGE = Duration.ofMillis(750);
     private static final Duration MAX_AGE = Duration.ofSeconds(1);
 
     private final SimWorld world = new SimWorld(1);
     private final List<CompletableFuture<String>> reads = new ArrayList<>();
-    private final CachedValue<String> cached =
-            new CachedValue<>(this::startRead, world.node("proxy").loop("main"));
+    private final RefreshingValue<String> cached =
+            new RefreshingValue<>(this::startRead, world.node("proxy").loop("main"));
 
     private CompletableFuture<String> startRead() {
         CompletableFuture<String> read = new CompletableFuture<>();
@@ -27,7 +27,7 @@ final class CachedValueTest {
     }
 
     private CompletableFuture<String> get() {
-        CompletableFuture<String> result = cached.get(REFRESH_AGE, MAX_AGE, 0);
+        CompletableFuture<String> result = cached.get(MAX_AGE, 0);
         world.runFor(Duration.ofMillis(10));
         return result;
     }
@@ -87,7 +87,7 @@ final class CachedValueTest {
 
         assertThat(world.await(get())).isEqualTo("a");
         assertThat(get()).isCompletedWithValue("a");
-        world.runFor(CachedValue.READ_TIMEOUT);
+        world.runFor(RefreshingValue.READ_TIMEOUT);
         cached.invalidate();
         assertThat(get()).isCompletedWithValue("a");
         assertThat(reads).hasSize(2);

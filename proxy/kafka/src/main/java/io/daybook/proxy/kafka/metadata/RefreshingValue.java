@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread safety: thread-safe. The lock spares a cache hit the change of threads, and is not held during callbacks.
  */
-final class CachedValue<T> {
+final class RefreshingValue<T> {
     /** How long a caller waits for a read if the value is missing or known to have changed. */
     static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
@@ -41,7 +41,7 @@ final class CachedValue<T> {
     private long invalidations;
     private boolean storeUnavailable;
 
-    CachedValue(Supplier<CompletableFuture<T>> reader, Loop loop) {
+    RefreshingValue(Supplier<CompletableFuture<T>> reader, Loop loop) {
         this.reader = reader;
         this.loop = loop;
     }
@@ -50,11 +50,11 @@ final class CachedValue<T> {
      * Returns the value. The future fails as the read does, or with Unavailable if the store does not respond and no
      * value is cached.
      *
-     * @param refreshAge the age from which the value is read again, in the background
-     * @param maxAge the age from which the caller waits for that read
+     * @param maxAge the age from which the caller waits for a read. The read starts in the background after three
+     *     quarters of this time, so that frequent callers never wait.
      * @param changes a counter whose increase invalidates the value
      */
-    CompletableFuture<T> get(Duration refreshAge, Duration maxAge, long changes) {
+    CompletableFuture<T> get(Duration maxAge, long changes) {
         Read<T> read;
         Duration timeout;
         CompletableFuture<T> result;
@@ -62,7 +62,7 @@ final class CachedValue<T> {
             long now = loop.clock().nanos();
             long generation = changes + invalidations;
             Stored<T> valid = stored != null && stored.generation() >= generation ? stored : null;
-            if (valid != null && now - valid.readNanos() < refreshAge.toNanos()) {
+            if (valid != null && now - valid.readNanos() < maxAge.toNanos() / 4 * 3) {
                 return CompletableFuture.completedFuture(valid.value());
             }
             // A read that has timed out is not replaced, so that reads do not pile up during an outage.

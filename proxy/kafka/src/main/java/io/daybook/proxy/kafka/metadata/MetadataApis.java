@@ -23,7 +23,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
  *
  * <p>Thread safety: thread-safe.
  */
-public final class ClusterMetadata implements AutoCloseable {
+public final class MetadataApis implements AutoCloseable {
     private final CachingTopicCatalog catalog;
     private final RegisteredBrokers brokers;
     private final Loop loop;
@@ -39,7 +39,7 @@ public final class ClusterMetadata implements AutoCloseable {
      * @param service the service that creates topics
      * @param components the components of this proxy
      */
-    public ClusterMetadata(
+    public MetadataApis(
             ApiRegistry apis, HostPort address, boolean autoCreate, StreamService service, ProxyComponents components) {
         this.catalog = new CachingTopicCatalog(components.namespace().topics(), components.loop());
         this.loop = components.loop();
@@ -68,7 +68,7 @@ public final class ClusterMetadata implements AutoCloseable {
     private ApiHandler withBrokers(ApiHandler handler) {
         return request -> brokers.loaded().isDone()
                 ? handler.handle(request)
-                : Async.withTimeout(loop, CachedValue.READ_TIMEOUT, "reading the list of proxies", brokers.loaded())
+                : Async.withTimeout(loop, RefreshingValue.READ_TIMEOUT, "reading the list of proxies", brokers.loaded())
                         .thenCompose(loaded -> handler.handle(request));
     }
 
