@@ -4,7 +4,6 @@ import io.daybook.proxy.kafka.api.ConnectionState;
 import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.stream.LogStream;
 import io.netty.util.concurrent.EventExecutor;
-import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,8 +18,8 @@ import org.apache.kafka.common.requests.FetchResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fetches of one connection, and the readers that are kept between them. Fetches are served one at a time, because
- * each continues where the previous one ended.
+ * The fetches of one connection, and the readers that are kept between them. A connection has at most one fetch
+ * in flight.
  *
  * <p>Thread safety: confined to the connection's thread.
  */
@@ -28,14 +27,12 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
     private static final long SWEEP_INTERVAL_MILLIS = 250;
     private static final long SUSPEND_AFTER_NANOS = 1_000_000_000;
     private static final long CLOSE_AFTER_NANOS = 60_000_000_000L;
-    // How long a failure is repeated before the partition is read again. Consumers retry without a backoff.
-    private static final long RETRY_BACKOFF_NANOS = 500_000_000;
 
     private final FetchComponents components;
     private final EventExecutor executor;
     private final CatchUpTurns turns = new CatchUpTurns();
     private final Map<TopicPartition, PartitionReader> readers = new LinkedHashMap<>();
-    private final ArrayDeque<PendingFetch> fetches = new ArrayDeque<>();
+    private @Nullable PendingFetch current;
     private @Nullable ScheduledFuture<?> sweep;
     private int rotation;
 
@@ -51,34 +48,20 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
                     FetchResponse.of(new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code())));
         }
         PendingFetch fetch = new PendingFetch(request, this, components, rotation++);
-        fetches.add(fetch);
-        if (fetches.size() == 1) {
-            fetch.start();
-        }
+        current = fetch;
+        fetch.start();
         return fetch.response();
     }
 
     @Override
-    public void onFinished(PendingFetch fetch) {
-        fetches.remove(fetch);
-        PendingFetch next = fetches.peek();
-        if (next != null) {
-            executor.execute(next::start);
-        }
+    public void onFinished() {
+        current = null;
     }
 
     @Override
     public @Nullable PartitionReader find(TopicPartition partition, long offset) {
         PartitionReader reader = readers.get(partition);
-        if (reader == null || reader.buffer().position() != offset) {
-            return null;
-        }
-        return reader.hasFailed(isRepeatable(reader.poll()) ? RETRY_BACKOFF_NANOS : 0) ? null : reader;
-    }
-
-    /** Returns false for the errors that reset a consumer or that concern one incarnation of a topic. */
-    private static boolean isRepeatable(Errors error) {
-        return error != Errors.OFFSET_OUT_OF_RANGE && error != Errors.UNKNOWN_TOPIC_OR_PARTITION;
+        return reader == null || reader.buffer().position() != offset || reader.needsReplacement() ? null : reader;
     }
 
     @Override
@@ -108,14 +91,12 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
     }
 
     private void onChange() {
-        PendingFetch current = fetches.peek();
         if (current != null) {
             current.checkSoon();
         }
     }
 
     private void sweep() {
-        PendingFetch current = fetches.peek();
         long now = System.nanoTime();
         for (TopicPartition partition : List.copyOf(readers.keySet())) {
             PartitionReader reader = readers.get(partition);
@@ -144,8 +125,9 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
     @Override
     public void close() {
         stopSweep();
-        fetches.forEach(PendingFetch::cancel);
-        fetches.clear();
+        if (current != null) {
+            current.cancel();
+        }
         turns.clear();
         readers.values().forEach(PartitionReader::close);
         readers.clear();

@@ -47,6 +47,9 @@ final class PartitionReader implements CatchUpTurns.Holder {
     // A turn in which no record has arrived for this long is given up, so that it cannot block the other partitions.
     private static final long STUCK_TURN_NANOS = 5_000_000_000L;
 
+    // How long a failure is repeated before the partition is read again. Consumers retry without a backoff.
+    private static final long RETRY_BACKOFF_NANOS = 500_000_000;
+
     private enum State {
         LOCATING,
         FOLLOWING,
@@ -67,6 +70,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     private State state = State.LOCATING;
     private Errors error = Errors.NONE;
     private long failedNanos;
+    private boolean errorSent;
     private long usedNanos = openedNanos;
     private @Nullable Source source;
     // How many bytes to read ahead; 0 while the consumer does not fetch this partition.
@@ -279,7 +283,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
         state = State.FAILED;
         failedNanos = System.nanoTime();
         error = components.streams().report(partition, failure);
-        if (error == Errors.OFFSET_OUT_OF_RANGE || error == Errors.UNKNOWN_TOPIC_OR_PARTITION) {
+        if (isPositionInvalid()) {
             buffer.clear();
         }
         closeSource();
@@ -290,13 +294,14 @@ final class PartitionReader implements CatchUpTurns.Holder {
 
     /** Reports that a fetch wants up to {@code bytes} of this partition. */
     void request(int bytes) {
-        markUsed();
+        usedNanos = System.nanoTime();
         wantedBytes = Math.max(1, bytes);
         readAhead();
     }
 
-    /** Restarts the idle timeouts. */
-    void markUsed() {
+    /** Reports that a response for this partition is being sent. */
+    void onResponse() {
+        errorSent = state == State.FAILED;
         usedNanos = System.nanoTime();
     }
 
@@ -369,8 +374,15 @@ final class PartitionReader implements CatchUpTurns.Holder {
         return usedNanos;
     }
 
-    /** Returns whether this reader has nothing left but an error that is at least {@code ageNanos} old. */
-    boolean hasFailed(long ageNanos) {
-        return state == State.FAILED && buffer.isEmpty() && System.nanoTime() - failedNanos >= ageNanos;
+    /** Returns whether this reader has failed, and the next fetch should try again with a new one. */
+    boolean needsReplacement() {
+        if (state != State.FAILED || !buffer.isEmpty()) {
+            return false;
+        }
+        return (errorSent && isPositionInvalid()) || System.nanoTime() - failedNanos >= RETRY_BACKOFF_NANOS;
+    }
+
+    private boolean isPositionInvalid() {
+        return error == Errors.OFFSET_OUT_OF_RANGE || error == Errors.UNKNOWN_TOPIC_OR_PARTITION;
     }
 }

@@ -64,7 +64,8 @@ final class PendingFetch {
         /** Returns whether some partitions cannot be read until the records of others have been sent. */
         boolean areTakingTurns();
 
-        void onFinished(PendingFetch fetch);
+        /** Reports that the fetch is about to respond. */
+        void onFinished();
     }
 
     /** A requested partition. It has neither a reader nor an error while its topic is being looked up. */
@@ -97,13 +98,13 @@ final class PendingFetch {
     private final FetchComponents components;
     private final EventExecutor executor;
     private final int rotation;
+    private final long startedNanos = System.nanoTime();
     private final long deadlineNanos;
     private final Map<TopicPartition, Slot> slots = new LinkedHashMap<>();
     private final Map<String, List<Slot>> topics = new LinkedHashMap<>();
     private final CompletableFuture<FetchResponse> response = new CompletableFuture<>();
     private @Nullable ScheduledFuture<?> timer;
-    private boolean started;
-    private long startedNanos;
+    
     private boolean checkScheduled;
     private boolean finished;
 
@@ -115,7 +116,7 @@ final class PendingFetch {
         this.components = components;
         this.executor = request.connection().executor();
         this.rotation = rotation;
-        this.deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(Math.max(0, message.maxWaitMs()));
+        this.deadlineNanos = startedNanos + TimeUnit.MILLISECONDS.toNanos(Math.max(0, message.maxWaitMs()));
         for (FetchTopic topic : message.topics()) {
             for (FetchPartition wanted : topic.partitions()) {
                 TopicPartition partition = new TopicPartition(topic.topic(), wanted.partition());
@@ -138,8 +139,7 @@ final class PendingFetch {
 
     void start() {
         step(() -> {
-            started = true;
-            startedNanos = System.nanoTime();
+            
             topics.forEach(this::lookUp);
             check();
         });
@@ -175,12 +175,16 @@ final class PendingFetch {
         } catch (CompletionException | ApiException failure) {
             Errors error = components.streams().report(slot.partition, failure);
             if (current == null || error != Errors.KAFKA_STORAGE_ERROR) {
-                readers.discard(slot.partition);
-                slot.reader = null;
-                slot.refusal = error;
+                refuse(slot, error);
             }
         }
         requestRecords(slot);
+    }
+
+    private void refuse(Slot slot, Errors error) {
+        readers.discard(slot.partition);
+        slot.reader = null;
+        slot.refusal = error;
     }
 
     private void requestRecords(Slot slot) {
@@ -191,7 +195,7 @@ final class PendingFetch {
 
     /** Checks in a later task whether the response is due, so that the response includes the results already queued. */
     void checkSoon() {
-        if (started && !checkScheduled) {
+        if (!checkScheduled) {
             checkScheduled = true;
             executor.execute(() -> step(() -> {
                 checkScheduled = false;
@@ -257,6 +261,7 @@ final class PendingFetch {
     // ---- the response
 
     private void finish() {
+        topics.forEach(this::recheckPermission);
         try (Reservation memory = components.tails().memory().responses().newReservation()) {
             takeRecords(reserve(memory));
             FetchResponseData data = new FetchResponseData();
@@ -265,8 +270,15 @@ final class PendingFetch {
                             .setTopic(name)
                             .setPartitions(partitions.stream().map(this::result).toList())));
             stop();
-            readers.onFinished(this);
+            readers.onFinished();
             response.complete(FetchResponse.of(data));
+        }
+    }
+
+    /** Refuses a topic whose permission was revoked while this fetch was waiting. */
+    private void recheckPermission(String topic, List<Slot> partitions) {
+        if (!request.caller().permits(Action.READ, topic)) {
+            partitions.forEach(slot -> refuse(slot, Errors.TOPIC_AUTHORIZATION_FAILED));
         }
     }
 
@@ -301,8 +313,10 @@ final class PendingFetch {
                 .setPartitionIndex(slot.partition.partition())
                 .setRecords(slot.records);
         Errors error = slot.records.sizeInBytes() > 0 ? Errors.NONE : slot.error();
+        if (reader != null) {
+            reader.onResponse();
+        }
         if (error == Errors.NONE && reader != null && reader.tail() >= 0) {
-            reader.markUsed();
             return result.setHighWatermark(reader.tail())
                     .setLastStableOffset(reader.tail())
                     .setLogStartOffset(reader.head());

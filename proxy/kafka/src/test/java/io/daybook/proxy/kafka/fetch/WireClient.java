@@ -30,6 +30,7 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
 
+import static org.assertj.core.api.Assertions.assertThat;
 /** A connection that sends single Kafka requests, so that a test sees the responses that a consumer would hide. */
 final class WireClient implements AutoCloseable {
     private final Socket socket;
@@ -86,6 +87,19 @@ final class WireClient implements AutoCloseable {
                 .data().responses().stream()
                         .flatMap(topic -> topic.partitions().stream())
                         .toList();
+    }
+
+    /** Produces one batch of records with 100 bytes each. */
+    void produce(String topic, int count) throws IOException {
+        produce(topic, Collections.nCopies(count, new SimpleRecord(1_000, new byte[100])));
+    }
+
+    void produce(String topic, List<SimpleRecord> records) throws IOException {
+        MemoryRecords batch = MemoryRecords.withRecords(Compression.NONE, records.toArray(SimpleRecord[]::new));
+        ProduceRequestData request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000);
+        request.topicData().add(new TopicProduceData().setName(topic).setPartitionData(List.of(new PartitionProduceData().setRecords(batch))));
+        send(request, 9);
+        assertThat(receive().errorCounts()).containsOnlyKeys(Errors.NONE);
     }
 
     ListOffsetsPartitionResponse listOffset(String topic, long timestamp) throws IOException {

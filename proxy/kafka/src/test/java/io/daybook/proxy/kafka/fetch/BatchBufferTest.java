@@ -1,0 +1,102 @@
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+/** Converts stored batches, and decodes the result with Kafka's own classes. */
+class BatchBufferTest {
+    private static final long APPEND_TIME = 1_700_000_000_000L;
+
+    private final MemoryBudget budget = new MemoryBudget("responses", 1 << 30, Clock.SYSTEM);
+    private final ConvertedBatches converted = new ConvertedBatches(1 << 20);
+    private final Random random = new Random(1);
+
+    private static StoredBatch batch(long firstOffset, List<LogRecord> records, Codec codec) {
+        STAMP
+        try (RecordBatch batch = EncodedRecords.encode(records, codec).batch(firstOffset, null, stamp, ByteBufAllocator.DEFAULT)) {
+            return batch.stored();
+        }
+    }
+
+    private byte[] field() {
+        byte[] bytes = new byte[new int[] {0, 1, 63, 64, 127, 128, 9_000}[random.nextInt(7)]];
+        Arrays.fill(bytes, (byte) ('a' + random.nextInt(26)));
+        return bytes;
+    }
+
+    private LogRecord record() {
+        List<RecordHeader> headers = new ArrayList<>();
+        for (int i = random.nextInt(3); i > 0; i--) {
+            headers.add(random.nextBoolean() ? new RecordHeader(field(), field()) : RecordHeader.withoutValue(field()));
+        }
+        return LogRecord.read(random.nextBoolean() ? field() : null, headers, random.nextInt(4) > 0 ? field() : null)
+                .withEventTime(random.nextLong(APPEND_TIME));
+    }
+
+    private static byte @Nullable [] bytes(@Nullable ByteBuffer buffer) {
+        return buffer == null ? null : Utils.toArray(buffer);
+    }
+
+    private static List<LogRecord> decode(MemoryRecords records, long firstOffset) {
+        List<LogRecord> decoded = new ArrayList<>();
+        for (var batch : records.batches()) {
+            batch.ensureValid();
+            for (var record : batch) {
+                assertThat(record.offset()).isEqualTo(firstOffset + decoded.size());
+                assertThat(record.timestamp()).isLessThanOrEqualTo(batch.maxTimestamp());
+                List<RecordHeader> headers = new ArrayList<>();
+                for (var header : record.headers()) {
+                    byte[] name = Utils.utf8(header.key());
+                    headers.add(header.value() == null ? RecordHeader.withoutValue(name) : new RecordHeader(name, header.value()));
+                }
+                decoded.add(LogRecord.read(bytes(record.key()), headers, bytes(record.value())).withEventTime(record.timestamp()));
+            }
+            assertThat(batch.nextOffset()).isEqualTo(firstOffset + decoded.size());
+        }
+        return decoded;
+    }
+
+    @Test
+    void convertsEveryRecordOnceWithinAnyLimit() {
+        for (int round = 0; round < 30; round++) {
+            List<LogRecord> written = new ArrayList<>();
+            List<StoredBatch> batches = new ArrayList<>();
+            for (Codec codec : Codec.values()) {
+                List<LogRecord> records = IntStream.range(0, 3 + random.nextInt(70)).mapToObj(i -> record()).toList();
+                batches.add(batch(written.size(), records, codec));
+                written.addAll(records);
+            }
+            int start = random.nextInt(3);
+            int limit = 1 << random.nextInt(10, 22);
+            BatchBuffer buffer = new BatchBuffer(start, converted, budget.newReservation());
+            buffer.add(batches, random.nextBoolean());
+            assertThat(budget.used()).isPositive();
+            List<LogRecord> read = new ArrayList<>();
+            while (!buffer.isEmpty()) {
+                MemoryRecords records = buffer.take(limit, true, true);
+                List<LogRecord> part = decode(records, start + read.size());
+                assertThat(part).hasSizeBetween(1, records.sizeInBytes() > limit ? 1 : written.size());
+                read.addAll(part);
+            }
+            assertThat(read).isEqualTo(written.subList(start, written.size()));
+            assertThat(budget.used()).isZero();
+        }
+    }
+
+    @Test
+    void returnsTheRecordsBeforeACorruptBatchAndThenFails() {
+        StoredBatch corrupt = batch(1, List.of(record()), Codec.NONE);
+        corrupt.bytes()[corrupt.bytes().length - 1] ^= 1;
+        BatchBuffer buffer = new BatchBuffer(0, converted, budget.newReservation());
+        buffer.add(List.of(batch(0, List.of(record()), Codec.NONE), corrupt, batch(2, List.of(record()), Codec.NONE)), false);
+        assertThat(decode(buffer.take(1 << 20, true, true), 0)).hasSize(1);
+        assertThatThrownBy(() -> buffer.take(1 << 20, true, true)).isInstanceOf(StreamException.Corrupt.class);
+        assertThat(buffer.position()).isOne();
+    }
+
+    @Test
+    void convertsASharedBatchOnceUntilItIsEvicted() {
+        StoredBatch first = batch(0, List.of(record()), Codec.LZ4);
+        KafkaBatchEncoder result = converted.convert(first, 600_000);
+        assertThat(converted.convert(first, 600_000)).isSameAs(result);
+        converted.convert(batch(1, List.of(record()), Codec.LZ4), 600_000);
+        assertThat(converted.convert(first, 600_000)).isNotSameAs(result);
+    }
+}

@@ -1,0 +1,384 @@
+package io.daybook.proxy.kafka.fetch;
+
+import static io.daybook.proxy.kafka.fetch.WireClient.fetchOf;
+import static io.daybook.proxy.kafka.fetch.WireClient.offsets;
+import static io.daybook.proxy.kafka.fetch.WireClient.partition;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.daybook.base.config.DataSize;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.SharedCluster;
+import io.daybook.namespace.client.Namespaces;
+import io.daybook.proxy.ProxyClient;
+import io.daybook.proxy.kafka.KafkaProxies;
+import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.stream.AppendOptions;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.RecordHeader;
+import io.daybook.stream.StreamWriter;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Reads streams that the proxy or a direct writer owns. */
+class ReadApisTest {
+    private static final KafkaProxies PROXIES = KafkaProxies.shared();
+    private static final int LONG_WAIT_MILLIS = 60_000;
+
+    private static Namespace direct;
+    
+
+    private final String topic = KafkaProxies.uniqueName();
+    private final WireClient client = new WireClient(PROXIES.first());
+
+    private final WireClient producer = new WireClient(PROXIES.first());
+
+    ReadApisTest() throws IOException {}
+
+    @BeforeAll
+    static void connect() {
+        direct = Namespaces.connect(SharedCluster.uri().toString(), PROXIES.namespace())
+                .join();
+        
+    }
+
+    @AfterAll
+    static void disconnect() {
+        
+        direct.close();
+    }
+
+    @AfterEach
+    void closeClient() throws IOException {
+        client.close();
+        producer.close();
+    }
+
+    private static StreamWriter create(Namespace namespace, String name) {
+        return create(namespace, name, false);
+    }
+
+    private static StreamWriter create(Namespace namespace, String name, boolean eventTimes) {
+        namespace
+                .create(name, namespace.defaults().join().withEventTimes(eventTimes))
+                .join();
+        return namespace.openWriter(name).join();
+    }
+
+    /** Creates a stream and appends one batch through the proxy, which then owns the stream. */
+    private void createWith(String name, int count) throws IOException {
+        direct.create(name).join();
+        producer.produce(name, count);
+    }
+
+    /** Appends one batch of records with 100 bytes each. */
+    private static void append(StreamWriter writer, int count) {
+        writer.append(Collections.nCopies(count, LogRecord.of(new byte[100])), AppendOptions.DEFAULT)
+                .join();
+    }
+
+    private static Errors error(PartitionData partition) {
+        return Errors.forCode(partition.errorCode());
+    }
+
+    private static void eventually(ThrowingRunnable assertion) {
+        await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(10)).untilAsserted(assertion);
+    }
+
+    @Test
+    void deliversKeysHeadersAndEventTimesToTheStockConsumer() {
+        List<LogRecord> written = List.of(
+                LogRecord.of("value")
+                        .withKey(new byte[0])
+                        .withEventTime(5_000)
+                        .withHeader(RecordHeader.of("h", ""))
+                        .withHeader(RecordHeader.withoutValue("h".getBytes(UTF_8))),
+                LogRecord.tombstone("key".getBytes(UTF_8)).withEventTime(1_000));
+        create(direct, topic, true).append(written, AppendOptions.DEFAULT).join();
+        List<ConsumerRecord<String, String>> read = new ArrayList<>();
+        try (KafkaConsumer<String, String> consumer =
+                PROXIES.consumer(Map.of("auto.offset.reset", "earliest", "fetch.max.wait.ms", 20))) {
+            consumer.assign(List.of(new TopicPartition(topic, 0)));
+            await().pollInSameThread().until(() -> {
+                consumer.poll(Duration.ofSeconds(5)).forEach(read::add);
+                return read.size() == 2;
+            });
+        }
+        assertThat(read).extracting(ConsumerRecord::key).containsExactly("", "key");
+        assertThat(read).extracting(ConsumerRecord::value).containsExactly("value", null);
+        assertThat(read).extracting(ConsumerRecord::timestamp).containsExactly(5_000L, 1_000L);
+        assertThat(read.get(0).timestampType()).isEqualTo(TimestampType.CREATE_TIME);
+        assertThat(read.get(0).headers()).extracting(header -> header.value()).containsExactly(new byte[0], null);
+    }
+
+    @Test
+    void servesEveryVersionFromTheMiddleOfABatch() throws IOException {
+        createWith(topic, 3);
+        for (int version = 4; version <= 12; version++) {
+            client.send(fetchOf(topic, 1), version);
+            PartitionData result = client.receiveFetch().get(0);
+            assertThat(offsets(result)).containsExactly(1L, 2L);
+            assertThat(result.highWatermark()).isEqualTo(3);
+            assertThat(result.lastStableOffset()).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void waitsAtTheTailForMinBytes() throws IOException {
+        direct.create(topic).join();
+        PartitionData empty = client.fetch(topic, 0);
+        assertThat(empty.records()).isNotNull();
+        assertThat(empty.highWatermark()).isZero();
+
+        client.send(fetchOf(topic, 0).setMaxWaitMs(LONG_WAIT_MILLIS).setMinBytes(500), 12);
+        client.send(fetchOf(topic, 6).setMaxWaitMs(LONG_WAIT_MILLIS), 12);
+        producer.produce(topic, 1);
+        producer.produce(topic, 5);
+        assertThat(offsets(client.receiveFetch().get(0))).hasSize(6);
+        producer.produce(topic, 1);
+        assertThat(offsets(client.receiveFetch().get(0))).containsExactly(6L);
+    }
+
+    @Test
+    void sendsOneRecordWhateverTheLimitsAndRotatesThePartitions() throws IOException {
+        String other = KafkaProxies.uniqueName();
+        createWith(topic, 1_000);
+        createWith(other, 1_000);
+        FetchRequestData request = fetchOf(List.of(topic, other)).setMaxBytes(1);
+        while (partition(request, 0).fetchOffset() < 3 || partition(request, 1).fetchOffset() < 3) {
+            List<PartitionData> results = client.fetch(request);
+            assertThat(results).extracting(PartitionData::highWatermark).containsExactly(1_000L, 1_000L);
+            assertThat(advance(request, results)).isOne();
+        }
+        assertThat(partition(request, 0).fetchOffset() + partition(request, 1).fetchOffset())
+                .isLessThan(1_000);
+    }
+
+    /** Checks that the records continue at the requested offsets, moves those past them, and returns their number. */
+    private static int advance(FetchRequestData request, List<PartitionData> results) {
+        int count = 0;
+        for (int i = 0; i < results.size(); i++) {
+            assertThat(error(results.get(i))).isEqualTo(Errors.NONE);
+            FetchPartition wanted = partition(request, i);
+            for (long offset : offsets(results.get(i))) {
+                assertThat(offset).isEqualTo(wanted.fetchOffset());
+                wanted.setFetchOffset(offset + 1);
+                count++;
+            }
+        }
+        return count;
+    }
+
+    @Test
+    void reportsTheCurrentHighWatermarkToAConsumerThatIsBehind() throws IOException {
+        direct.create(topic).join();
+        producer.produce(topic, 2_000);
+        FetchRequestData request = fetchOf(topic, 0).setMaxBytes(1);
+        eventually(() -> assertThat(advance(request, client.fetch(request))).isOne());
+        producer.produce(topic, 500);
+        eventually(() -> {
+            List<PartitionData> results = client.fetch(request);
+            advance(request, results);
+            assertThat(results.get(0).highWatermark()).isEqualTo(2_500);
+        });
+    }
+
+    @Test
+    void givesConsumersOfOneTailTheSameRecords() throws IOException {
+        direct.create(topic).join();
+        try (WireClient second = new WireClient(PROXIES.first())) {
+            for (long offset = 0; offset < 6; offset += 2) {
+                client.send(fetchOf(topic, offset).setMaxWaitMs(LONG_WAIT_MILLIS), 12);
+                second.send(fetchOf(topic, offset).setMaxWaitMs(LONG_WAIT_MILLIS), 12);
+                producer.produce(topic, 2);
+                PartitionData first = client.receiveFetch().get(0);
+                assertThat(offsets(first)).containsExactly(offset, offset + 1);
+                assertThat(second.receiveFetch().get(0).records()).isEqualTo(first.records());
+            }
+        }
+    }
+
+    @Test
+    void refusesOffsetsOutOfRangeAndUnknownPartitions() throws IOException {
+        createWith(topic, 3);
+        assertThat(error(client.fetch(topic, 3))).isEqualTo(Errors.NONE);
+        assertThat(error(client.fetch(topic, -1))).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
+
+        FetchRequestData request =
+                fetchOf(List.of(topic, "missing-" + topic, "in/valid")).setMaxWaitMs(LONG_WAIT_MILLIS);
+        partition(request, 0).setPartition(1);
+        assertThat(client.fetch(request)).hasSize(3).allSatisfy(result -> {
+            assertThat(error(result)).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+            assertThat(result.highWatermark()).isEqualTo(-1);
+        });
+        assertThat(error(client.fetch(fetchOf(topic, 4).setMaxWaitMs(LONG_WAIT_MILLIS))
+                        .get(0)))
+                .isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
+
+        client.send(fetchOf(topic, 0).setSessionId(7).setSessionEpoch(1), 12);
+        assertThat(((FetchResponse) client.receive()).error()).isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND);
+    }
+
+    @Test
+    void deletesRecordsUnderAConsumer() throws IOException {
+        createWith(topic, 2_000);
+        FetchRequestData request = fetchOf(topic, 0).setMaxBytes(1);
+        advance(request, client.fetch(request));
+
+        assertThat(client.deleteRecords(topic, 2_001).errorCode()).isEqualTo(Errors.OFFSET_OUT_OF_RANGE.code());
+        assertThat(client.deleteRecords(topic, 1_998).lowWatermark()).isEqualTo(1_998);
+        assertThat(client.deleteRecords(topic, 5).lowWatermark()).isEqualTo(1_998);
+        eventually(() -> {
+            List<PartitionData> results = client.fetch(request);
+            partition(request, 0)
+                    .setFetchOffset(partition(request, 0).fetchOffset()
+                            + offsets(results.get(0)).size());
+            assertThat(error(results.get(0))).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
+        });
+        assertThat(client.listOffset(topic, ListOffsetsRequest.EARLIEST_TIMESTAMP).offset())
+                .isEqualTo(1_998);
+        PartitionData rest = client.fetch(topic, 1_998);
+        assertThat(offsets(rest)).containsExactly(1_998L, 1_999L);
+        assertThat(rest.logStartOffset()).isEqualTo(1_998);
+        assertThat(client.deleteRecords(topic, -1).lowWatermark()).isEqualTo(2_000);
+    }
+
+    @Test
+    void followsTheDeletionAndRecreationOfATopic() throws IOException {
+        createWith(topic, 3);
+        assertThat(offsets(client.fetch(topic, 0))).hasSize(3);
+        client.send(fetchOf(topic, 3).setMaxWaitMs(LONG_WAIT_MILLIS), 12);
+        direct.delete(topic).join();
+        assertThat(error(client.receiveFetch().get(0))).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+
+        createWith(topic, 1);
+        eventually(() -> assertThat(error(client.fetch(topic, 3))).isEqualTo(Errors.OFFSET_OUT_OF_RANGE));
+        assertThat(offsets(client.fetch(topic, 0))).containsExactly(0L);
+    }
+
+    @Test
+    void waitsForAnOffsetBeyondTheTailOfADirectWriter() throws IOException {
+        StreamWriter writer = create(direct, topic);
+        append(writer, 1);
+        eventually(() -> assertThat(client.listOffset(topic, ListOffsetsRequest.LATEST_TIMESTAMP)
+                        .offset())
+                .isOne());
+        assertThat(error(client.fetch(topic, 2))).isEqualTo(Errors.NONE);
+        client.send(fetchOf(topic, 2).setMaxWaitMs(LONG_WAIT_MILLIS), 12);
+        append(writer, 2);
+        assertThat(offsets(client.receiveFetch().get(0))).containsExactly(2L);
+
+        writer.close().join();
+        assertThat(client.listOffset(topic, ListOffsetsRequest.LATEST_TIMESTAMP).offset())
+                .isEqualTo(3);
+        assertThat(direct.describe(topic).join().owner()).isNull();
+    }
+
+    @Test
+    void staysAtTheEndOfASealedStream() throws IOException {
+        StreamWriter writer = create(direct, topic);
+        append(writer, 2);
+        writer.seal().join();
+        assertThat(offsets(client.fetch(topic, 0))).hasSize(2);
+        PartitionData end = client.fetch(fetchOf(topic, 2).setMaxWaitMs(20)).get(0);
+        assertThat(error(end)).isEqualTo(Errors.NONE);
+        assertThat(end.highWatermark()).isEqualTo(2);
+        assertThat(error(client.fetch(fetchOf(topic, 3).setMaxWaitMs(LONG_WAIT_MILLIS))
+                        .get(0)))
+                .isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
+    }
+
+    @Test
+    void findsTheFirstRecordAtOrAfterATime() throws IOException {
+        direct.create(topic, direct.defaults().join().withEventTimes(true)).join();
+        for (long time : new long[] {1_000, 3_000, 2_000, 4_000}) {
+            producer.produce(topic, List.of(new SimpleRecord(time, new byte[1])));
+        }
+        ListOffsetsPartitionResponse found = client.listOffset(topic, 1_500);
+        assertThat(List.of(found.offset(), found.timestamp())).containsExactly(1L, 3_000L);
+        assertThat(client.listOffset(topic, 4_000).offset()).isEqualTo(3);
+        ListOffsetsPartitionResponse none = client.listOffset(topic, 4_001);
+        assertThat(none.errorCode()).isZero();
+        assertThat(List.of(none.offset(), none.timestamp())).containsExactly(-1L, -1L);
+        ListOffsetsPartitionResponse refused = client.listOffset(topic, ListOffsetsRequest.MAX_TIMESTAMP);
+        assertThat(refused.errorCode()).isEqualTo(Errors.UNSUPPORTED_VERSION.code());
+        assertThat(refused.offset()).isEqualTo(-1);
+    }
+
+    @Test
+    void usesAppendTimesForAStreamWithoutEventTimes() throws IOException {
+        createWith(topic, 2);
+        var batch = FetchResponse.recordsOrFail(client.fetch(topic, 0))
+                .batches()
+                .iterator()
+                .next();
+        assertThat(batch.timestampType()).isEqualTo(TimestampType.LOG_APPEND_TIME);
+        assertThat(client.listOffset(topic, 0).timestamp()).isEqualTo(batch.maxTimestamp());
+    }
+
+    @Test
+    @Tag("long")
+    void servesManyPartitionsAndConsumersWithLittleMemory() throws Exception {
+        int recordsPerTopic = 600;
+        List<String> topics = IntStream.range(0, 40).mapToObj(i -> topic + i).toList();
+        Random random = new Random(1);
+        try (KafkaProxies proxies = new KafkaProxies();
+                Namespace namespace = Namespaces.connect(SharedCluster.uri().toString(), proxies.namespace()).join()) {
+            for (String name : topics) {
+                StreamWriter writer = create(namespace, name);
+                for (int i = 0; i < recordsPerTopic; i++) {
+                    byte[] value = new byte[1_000];
+                    random.nextBytes(value);
+                    writer.append(LogRecord.of(value));
+                }
+                writer.close().join();
+            }
+            ProxyProcess small = proxies.start(KafkaProxies.CONFIG.toBuilder().memory(DataSize.mebibytes(48)).build());
+            List<CompletableFuture<Void>> consumers = IntStream.range(0, 4)
+                    .mapToObj(i -> CompletableFuture.runAsync(
+                            () -> consume(small, topics, topics.size() * recordsPerTopic),
+                            task -> new Thread(task).start()))
+                    .toList();
+            for (CompletableFuture<Void> consumer : consumers) {
+                consumer.get(2, TimeUnit.MINUTES);
+            }
+        }
+    }
+
+    private static void consume(ProxyProcess proxy, List<String> topics, int total) {
+        try (WireClient consumer = new WireClient(proxy)) {
+            FetchRequestData request = fetchOf(topics).setMaxWaitMs(500);
+            for (int count = 0; count < total; ) {
+                count += advance(request, consumer.fetch(request));
+            }
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+}
