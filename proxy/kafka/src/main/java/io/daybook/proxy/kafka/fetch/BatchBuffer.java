@@ -83,8 +83,8 @@ final class BatchBuffer {
      * next call throws Corrupt or Unsupported.
      *
      * @param atLeastOne whether to return a record even if it exceeds {@code bytesMax}
-     * @param maySplit whether to return a part of a batch that is too large as a whole. The batch is then decompressed
-     *     again for each part.
+     * @param maySplit whether to return a part of a batch if the result would otherwise be at most half full. The
+     *     batch is then decompressed again for each part.
      */
     MemoryRecords take(int bytesMax, boolean atLeastOne, boolean maySplit) {
         KafkaBatchEncoder encoder = null;
@@ -92,7 +92,8 @@ final class BatchBuffer {
             Entry next = entries.getFirst();
             int size = encoder == null ? 0 : encoder.size();
             boolean fits = next.estimate() <= bytesMax - size;
-            if (!fits && (size > 0 || !(maySplit || atLeastOne))) {
+            boolean splits = maySplit ? size <= bytesMax / 2 : atLeastOne && size == 0;
+            if (!fits && !splits) {
                 break;
             }
             if (encoder == null) {

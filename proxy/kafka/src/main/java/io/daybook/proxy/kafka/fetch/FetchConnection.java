@@ -66,9 +66,11 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
 
     @Override
     public PartitionReader open(TopicPartition partition, LogStream stream, long offset) {
+        PartitionReader old = readers.get(partition);
+        boolean afterOutage = old != null && old.poll() == Errors.KAFKA_STORAGE_ERROR;
         discard(partition);
-        PartitionReader reader =
-                new PartitionReader(partition, stream, offset, components, executor, turns, this::onChange);
+        PartitionReader reader = new PartitionReader(
+                partition, stream, offset, afterOutage, components, executor, turns, this::onChange);
         readers.put(partition, reader);
         if (sweep == null) {
             sweep = executor.scheduleWithFixedDelay(

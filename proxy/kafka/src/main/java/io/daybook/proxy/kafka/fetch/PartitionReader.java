@@ -66,6 +66,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     private final MemoryBudget responses;
     private final BatchBuffer buffer;
     private final long openedNanos = System.nanoTime();
+    private final boolean afterOutage;
 
     private State state = State.LOCATING;
     private Errors error = Errors.NONE;
@@ -95,18 +96,21 @@ final class PartitionReader implements CatchUpTurns.Holder {
     /**
      * Creates a reader and starts to locate {@code position}.
      *
+     * @param afterOutage whether this reader replaces one that found the partition unavailable
      * @param onChange called when records, offsets or an error have become available
      */
     PartitionReader(
             TopicPartition partition,
             LogStream stream,
             long position,
+            boolean afterOutage,
             FetchComponents components,
             EventExecutor executor,
             CatchUpTurns turns,
             Runnable onChange) {
         this.partition = partition;
         this.stream = stream;
+        this.afterOutage = afterOutage;
         this.components = components;
         this.executor = executor;
         this.turns = turns;
@@ -365,8 +369,12 @@ final class PartitionReader implements CatchUpTurns.Holder {
         return tail;
     }
 
-    long openedNanos() {
-        return openedNanos;
+    /**
+     * Returns whether a response should wait until this reader knows its offsets. The retries during an outage are not
+     * awaited, because each of them would stall the other partitions.
+     */
+    boolean isAwaited(long timeoutNanos) {
+        return !afterOutage && System.nanoTime() - openedNanos < timeoutNanos;
     }
 
     /** Returns when a fetch last asked for this partition or was answered. */

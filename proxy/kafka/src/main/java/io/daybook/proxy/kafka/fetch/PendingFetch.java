@@ -104,7 +104,7 @@ final class PendingFetch {
     private final Map<String, List<Slot>> topics = new LinkedHashMap<>();
     private final CompletableFuture<FetchResponse> response = new CompletableFuture<>();
     private @Nullable ScheduledFuture<?> timer;
-    
+
     private boolean checkScheduled;
     private boolean finished;
 
@@ -139,7 +139,6 @@ final class PendingFetch {
 
     void start() {
         step(() -> {
-            
             topics.forEach(this::lookUp);
             check();
         });
@@ -231,7 +230,7 @@ final class PendingFetch {
                 // Consumers repeat a fetch immediately, so reporting an outage early would cause a busy loop.
                 hasError |= error != Errors.KAFKA_STORAGE_ERROR;
             } else if (reader == null || reader.tail() < 0) {
-                if (now - (reader == null ? startedNanos : reader.openedNanos()) < LOAD_TIMEOUT_NANOS) {
+                if (reader == null ? now - startedNanos < LOAD_TIMEOUT_NANOS : reader.isAwaited(LOAD_TIMEOUT_NANOS)) {
                     return false;
                 }
             } else {

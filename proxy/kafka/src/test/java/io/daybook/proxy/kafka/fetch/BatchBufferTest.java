@@ -1,16 +1,42 @@
+package io.daybook.proxy.kafka.fetch;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.daybook.base.time.SystemClock;
+import io.daybook.proxy.memory.MemoryBudget;
+import io.daybook.stream.Codec;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.RecordHeader;
+import io.daybook.stream.StoredBatch;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.record.BatchStamp;
+import io.daybook.stream.record.EncodedRecords;
+import io.daybook.stream.record.RecordBatch;
+import io.netty.buffer.ByteBufAllocator;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.utils.Utils;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
 /** Converts stored batches, and decodes the result with Kafka's own classes. */
 class BatchBufferTest {
     private static final long APPEND_TIME = 1_700_000_000_000L;
 
-    private final MemoryBudget budget = new MemoryBudget("responses", 1 << 30, Clock.SYSTEM);
+    private final MemoryBudget budget = new MemoryBudget("responses", 1 << 30, SystemClock.INSTANCE);
     private final ConvertedBatches converted = new ConvertedBatches(1 << 20);
     private final Random random = new Random(1);
 
     private static StoredBatch batch(long firstOffset, List<LogRecord> records, Codec codec) {
-        STAMP
-        try (RecordBatch batch = EncodedRecords.encode(records, codec).batch(firstOffset, null, stamp, ByteBufAllocator.DEFAULT)) {
+        BatchStamp stamp = new BatchStamp(1, 1, 1, 0, false, APPEND_TIME, 0, 0, 0);
+        try (RecordBatch batch =
+                EncodedRecords.encode(records, codec).batch(firstOffset, null, stamp, ByteBufAllocator.DEFAULT)) {
             return batch.stored();
         }
     }
@@ -44,9 +70,13 @@ class BatchBufferTest {
                 List<RecordHeader> headers = new ArrayList<>();
                 for (var header : record.headers()) {
                     byte[] name = Utils.utf8(header.key());
-                    headers.add(header.value() == null ? RecordHeader.withoutValue(name) : new RecordHeader(name, header.value()));
+                    headers.add(
+                            header.value() == null
+                                    ? RecordHeader.withoutValue(name)
+                                    : new RecordHeader(name, header.value()));
                 }
-                decoded.add(LogRecord.read(bytes(record.key()), headers, bytes(record.value())).withEventTime(record.timestamp()));
+                decoded.add(LogRecord.read(bytes(record.key()), headers, bytes(record.value()))
+                        .withEventTime(record.timestamp()));
             }
             assertThat(batch.nextOffset()).isEqualTo(firstOffset + decoded.size());
         }
@@ -59,7 +89,9 @@ class BatchBufferTest {
             List<LogRecord> written = new ArrayList<>();
             List<StoredBatch> batches = new ArrayList<>();
             for (Codec codec : Codec.values()) {
-                List<LogRecord> records = IntStream.range(0, 3 + random.nextInt(70)).mapToObj(i -> record()).toList();
+                List<LogRecord> records = IntStream.range(0, 3 + random.nextInt(70))
+                        .mapToObj(i -> record())
+                        .toList();
                 batches.add(batch(written.size(), records, codec));
                 written.addAll(records);
             }
@@ -85,7 +117,9 @@ class BatchBufferTest {
         StoredBatch corrupt = batch(1, List.of(record()), Codec.NONE);
         corrupt.bytes()[corrupt.bytes().length - 1] ^= 1;
         BatchBuffer buffer = new BatchBuffer(0, converted, budget.newReservation());
-        buffer.add(List.of(batch(0, List.of(record()), Codec.NONE), corrupt, batch(2, List.of(record()), Codec.NONE)), false);
+        buffer.add(
+                List.of(batch(0, List.of(record()), Codec.NONE), corrupt, batch(2, List.of(record()), Codec.NONE)),
+                false);
         assertThat(decode(buffer.take(1 << 20, true, true), 0)).hasSize(1);
         assertThatThrownBy(() -> buffer.take(1 << 20, true, true)).isInstanceOf(StreamException.Corrupt.class);
         assertThat(buffer.position()).isOne();

@@ -11,7 +11,6 @@ import io.daybook.base.config.DataSize;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.client.Namespaces;
-import io.daybook.proxy.ProxyClient;
 import io.daybook.proxy.kafka.KafkaProxies;
 import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.stream.AppendOptions;
@@ -38,8 +37,10 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -52,7 +53,6 @@ class ReadApisTest {
     private static final int LONG_WAIT_MILLIS = 60_000;
 
     private static Namespace direct;
-    
 
     private final String topic = KafkaProxies.uniqueName();
     private final WireClient client = new WireClient(PROXIES.first());
@@ -65,12 +65,11 @@ class ReadApisTest {
     static void connect() {
         direct = Namespaces.connect(SharedCluster.uri().toString(), PROXIES.namespace())
                 .join();
-        
     }
 
     @AfterAll
     static void disconnect() {
-        
+
         direct.close();
     }
 
@@ -261,7 +260,8 @@ class ReadApisTest {
                             + offsets(results.get(0)).size());
             assertThat(error(results.get(0))).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
         });
-        assertThat(client.listOffset(topic, ListOffsetsRequest.EARLIEST_TIMESTAMP).offset())
+        assertThat(client.listOffset(topic, ListOffsetsRequest.EARLIEST_TIMESTAMP)
+                        .offset())
                 .isEqualTo(1_998);
         PartitionData rest = client.fetch(topic, 1_998);
         assertThat(offsets(rest)).containsExactly(1_998L, 1_999L);
@@ -349,7 +349,8 @@ class ReadApisTest {
         List<String> topics = IntStream.range(0, 40).mapToObj(i -> topic + i).toList();
         Random random = new Random(1);
         try (KafkaProxies proxies = new KafkaProxies();
-                Namespace namespace = Namespaces.connect(SharedCluster.uri().toString(), proxies.namespace()).join()) {
+                Namespace namespace = Namespaces.connect(SharedCluster.uri().toString(), proxies.namespace())
+                        .join()) {
             for (String name : topics) {
                 StreamWriter writer = create(namespace, name);
                 for (int i = 0; i < recordsPerTopic; i++) {
@@ -359,7 +360,9 @@ class ReadApisTest {
                 }
                 writer.close().join();
             }
-            ProxyProcess small = proxies.start(KafkaProxies.CONFIG.toBuilder().memory(DataSize.mebibytes(48)).build());
+            ProxyProcess small = proxies.start(KafkaProxies.CONFIG.toBuilder()
+                    .memory(DataSize.mebibytes(48))
+                    .build());
             List<CompletableFuture<Void>> consumers = IntStream.range(0, 4)
                     .mapToObj(i -> CompletableFuture.runAsync(
                             () -> consume(small, topics, topics.size() * recordsPerTopic),

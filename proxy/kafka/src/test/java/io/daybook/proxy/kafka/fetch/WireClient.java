@@ -1,5 +1,7 @@
 package io.daybook.proxy.kafka.fetch;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.daybook.base.seam.HostPort;
 import io.daybook.proxy.server.ProxyProcess;
 import java.io.DataInputStream;
@@ -8,7 +10,9 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
@@ -21,8 +25,14 @@ import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.DeleteRecordsResponse;
 import org.apache.kafka.common.requests.FetchResponse;
@@ -30,7 +40,6 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
 
-import static org.assertj.core.api.Assertions.assertThat;
 /** A connection that sends single Kafka requests, so that a test sees the responses that a consumer would hide. */
 final class WireClient implements AutoCloseable {
     private final Socket socket;
@@ -96,8 +105,12 @@ final class WireClient implements AutoCloseable {
 
     void produce(String topic, List<SimpleRecord> records) throws IOException {
         MemoryRecords batch = MemoryRecords.withRecords(Compression.NONE, records.toArray(SimpleRecord[]::new));
-        ProduceRequestData request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000);
-        request.topicData().add(new TopicProduceData().setName(topic).setPartitionData(List.of(new PartitionProduceData().setRecords(batch))));
+        ProduceRequestData request =
+                new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000);
+        request.topicData()
+                .add(new TopicProduceData()
+                        .setName(topic)
+                        .setPartitionData(List.of(new PartitionProduceData().setRecords(batch))));
         send(request, 9);
         assertThat(receive().errorCounts()).containsOnlyKeys(Errors.NONE);
     }
