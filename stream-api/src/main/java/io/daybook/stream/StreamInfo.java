@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param head the offset of the oldest record that can be read
  * @param tail the offset after the last committed record; a lower bound while a writer is open
  * @param segments the segments, oldest first
+ * @param topic the place of the stream in a Kafka topic with several partitions, or null if it belongs to none
  */
 public record StreamInfo(
         String name,
@@ -27,16 +28,42 @@ public record StreamInfo(
         boolean sealed,
         long head,
         long tail,
-        List<Segment> segments) {
+        List<Segment> segments,
+        @Nullable TopicPartition topic) {
 
     public StreamInfo {
         segments = List.copyOf(segments);
+    }
+
+    /** Describes a stream that belongs to no topic with several partitions. The parameters are the record's components. */
+    public StreamInfo(
+            String name,
+            StreamId id,
+            StreamConfig config,
+            long createdMillis,
+            long epoch,
+            @Nullable StreamOwner owner,
+            boolean sealed,
+            long head,
+            long tail,
+            List<Segment> segments) {
+        this(name, id, config, createdMillis, epoch, owner, sealed, head, tail, segments, null);
     }
 
     /** Returns the number of records between the head and the tail. */
     public long recordCount() {
         return tail - head;
     }
+
+    /**
+     * The place of a stream in a Kafka topic. Partition 0 of the topic {@code orders} is the stream {@code orders}, and
+     * partition k is {@code orders/k}.
+     *
+     * @param name the name of the topic
+     * @param partition the index of the stream in the topic
+     * @param partitionCount the number of partitions if {@code partition} is 0, which alone records it; otherwise 0
+     */
+    public record TopicPartition(String name, int partition, int partitionCount) {}
 
     /**
      * A segment of a stream: the range of records that is stored in one ledger.

@@ -18,6 +18,7 @@ import io.daybook.stream.metadata.proto.SegmentState;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import io.daybook.stream.metadata.proto.StreamState;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -34,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Names are derived from the streams, so each stream has exactly one name, and each name has a stream.
  *   <li>A stream is read with its pages and the ledgers of its segments, and again if one of them has disappeared.
  *   <li>Cursors are read before their stream, so no cursor is in a segment that the backup lacks.
+ *   <li>The partitions of a topic are those that it had when its name was read. Partition 0 is read last, because it is
+ *       deleted first: if it is saved as live, so are the others.
  * </ul>
  */
 final class NamespaceBackup {
@@ -43,6 +46,9 @@ final class NamespaceBackup {
     private final ClusterLayout cluster;
     private final NamespaceLayout layout;
     private final Consumer<BackupItem> out;
+
+    /** For each topic with several partitions, the ids of the partitions from 1 on. */
+    private final Map<StreamId, List<Long>> furtherPartitions = new HashMap<>();
 
     NamespaceBackup(TreeReader tree, ClusterLayout cluster, NamespaceLayout layout, Consumer<BackupItem> out) {
         this.tree = tree;
@@ -64,6 +70,7 @@ final class NamespaceBackup {
 
         List<StreamId> ids = tree.streams(layout);
         Map<StreamId, String> names = uniqueNames(ids);
+        ids.sort(Comparator.comparing(furtherPartitions::containsKey));
         Set<String> truncated = new HashSet<>(tree.children(layout.truncated()));
         for (StreamId id : ids) {
             List<BackupItem> cursors = new ArrayList<>();
@@ -81,16 +88,23 @@ final class NamespaceBackup {
 
     /**
      * Reads the names of the streams that are not deleted. If two streams show the same name, the one that was read
-     * first has been renamed or deleted since, and is read again.
+     * first has been renamed or deleted since, and is read again. Adds the partitions that were created after the
+     * listing to {@code ids}.
      */
     private Map<StreamId, String> uniqueNames(List<StreamId> ids) {
         Map<String, StreamId> byName = new HashMap<>();
-        for (StreamId id : ids) {
-            StreamId unnamed = id;
+        Set<StreamId> known = new HashSet<>(ids);
+        for (int i = 0; i < ids.size(); i++) {
+            StreamId unnamed = ids.get(i);
             for (int attempt = 0; unnamed != null; attempt++) {
                 checkAttempts(attempt, unnamed);
                 Node node = tree.get(layout.stream(unnamed));
                 StreamRecord stream = node == null ? null : StreamMetadataFormat.parse(node.data());
+                if (stream != null && stream.getTopic().getPartitionIdsCount() > 0) {
+                    List<Long> partitions = stream.getTopic().getPartitionIdsList();
+                    furtherPartitions.put(unnamed, partitions);
+                    partitions.stream().map(StreamId::new).filter(known::add).forEach(ids::add);
+                }
                 unnamed = stream == null || stream.getState() == StreamState.DELETING
                         ? null
                         : byName.put(stream.getName(), unnamed);
@@ -101,12 +115,15 @@ final class NamespaceBackup {
         return names;
     }
 
-    /** Returns the nodes of a stream, or an empty list if it has been purged. */
+    /** Returns the nodes of a stream, or an empty list if it has been purged or is newer than its topic's state. */
     private List<BackupItem> readStream(StreamId id, @Nullable String name) {
         Node node = tree.get(layout.stream(id));
         for (int attempt = 0; node != null; attempt++) {
             checkAttempts(attempt, id);
             StreamRecord stream = StreamMetadataFormat.parse(node.data());
+            if (isUnlistedPartition(stream)) {
+                return List.of();
+            }
             List<BackupItem> items = new ArrayList<>();
             List<String> missing = new ArrayList<>();
             if (name == null || stream.getState() == StreamState.DELETING) {
@@ -134,8 +151,20 @@ final class NamespaceBackup {
         return List.of();
     }
 
+    private boolean isUnlistedPartition(StreamRecord stream) {
+        return stream.getTopic().getPartition() > 0
+                && stream.getState() != StreamState.DELETING
+                && !furtherPartitions
+                        .getOrDefault(new StreamId(stream.getTopic().getFirstStreamId()), List.of())
+                        .contains(stream.getStreamId());
+    }
+
     private void addNamed(StreamId id, StreamRecord stream, String name, List<BackupItem> items) {
-        byte[] named = stream.toBuilder().setName(name).build().toByteArray();
+        StreamRecord.Builder saved = stream.toBuilder().setName(name);
+        if (stream.hasTopic()) {
+            saved.getTopicBuilder().clearPartitionIds().addAllPartitionIds(furtherPartitions.getOrDefault(id, List.of()));
+        }
+        byte[] named = saved.build().toByteArray();
         byte[] reference =
                 NameRecord.newBuilder().setStreamId(id.value()).build().toByteArray();
         items.add(new BackupItem(Kind.STREAM, layout.stream(id), named));

@@ -229,6 +229,14 @@ public final class StreamCommand extends CommandGroup {
         int run(Namespace namespace) {
             LogStream stream = open(namespace);
             StreamInfo info = stream.describe().join();
+            StreamInfo.TopicPartition topic = info.topic();
+            if (topic != null) {
+                // The namespace refuses too, but only after the confirmation, and not in a dry run.
+                throw new CommandFailure(
+                        ExitCode.REFUSED,
+                        "cannot delete stream %s: it is partition %d of topic %s; delete the whole topic with a Kafka client, such as kafka-topics.sh"
+                                .formatted(name(), topic.partition(), topic.name()));
+            }
             String description = "stream %s (%d records)".formatted(name(), info.recordCount());
             boolean proceed = confirm.proceed("delete " + description);
             if (proceed) {

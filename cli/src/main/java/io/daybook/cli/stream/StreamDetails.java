@@ -20,6 +20,9 @@ record StreamDetails(
         String owner,
         boolean sealed,
         String created,
+        @Nullable String topic,
+        @Nullable Integer partition,
+        @Nullable Integer partitions,
         List<SegmentDetails> segments) {
 
     record SegmentDetails(long sequence, long ledger, String state, long start, long end, long bytes) {
@@ -48,6 +51,7 @@ record StreamDetails(
             long bytes) {}
 
     static StreamDetails of(StreamInfo info) {
+        StreamInfo.TopicPartition topic = info.topic();
         return new StreamDetails(
                 info.name(),
                 info.id().toString(),
@@ -59,6 +63,9 @@ record StreamDetails(
                 Objects.toString(info.owner(), "none"),
                 info.sealed(),
                 Instant.ofEpochMilli(info.createdMillis()).toString(),
+                topic == null ? null : topic.name(),
+                topic == null ? null : topic.partition(),
+                topic == null || topic.partition() > 0 ? null : topic.partitionCount(),
                 info.segments().stream().map(SegmentDetails::of).toList());
     }
 

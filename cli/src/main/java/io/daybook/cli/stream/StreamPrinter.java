@@ -12,6 +12,7 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import java.time.Duration;
 import java.util.Locale;
@@ -111,12 +112,34 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
 
     @Override
     final int run(Namespace namespace) throws InterruptedException {
+        // The notice must not delay or fail the reading, which reports a missing or unavailable stream itself.
+        CompletableFuture<Void> notice = namespace
+                .describe(name())
+                .thenAccept(StreamPrinter::mentionFurtherPartitions)
+                .exceptionally(reportedByTheRead -> null);
+        printRecords(namespace);
+        notice.join();
+        return ExitCode.OK;
+    }
+
+    private static void mentionFurtherPartitions(StreamInfo stream) {
+        StreamInfo.TopicPartition topic = stream.topic();
+        if (topic != null && topic.partition() == 0) {
+            int last = topic.partitionCount() - 1;
+            System.err.printf(
+                    "reading only partition 0 of topic %s; its further partitions are in %s%n",
+                    topic.name(),
+                    last == 1 ? topic.name() + "/1" : "%1$s/1 to %1$s/%2$d".formatted(topic.name(), last));
+        }
+    }
+
+    private void printRecords(Namespace namespace) throws InterruptedException {
         StartPosition position = Objects.requireNonNullElse(start, defaultStart());
         long end = to.isGiven() ? to.endOffset(stream(namespace)) : EndOption.UNBOUNDED;
         String name = cursorName;
         if (name == null) {
             print(namespace, position, end);
-            return ExitCode.OK;
+            return;
         }
         LogStream found = stream(namespace);
         boolean startOverridden = start != null
@@ -132,7 +155,6 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
             }
             print(namespace, StartPosition.offset(consumed.offset()), end);
         }
-        return ExitCode.OK;
     }
 
     /**

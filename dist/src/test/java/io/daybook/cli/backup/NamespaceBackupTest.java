@@ -13,9 +13,12 @@ import io.daybook.ledger.LedgerId;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.namespace.StreamName;
+import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.namespace.metadata.TopicDirectory;
+import io.daybook.namespace.metadata.TopicLookups;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
@@ -24,6 +27,7 @@ import io.daybook.stream.metadata.OwnerMutations;
 import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.TopicMetadata;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.metadata.proto.NameRecord;
 import io.daybook.stream.record.TailState;
@@ -76,6 +80,11 @@ class NamespaceBackupTest {
         StreamId rolled = call(() -> directory.create(new StreamName("a"), StreamConfig.DEFAULT, OptionalLong.empty()));
         StreamId deleted =
                 call(() -> directory.create(new StreamName("b"), StreamConfig.DEFAULT, OptionalLong.empty()));
+        TopicDirectory topics = new TopicDirectory(
+                store, layout, nodes, new TopicLookups(nodes, directory, loop), new SecureEntropy(), loop);
+        TopicConfig config = new TopicConfig(StreamConfig.DEFAULT, TopicConfig.Cleanup.DELETE);
+        StreamId grown = call(() -> topics.create("grown", 1, config)).id();
+        StreamId dropped = call(() -> topics.create("dropped", 2, config)).id();
         change(rolled, OWNER.claim());
         long firstLedger = nextLedger;
         change(rolled, OWNER.openSegment(1, newLedger(), 0, 0));
@@ -87,6 +96,8 @@ class NamespaceBackupTest {
         MetaStore changing = (MetaStore) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {MetaStore.class}, (proxy, method, arguments) -> {
                     if (!loop.inLoop() && reads[0]++ == read) {
+                        call(() -> topics.grow("grown", grown, 3));
+                        call(() -> topics.delete("dropped", dropped));
                         roll(rolled, 3);
                         change(rolled, new UpkeepMutations(0, 0).truncate(2, 0));
                         call(() -> store.delete(ledgerPath(new LedgerId(firstLedger)), 0, loop));
@@ -108,12 +119,20 @@ class NamespaceBackupTest {
         for (Map.Entry<String, byte[]> node : saved.entrySet()) {
             if (node.getKey().startsWith(layout.names())) {
                 StreamId id = new StreamId(NameRecord.parseFrom(node.getValue()).getStreamId());
-                assertThat(node.getKey()).endsWith("/" + decode(saved, id).name());
+                assertThat(node.getKey()).endsWith("/" + new StreamName(decode(saved, id).name()).escaped());
                 assertThat(decode(saved, id).state()).isEqualTo(StreamMetadata.LifeState.ACTIVE);
                 named.add(id);
             }
         }
         assertThat(named).contains(rolled).doesNotHaveDuplicates();
+        assertThat(named).contains(grown);
+        for (StreamId id : named) {
+            StreamMetadata stream = decode(saved, id);
+            assertThat(named).containsAll(TopicMetadata.furtherPartitions(stream));
+            if (TopicMetadata.partition(stream) > 0) {
+                assertThat(TopicMetadata.furtherPartitions(decode(saved, TopicMetadata.topicId(stream)))).contains(id);
+            }
+        }
         assertThat(named.contains(deleted)).isNotEqualTo(saved.containsKey(layout.trash(deleted)));
         decode(saved, rolled)
                 .segments()

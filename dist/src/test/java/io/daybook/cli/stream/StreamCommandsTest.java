@@ -13,8 +13,10 @@ import io.daybook.ledger.LedgerMetadata;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogWriter;
+import io.daybook.namespace.TopicConfig;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamConfig;
 import io.daybook.stream.WriterOptions;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
@@ -92,6 +94,24 @@ class StreamCommandsTest {
         assertThat(run("read", "d", "--format", "raw").assertSucceeded(0).text())
                 .isEqualTo("two\nlines");
         feed("{\"valu\":1}\n", "append", "a", "--format", "json").assertFailed(ExitCode.REFUSED, "line 1");
+    }
+
+    @Test
+    void commandsShowThatAStreamIsAPartitionOfATopic() {
+        try (Daybook daybook = Daybook.connect(uri)) {
+            TopicConfig config = new TopicConfig(StreamConfig.DEFAULT, TopicConfig.Cleanup.DELETE);
+            daybook.namespace().topics().create("sales", 3, config).join();
+        }
+
+        assertThat(run("info", "sales").assertSucceeded(0).text())
+                .containsPattern("topic +sales\\Rpartition +0\\Rpartitions +3");
+        assertThat(run("info", "sales/2").assertSucceeded(0).text())
+                .containsPattern("topic +sales\\Rpartition +2")
+                .doesNotContain("partitions");
+        assertThat(run("read", "sales").assertSucceeded(1).err()).contains("sales/1 to sales/2");
+        run("read", "sales/1").assertSucceeded(0);
+        run("delete", "sales/1", "--dry-run").assertFailed(ExitCode.REFUSED, "partition 1 of topic sales");
+        run("rename", "sales", "other").assertFailed(ExitCode.REFUSED, "partition 0 of topic 'sales'");
     }
 
     @Test

@@ -31,6 +31,7 @@ import io.daybook.stream.WriterOptions;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
+import io.daybook.stream.metadata.TopicMetadata;
 import io.daybook.stream.metadata.proto.CursorRecord;
 import io.daybook.stream.reader.StreamReaders;
 import io.daybook.stream.reader.TailQuery.Tail;
@@ -337,7 +338,8 @@ record NamedStream(
                 metadata.state() == LifeState.SEALED,
                 metadata.head(),
                 tail.offset(),
-                segments);
+                segments,
+                TopicMetadata.describe(metadata));
     }
 
     private StreamName streamName() {

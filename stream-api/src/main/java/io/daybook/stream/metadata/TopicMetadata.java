@@ -3,11 +3,13 @@ package io.daybook.stream.metadata;
 import io.daybook.base.Internal;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamInfo;
 import io.daybook.stream.metadata.proto.StreamSettings;
 import io.daybook.stream.metadata.proto.TopicCleanup;
 import io.daybook.stream.metadata.proto.TopicSettings;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and changes the part of a stream's metadata that makes the stream a partition of a topic.
@@ -46,6 +48,15 @@ public final class TopicMetadata {
     /** Returns whether the stream belongs to a topic with several partitions. */
     public static boolean hasSiblings(StreamMetadata stream) {
         return partition(stream) > 0 || stream.stored().getTopic().getPartitionIdsCount() > 0;
+    }
+
+    /** Returns the place of the stream in a topic with several partitions, or null. */
+    public static StreamInfo.@Nullable TopicPartition describe(StreamMetadata stream) {
+        if (!hasSiblings(stream)) {
+            return null;
+        }
+        int count = partition(stream) == 0 ? stream.stored().getTopic().getPartitionIdsCount() + 1 : 0;
+        return new StreamInfo.TopicPartition(topicName(stream), partition(stream), count);
     }
 
     public static TopicCleanup cleanup(StreamMetadata stream) {

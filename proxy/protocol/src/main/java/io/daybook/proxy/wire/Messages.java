@@ -20,6 +20,7 @@ import io.daybook.proxy.proto.Record;
 import io.daybook.proxy.proto.ResolveResponse;
 import io.daybook.proxy.proto.Segment;
 import io.daybook.proxy.proto.Stream;
+import io.daybook.proxy.proto.StreamTopic;
 import io.daybook.stream.AppendAttempt;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
@@ -421,10 +422,18 @@ public final class Messages {
                     .setEndOffset(segment.endOffset())
                     .setBytes(segment.bytes()));
         }
+        StreamInfo.TopicPartition topic = info.topic();
+        if (topic != null) {
+            stream.setTopic(StreamTopic.newBuilder()
+                    .setName(topic.name())
+                    .setPartition(topic.partition())
+                    .setPartitionCount(topic.partitionCount()));
+        }
         return stream.build();
     }
 
     public static StreamInfo info(Stream stream) {
+        StreamTopic topic = stream.getTopic();
         return new StreamInfo(
                 stream.getName(),
                 new StreamId(stream.getId()),
@@ -443,7 +452,10 @@ public final class Messages {
                                 segment.getStartOffset(),
                                 segment.getEndOffset(),
                                 segment.getBytes()))
-                        .toList());
+                        .toList(),
+                stream.hasTopic()
+                        ? new StreamInfo.TopicPartition(topic.getName(), topic.getPartition(), topic.getPartitionCount())
+                        : null);
     }
 
     public static Config of(StreamConfig config) {

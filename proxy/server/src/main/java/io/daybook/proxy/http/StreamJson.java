@@ -29,6 +29,14 @@ final class StreamJson {
         if (owner != null) {
             out.writeStringField("owner", owner.address());
         }
+        StreamInfo.TopicPartition topic = info.topic();
+        if (topic != null) {
+            out.writeStringField("topic", topic.name());
+            out.writeNumberField("partition", topic.partition());
+            if (topic.partition() == 0) {
+                out.writeNumberField("partitions", topic.partitionCount());
+            }
+        }
         out.writeFieldName("settings");
         SettingsJson.write(out, info.config());
         out.writeEndObject();
