@@ -162,7 +162,9 @@ final class NamespaceBackup {
     private void addNamed(StreamId id, StreamRecord stream, String name, List<BackupItem> items) {
         StreamRecord.Builder saved = stream.toBuilder().setName(name);
         if (stream.hasTopic()) {
-            saved.getTopicBuilder().clearPartitionIds().addAllPartitionIds(furtherPartitions.getOrDefault(id, List.of()));
+            saved.getTopicBuilder()
+                    .clearPartitionIds()
+                    .addAllPartitionIds(furtherPartitions.getOrDefault(id, List.of()));
         }
         byte[] named = saved.build().toByteArray();
         byte[] reference =

@@ -119,7 +119,8 @@ class NamespaceBackupTest {
         for (Map.Entry<String, byte[]> node : saved.entrySet()) {
             if (node.getKey().startsWith(layout.names())) {
                 StreamId id = new StreamId(NameRecord.parseFrom(node.getValue()).getStreamId());
-                assertThat(node.getKey()).endsWith("/" + new StreamName(decode(saved, id).name()).escaped());
+                assertThat(node.getKey())
+                        .endsWith("/" + new StreamName(decode(saved, id).name()).escaped());
                 assertThat(decode(saved, id).state()).isEqualTo(StreamMetadata.LifeState.ACTIVE);
                 named.add(id);
             }
@@ -130,7 +131,8 @@ class NamespaceBackupTest {
             StreamMetadata stream = decode(saved, id);
             assertThat(named).containsAll(TopicMetadata.furtherPartitions(stream));
             if (TopicMetadata.partition(stream) > 0) {
-                assertThat(TopicMetadata.furtherPartitions(decode(saved, TopicMetadata.topicId(stream)))).contains(id);
+                assertThat(TopicMetadata.furtherPartitions(decode(saved, TopicMetadata.topicId(stream))))
+                        .contains(id);
             }
         }
         assertThat(named.contains(deleted)).isNotEqualTo(saved.containsKey(layout.trash(deleted)));

@@ -207,12 +207,13 @@ public final class TopicDirectory {
             StreamMetadata current = partition.value();
             TopicConfig before = TopicConfigFormat.read(current);
             TopicConfig after = change.apply(before);
-            if (after.equals(before)) {
+            StreamMetadata next = TopicConfigFormat.write(current, after);
+            if (next.equals(current)) {
                 continue;
             }
             StreamName name = new StreamName(current.name());
             StreamDirectory.checkChange(name, before.stream(), after.stream());
-            List<Op> operations = streams.writeOps(TopicConfigFormat.write(current, after), partition.version());
+            List<Op> operations = streams.writeOps(next, partition.version());
             operations.add(NameGuard.raise(layout, name));
             int bytes = operations.stream().mapToInt(TopicDirectory::bytes).sum();
             if (transactionBytes + bytes > TRANSACTION_BYTES_MAX) {

@@ -454,7 +454,8 @@ public final class Messages {
                                 segment.getBytes()))
                         .toList(),
                 stream.hasTopic()
-                        ? new StreamInfo.TopicPartition(topic.getName(), topic.getPartition(), topic.getPartitionCount())
+                        ? new StreamInfo.TopicPartition(
+                                topic.getName(), topic.getPartition(), topic.getPartitionCount())
                         : null);
     }
 

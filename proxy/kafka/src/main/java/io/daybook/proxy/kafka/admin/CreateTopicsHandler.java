@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.admin;
 
 import io.daybook.namespace.TopicConfig;
+import io.daybook.namespace.Topics;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.proxy.kafka.api.Topic;
@@ -13,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
@@ -26,6 +28,9 @@ import org.apache.kafka.common.requests.CreateTopicsResponse;
 
 /** Serves CreateTopics. */
 final class CreateTopicsHandler implements ApiHandler {
+    /** The limit of a Kafka broker. It also bounds the response, which lists all configs of each topic. */
+    private static final int REQUEST_PARTITIONS_MAX = 10_000;
+
     private final TopicOperations topics;
     private final TopicCatalog catalog;
 
@@ -39,11 +44,16 @@ final class CreateTopicsHandler implements ApiHandler {
         CreateTopicsRequestData data =
                 request.message(CreateTopicsRequest.class).data();
         CompletableFuture<TopicConfig> defaults = topics.defaults(request.caller());
+        // A count that is invalid by itself fails only its topic.
+        long partitions = data.topics().stream()
+                .mapToLong(
+                        topic -> topic.numPartitions() > Topics.PARTITIONS_MAX ? 1 : Math.max(topic.numPartitions(), 1))
+                .sum();
         return RequestItems.serveDistinct(
                         data.topics(),
                         CreatableTopic::name,
                         topic -> {
-                            check(request.caller(), topic);
+                            check(request.caller(), topic, partitions);
                             return defaults.thenCompose(
                                     config -> create(request.caller(), topic, config, data.validateOnly()));
                         },
@@ -55,8 +65,12 @@ final class CreateTopicsHandler implements ApiHandler {
                 });
     }
 
-    private static void check(Caller caller, CreatableTopic topic) {
+    private static void check(Caller caller, CreatableTopic topic, long requestPartitions) {
         AdminErrors.checkTopic(caller, Action.CREATE, topic.name());
+        if (requestPartitions > REQUEST_PARTITIONS_MAX) {
+            throw new PolicyViolationException("one request can create at most %d partitions; split the request"
+                    .formatted(REQUEST_PARTITIONS_MAX));
+        }
         if (!topic.assignments().isEmpty()) {
             throw new InvalidReplicaAssignmentException(
                     "Daybook places partitions itself; give the number of partitions instead of replica assignments");

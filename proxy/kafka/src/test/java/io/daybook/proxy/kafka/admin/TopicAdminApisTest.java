@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
@@ -29,6 +30,7 @@ import org.apache.kafka.common.errors.InvalidPartitionsException;
 import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.InvalidTopicException;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.errors.UnknownTopicIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -112,7 +114,8 @@ final class TopicAdminApisTest {
 
     @Test
     void deletesByIdOnlyTheTopicWithThatId() throws Exception {
-        TopicCollection first = TopicCollection.ofTopicIds(List.of(create(2, Map.of()).get()));
+        TopicCollection first =
+                TopicCollection.ofTopicIds(List.of(create(2, Map.of()).get()));
         ADMIN.deleteTopics(first).all().get();
         create(new NewTopic(topic, Optional.empty(), Optional.empty())).get();
 
@@ -159,6 +162,15 @@ final class TopicAdminApisTest {
         assertFails(create(new NewTopic(topic + "/1", 1, (short) 1)), InvalidTopicException.class);
         assertFails(create(new NewTopic(".hidden", 1, (short) 1)), InvalidTopicException.class);
         assertFails(create(new NewTopic(topic, Map.of(0, List.of(1)))), InvalidReplicaAssignmentException.class);
+    }
+
+    @Test
+    void limitsThePartitionsOfOneRequest() {
+        List<NewTopic> topics = IntStream.range(0, 21)
+                .mapToObj(i -> new NewTopic(topic + i, 500, (short) 1))
+                .toList();
+
+        assertFails(ADMIN.createTopics(topics).all(), PolicyViolationException.class);
     }
 
     @ParameterizedTest
@@ -234,7 +246,13 @@ final class TopicAdminApisTest {
         ConfigResource broker = new ConfigResource(ConfigResource.Type.BROKER, "");
         AlterConfigOp change = new AlterConfigOp(new ConfigEntry("log.retention.ms", "1"), OpType.SET);
 
-        assertThat(ADMIN.describeConfigs(List.of(broker)).values().get(broker).get().entries()).isEmpty();
-        assertFails(ADMIN.incrementalAlterConfigs(Map.of(broker, List.of(change))).all(), InvalidRequestException.class);
+        assertThat(ADMIN.describeConfigs(List.of(broker))
+                        .values()
+                        .get(broker)
+                        .get()
+                        .entries())
+                .isEmpty();
+        assertFails(
+                ADMIN.incrementalAlterConfigs(Map.of(broker, List.of(change))).all(), InvalidRequestException.class);
     }
 }
