@@ -1,5 +1,6 @@
 # A cluster on one machine, with TLS and tokens: ./daybook package && docker compose -f deploy/compose.yaml up --wait
-# The proxy is published at https://localhost:3180, and its console at https://localhost:8080. See docs/install.md.
+# The proxy is published at https://localhost:3180, for Kafka clients at localhost:9092, and its console at
+# https://localhost:8080. See docs/install.md.
 
 name: daybook
 
@@ -161,10 +162,13 @@ services:
       DAYBOOK_PROXY_BIND: 0.0.0.0
       DAYBOOK_PROXY_TLS_CERTIFICATE: /run/daybook/tls.pem
       DAYBOOK_PROXY_TLS_AUTHORITIES: /run/daybook/authority.pem
+      DAYBOOK_PROXY_KAFKA_PORT: 9092
+      # Kafka clients connect to this address. For clients in other containers, change it to proxy:9092.
+      DAYBOOK_PROXY_KAFKA_ADVERTISED: localhost:9092
       DAYBOOK_PROXY_ADMIN_BIND: 0.0.0.0
       DAYBOOK_PROXY_ADMIN_PORT: 8080
       DAYBOOK_PROXY_ADMIN_TLS: "true"
-    ports: ["127.0.0.1:3180:3180", "127.0.0.1:8080:8080"]
+    ports: ["127.0.0.1:3180:3180", "127.0.0.1:9092:9092", "127.0.0.1:8080:8080"]
     volumes: ["proxy-secrets:/run/daybook:ro"]
 
   # Applies retention and frees the space of deleted streams, also while the proxy is stopped.

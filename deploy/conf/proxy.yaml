@@ -16,6 +16,9 @@ proxy:
   # The host name that other proxies connect to, if it differs from the listen address.
   #advertised: proxy1.example.com
 
+  # The port for Kafka clients, which is off unless it is set. Set it on all proxies or on none. See docs/kafka.md.
+  #kafka: {port: 9092}
+
   # The rate limit for each caller, in bytes per second. 0B means no limit.
   #caller-rate: 0B
 

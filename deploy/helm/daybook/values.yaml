@@ -90,6 +90,8 @@ bookie:
 
 proxy:
   replicas: 2
+  # Serves Kafka clients on port 9092, with the same TLS, credentials and rules as HTTP and gRPC.
+  kafka: true
   resources:
     requests: {cpu: "1", memory: 1Gi}
     limits: {memory: 1Gi}

@@ -43,6 +43,11 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- range list "port" "advertised" }}
+{{- if hasKey (dig "kafka" dict ($values.proxy.settings | default dict)) . }}
+{{- fail (printf "the chart sets proxy.kafka.%s for each pod; remove it from proxy.settings, and use the value proxy.kafka to turn the port on or off" .) }}
+{{- end }}
+{{- end }}
 
 {{- /* During a rolling update to another size, the old and the new members could each form a quorum. */}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "daybook.name" (list . "zookeeper")) }}

@@ -75,6 +75,10 @@ access: {rules: /etc/daybook/access.rules}
 
 {{- define "daybook.defaults.proxy" -}}
 {{ include "daybook.defaults.server" . }}
+{{- if .Values.proxy.kafka }}
+kafka:
+  port: 9092
+{{- end }}
 {{- if .Values.tokens.secret }}
 tokens:
   keys:

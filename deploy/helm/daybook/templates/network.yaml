@@ -17,6 +17,7 @@ spec:
       ports:
         - {port: bookie}
         - {port: http}
+        - {port: kafka}
         - {port: zookeeper}
     # Consoles and commands query all servers. An empty list would allow all traffic.
     - from:

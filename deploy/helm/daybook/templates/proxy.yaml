@@ -9,6 +9,9 @@ spec:
   selector: {{- include "daybook.selector" $proxy | nindent 4 }}
   ports:
     - {name: http, port: 3180{{ if $tls }}, appProtocol: https{{ end }}}
+    {{- if .Values.proxy.kafka }}
+    - {name: kafka, port: 9092}
+    {{- end }}
 {{- if $tls }}
 ---
 apiVersion: v1
@@ -21,6 +24,9 @@ spec:
   selector: {{- include "daybook.selector" $proxy | nindent 4 }}
   ports:
     - {name: http, port: 3180, appProtocol: https}
+    {{- if .Values.proxy.kafka }}
+    - {name: kafka, port: 9092}
+    {{- end }}
 {{- end }}
 ---
 {{ include "daybook.disruptionBudget" $proxy }}
@@ -59,6 +65,9 @@ spec:
               {{- end }}
           ports:
             - {name: http, containerPort: 3180}
+            {{- if .Values.proxy.kafka }}
+            - {name: kafka, containerPort: 9092}
+            {{- end }}
             - {name: admin, containerPort: 8080}
           {{- include "daybook.probes" . | nindent 10 }}
           # The Service sends new connections to a terminating pod until every node has removed the endpoint.

@@ -26,6 +26,7 @@ class ChartValuesTest {
                 CERT_MANAGER + "," + PLAINTEXT + " | remove one of them",
                 PLAINTEXT + ",bookie.settings.unsafe-plaintext=false | needs TLS",
                 PLAINTEXT + ",proxy.settings.admin.port=9090 | need the default ports",
+                PLAINTEXT + ",proxy.settings.kafka.port=9093 | use the value proxy.kafka",
                 PLAINTEXT + ",bookie.settings.id=b1 | for each pod",
                 PLAINTEXT + ",externalZooKeeper.tlsSecret=s | applies only if",
                 PLAINTEXT + ",zookeeper.replicas=2 | replicas",
@@ -52,6 +53,16 @@ class ChartValuesTest {
             assertThat(pod.at("/imagePullSecrets/0/name").asText()).isEqualTo("registry");
             assertThat(pod.get("enableServiceLinks")).hasToString("false");
         });
+    }
+
+    @Test
+    void opensTheKafkaPortUnlessItIsTurnedOff() throws Exception {
+        RenderedChart chart = RenderedChart.of(CERT_MANAGER);
+
+        assertThat(chart.named("try-proxy", "Service").toString()).contains("9092");
+        assertThat(chart.named("try-proxy", "StatefulSet").toString()).contains("9092");
+        assertThat(chart.all("ConfigMap").toString()).contains("port: 9092");
+        assertThat(RenderedChart.of(CERT_MANAGER, "proxy.kafka=false").toString()).doesNotContain("port: 9092", ":9092");
     }
 
     @Test

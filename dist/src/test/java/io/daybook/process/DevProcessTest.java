@@ -10,6 +10,8 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import org.junit.jupiter.api.Tag;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +28,7 @@ class DevProcessTest {
         Path data = directory.resolve("data");
         try (DaybookProcess dev = startDev(directory, "--data", data.toString())) {
             String ready = dev.awaitReady();
+            assertThat(ready).containsPattern(" kafka=127\\.0\\.0\\.1:\\d+ bookies=");
             byte[] input = "one\n".getBytes(StandardCharsets.UTF_8);
             CommandOutcome.daybook(
                             input, "stream", "append", "orders", "--create", "--metadata", field(ready, "metadata"))
@@ -71,6 +74,30 @@ class DevProcessTest {
         return HttpClient.newHttpClient()
                 .send(request.build(), BodyHandlers.ofString())
                 .body();
+    }
+
+    @Test
+    @Tag("long")
+    void loadsNoKafkaClassWithoutTheKafkaPort(@TempDir Path directory) throws Exception {
+        Path classes = directory.resolve("classes.log");
+        try (DaybookProcess dev = DaybookProcess.start(
+                directory.resolve("dev.log"),
+                Map.of("XDG_RUNTIME_DIR", directory.toString(), "JAVA_TOOL_OPTIONS", "-Xlog:class+load:file=" + classes),
+                DaybookProcess.devOnFreePorts("--bookies", "1", "--set", "proxy.kafka.port=-1"))) {
+            String ready = dev.awaitReady();
+            assertThat(ready).doesNotContain("kafka=");
+            get(HttpRequest.newBuilder(URI.create("http://" + field(ready, "http") + "/v1/streams")));
+            dev.awaitError("the console is at ");
+            String console = dev.errors().replaceAll("(?s).*the console is at (\\S+).*", "$1");
+            get(HttpRequest.newBuilder(URI.create(console + "metrics")));
+            get(HttpRequest.newBuilder(URI.create(console + "api/v2/overview")));
+            dev.signal("TERM");
+            dev.exitCode();
+        }
+
+        List<String> loaded = Files.readAllLines(classes);
+        assertThat(loaded).anyMatch(line -> line.contains(" io.daybook.proxy.server.ProxyServer "));
+        assertThat(loaded.stream().filter(line -> line.contains(" org.apache.kafka."))).isEmpty();
     }
 
     private static DaybookProcess startDev(Path directory, String... options) throws IOException {
