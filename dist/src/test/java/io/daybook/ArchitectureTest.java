@@ -94,6 +94,9 @@ final class ArchitectureTest {
 
     private static final String[] SOCKETS = {"io.netty.channel..", "io.netty.bootstrap..", "io.netty.handler.."};
 
+    private static final DescribedPredicate<JavaClass> BELOW_LEDGER =
+            describe("a package below ledger", type -> type.getPackageName().startsWith("io.daybook.ledger."));
+
     private static final String[] LEDGER_CLIENT = {
         "io.daybook.ledger.session..",
         "io.daybook.ledger.write..",
@@ -169,9 +172,14 @@ final class ArchitectureTest {
     @ArchTest
     // ProxyProcess connects to the cluster in this package.
     static final ArchRule theProxyUsesOnlyTheLedgerApiPackage = in("io.daybook.proxy..")
-            .except("io.daybook.proxy.server")
-            .mayNotImport(describe(
-                    "a package below ledger", type -> type.getPackageName().startsWith("io.daybook.ledger.")));
+            .except("io.daybook.proxy.server", "io.daybook.proxy.kafka.server")
+            .mayNotImport(BELOW_LEDGER);
+
+    /** The Kafka port has the same kind of event loops as a bookie, and the same limit before authentication. */
+    @ArchTest
+    static final ArchRule theKafkaServerUsesOnlyTheLoopsAndLimitsOfTheTransport = in("io.daybook.proxy.kafka.server")
+            .mayNotImport(BELOW_LEDGER.and(DescribedPredicate.not(named(
+                    "io.daybook.ledger.transport.NettyLoops", "io.daybook.ledger.transport.UnauthenticatedLimit"))));
 
     @ArchTest
     static final ArchRule productionCodeDoesNotUseTheSimulator = in("io.daybook..")
@@ -210,6 +218,26 @@ final class ArchitectureTest {
                     "io.daybook.proxy..",
                     "io.daybook.benchmarks..")
             .mayNotImport(SOCKETS);
+
+    /** Kafka's messages and its coordinator are not a public API, and change between its releases. */
+    @ArchTest
+    static final ArchRule onlyTheKafkaPortUsesKafka =
+            in("io.daybook..").except("io.daybook.proxy.kafka..").mayNotImport("org.apache.kafka..");
+
+    @ArchTest
+    static final ArchRule onlyTheGroupPackageUsesKafkasCoordinator = in("io.daybook..")
+            .except("io.daybook.proxy.kafka.group")
+            .mayNotImport(
+                    "org.apache.kafka.coordinator..",
+                    "org.apache.kafka.image..",
+                    "org.apache.kafka.metadata..",
+                    "org.apache.kafka.storage..",
+                    "org.apache.kafka.timeline..");
+
+    /** The proxy finds the port as a service, so that it loads none of these classes while the port is off. */
+    @ArchTest
+    static final ArchRule theProxyDoesNotDependOnItsKafkaPort =
+            in("io.daybook.proxy..").except("io.daybook.proxy.kafka..").mayNotImport("io.daybook.proxy.kafka..");
 
     @ArchTest
     static final ArchRule groupStreamsUseNoKafkaClasses =

@@ -44,6 +44,7 @@ import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -56,6 +57,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Checks the table of permissions in docs/proxy-access.md with stock clients. Each operation must succeed with only its
  * permissions, and must fail with all permissions but one of them.
  */
+@Tag("long")
 @Timeout(60)
 final class KafkaPermissionsTest {
     private static final Duration POLL = Duration.ofMillis(100);
