@@ -62,7 +62,8 @@ class ChartValuesTest {
         assertThat(chart.named("try-proxy", "Service").toString()).contains("9092");
         assertThat(chart.named("try-proxy", "StatefulSet").toString()).contains("9092");
         assertThat(chart.all("ConfigMap").toString()).contains("port: 9092");
-        assertThat(RenderedChart.of(CERT_MANAGER, "proxy.kafka=false").toString()).doesNotContain("port: 9092", ":9092");
+        assertThat(RenderedChart.of(CERT_MANAGER, "proxy.kafka=false").toString())
+                .doesNotContain("port: 9092", ":9092");
     }
 
     @Test

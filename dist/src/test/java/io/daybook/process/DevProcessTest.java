@@ -11,11 +11,11 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import org.junit.jupiter.api.Tag;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,7 +82,11 @@ class DevProcessTest {
         Path classes = directory.resolve("classes.log");
         try (DaybookProcess dev = DaybookProcess.start(
                 directory.resolve("dev.log"),
-                Map.of("XDG_RUNTIME_DIR", directory.toString(), "JAVA_TOOL_OPTIONS", "-Xlog:class+load:file=" + classes),
+                Map.of(
+                        "XDG_RUNTIME_DIR",
+                        directory.toString(),
+                        "JAVA_TOOL_OPTIONS",
+                        "-Xlog:class+load:file=" + classes),
                 DaybookProcess.devOnFreePorts("--bookies", "1", "--set", "proxy.kafka.port=-1"))) {
             String ready = dev.awaitReady();
             assertThat(ready).doesNotContain("kafka=");
@@ -97,7 +101,8 @@ class DevProcessTest {
 
         List<String> loaded = Files.readAllLines(classes);
         assertThat(loaded).anyMatch(line -> line.contains(" io.daybook.proxy.server.ProxyServer "));
-        assertThat(loaded.stream().filter(line -> line.contains(" org.apache.kafka."))).isEmpty();
+        assertThat(loaded.stream().filter(line -> line.contains(" org.apache.kafka.")))
+                .isEmpty();
     }
 
     private static DaybookProcess startDev(Path directory, String... options) throws IOException {

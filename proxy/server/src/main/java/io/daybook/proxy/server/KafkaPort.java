@@ -5,7 +5,7 @@ import io.daybook.proxy.access.Authenticator;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.service.StreamService;
-import io.daybook.proxy.transport.ConnectionLimit;
+import io.daybook.proxy.transport.SharedConnectionLimit;
 import io.daybook.proxy.wire.ProxyTls;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +34,7 @@ public interface KafkaPort extends AutoCloseable {
             Authenticator authenticator,
             ProxyMemory memory,
             @Nullable ProxyTls tls,
-            ConnectionLimit connections) {}
+            SharedConnectionLimit connections) {}
 
     /** The service that {@link java.util.ServiceLoader} finds. */
     interface Provider {

@@ -31,8 +31,8 @@ import io.daybook.proxy.owned.SharedTails;
 import io.daybook.proxy.peer.ProxyCalls;
 import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.proxy.service.StreamService;
-import io.daybook.proxy.transport.ConnectionLimit;
 import io.daybook.proxy.transport.RequestMemory;
+import io.daybook.proxy.transport.SharedConnectionLimit;
 import io.daybook.proxy.wire.ProxyLinks;
 import io.daybook.proxy.wire.ProxyTls;
 import io.daybook.proxy.wire.TokenFile;
@@ -78,7 +78,7 @@ public final class ProxyServer implements AutoCloseable {
     private final Authenticator authenticator;
     private final ProxyMemory memory;
     private final @Nullable ProxyTls tls;
-    private final ConnectionLimit connections = new ConnectionLimit(CONNECTIONS_MAX);
+    private final SharedConnectionLimit connections = new SharedConnectionLimit(CONNECTIONS_MAX);
     private final ProxyLinks links;
     private final ProxyCalls proxies;
     private volatile @Nullable ProxyComponents serving;

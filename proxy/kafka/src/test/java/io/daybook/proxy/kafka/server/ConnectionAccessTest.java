@@ -12,6 +12,9 @@ import io.daybook.base.tls.TestAuthority;
 import io.daybook.namespace.access.Permission;
 import io.daybook.namespace.access.StreamRules.Revoked;
 import io.daybook.namespace.access.StreamRules.Rule;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
@@ -24,9 +27,6 @@ import java.util.Map;
 import java.util.Set;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.login.AppConfigurationEntry;
-import io.netty.handler.ssl.JdkSslContext;
-import io.netty.handler.ssl.SslContextBuilder;
-import io.netty.handler.ssl.SslProvider;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
@@ -82,7 +82,9 @@ final class ConnectionAccessTest {
 
     private static Map<String, Object> withCertificate(Map<String, Object> settings) {
         settings.put("ssl.keystore.type", "PEM");
-        settings.put("ssl.keystore.location", port.authority.issue("client/carol", builder -> builder).toString());
+        settings.put(
+                "ssl.keystore.location",
+                port.authority.issue("client/carol", builder -> builder).toString());
         return settings;
     }
 
@@ -102,13 +104,16 @@ final class ConnectionAccessTest {
 
     @Test
     void acceptsTokenWithOauthBearer() throws IOException {
-        String url = Files.writeString(directory.resolve("token"), token("alice", HOUR)).toUri().toString();
+        String url = Files.writeString(directory.resolve("token"), token("alice", HOUR))
+                .toUri()
+                .toString();
         Map<String, Object> settings =
                 oauthBearer("org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler");
         settings.put("sasl.oauthbearer.token.endpoint.url", url);
         // The default validator needs a library that kafka-clients does not bring along.
         settings.put(
-                "sasl.oauthbearer.jwt.validator.class", "org.apache.kafka.common.security.oauthbearer.ClientJwtValidator");
+                "sasl.oauthbearer.jwt.validator.class",
+                "org.apache.kafka.common.security.oauthbearer.ClientJwtValidator");
         System.setProperty(ALLOWED_URLS, url);
         try {
             assertMayDescribeOnly(settings, "a");
@@ -239,7 +244,10 @@ final class ConnectionAccessTest {
                 tls.keyManager(certificate.toFile(), certificate.toFile());
             }
             HostPort address = port.proxy.kafkaAddress().orElseThrow();
-            socket = ((JdkSslContext) tls.build()).context().getSocketFactory().createSocket(address.host(), address.port());
+            socket = ((JdkSslContext) tls.build())
+                    .context()
+                    .getSocketFactory()
+                    .createSocket(address.host(), address.port());
             socket.setSoTimeout(30_000);
             input = new DataInputStream(socket.getInputStream());
         }

@@ -77,7 +77,8 @@ final class KafkaPermissionsTest {
 
     @BeforeAll
     static void start() throws IOException {
-        port = new SecuredPort(directory, rule("alice", ".groups/" + GROUP, CURSOR), rule("owner", "", Permission.values()));
+        port = new SecuredPort(
+                directory, rule("alice", ".groups/" + GROUP, CURSOR), rule("owner", "", Permission.values()));
         settings = port.plain(token("alice", HOUR));
         owner = Admin.create(port.plain(token("owner", HOUR)));
         alice = Admin.create(settings);
@@ -91,18 +92,58 @@ final class KafkaPermissionsTest {
     }
 
     static Stream<Arguments> operations() {
-        AlterConfigOp retention = new AlterConfigOp(new ConfigEntry("retention.ms", "3600000"), AlterConfigOp.OpType.SET);
+        AlterConfigOp retention =
+                new AlterConfigOp(new ConfigEntry("retention.ms", "3600000"), AlterConfigOp.OpType.SET);
         return Stream.of(
                 row("Produce", KafkaPermissionsTest::produce, APPEND),
                 row("Fetch", topic -> consume(topic, Map.of()), READ),
-                row("Metadata", topic -> alice.describeTopics(List.of(topic)).allTopicNames().get(), DESCRIBE),
-                row("ListOffsets", topic -> alice.listOffsets(Map.of(last(topic), OffsetSpec.latest())).all().get(), DESCRIBE),
-                row("DescribeConfigs", topic -> alice.describeConfigs(List.of(config(topic))).all().get(), DESCRIBE),
-                row("CreateTopics", topic -> alice.createTopics(List.of(newTopic(topic))).all().get(), CREATE),
-                row("CreatePartitions", topic -> alice.createPartitions(Map.of(topic, NewPartitions.increaseTo(3))).all().get(), CREATE),
-                row("DeleteTopics", topic -> alice.deleteTopics(List.of(topic)).all().get(), DELETE),
-                row("DeleteRecords", topic -> alice.deleteRecords(Map.of(last(topic), RecordsToDelete.beforeOffset(0))).all().get(), TRUNCATE),
-                row("IncrementalAlterConfigs", topic -> alice.incrementalAlterConfigs(Map.of(config(topic), List.of(retention))).all().get(), CREATE, TRUNCATE),
+                row(
+                        "Metadata",
+                        topic -> alice.describeTopics(List.of(topic))
+                                .allTopicNames()
+                                .get(),
+                        DESCRIBE),
+                row(
+                        "ListOffsets",
+                        topic -> alice.listOffsets(Map.of(last(topic), OffsetSpec.latest()))
+                                .all()
+                                .get(),
+                        DESCRIBE),
+                row(
+                        "DescribeConfigs",
+                        topic -> alice.describeConfigs(List.of(config(topic)))
+                                .all()
+                                .get(),
+                        DESCRIBE),
+                row(
+                        "CreateTopics",
+                        topic -> alice.createTopics(List.of(newTopic(topic)))
+                                .all()
+                                .get(),
+                        CREATE),
+                row(
+                        "CreatePartitions",
+                        topic -> alice.createPartitions(Map.of(topic, NewPartitions.increaseTo(3)))
+                                .all()
+                                .get(),
+                        CREATE),
+                row(
+                        "DeleteTopics",
+                        topic -> alice.deleteTopics(List.of(topic)).all().get(),
+                        DELETE),
+                row(
+                        "DeleteRecords",
+                        topic -> alice.deleteRecords(Map.of(last(topic), RecordsToDelete.beforeOffset(0)))
+                                .all()
+                                .get(),
+                        TRUNCATE),
+                row(
+                        "IncrementalAlterConfigs",
+                        topic -> alice.incrementalAlterConfigs(Map.of(config(topic), List.of(retention)))
+                                .all()
+                                .get(),
+                        CREATE,
+                        TRUNCATE),
                 row("OffsetCommit", topic -> commit(alice, GROUP, topic), READ));
     }
 
@@ -119,13 +160,18 @@ final class KafkaPermissionsTest {
             String topic = api + "-without-" + missing;
             // Every other permission includes the permission to describe.
             if (missing != DESCRIBE) {
-                Awaiting.real(port.proxy.access().allow(new Rule("alice", topic, EnumSet.complementOf(EnumSet.of(missing)))));
+                Awaiting.real(
+                        port.proxy.access().allow(new Rule("alice", topic, EnumSet.complementOf(EnumSet.of(missing)))));
             }
             denied.add(topic);
         }
         allowAndAwait(new Rule("alice", api, needed));
         if (!api.equals("CreateTopics")) {
-            owner.createTopics(Stream.concat(denied.stream(), Stream.of(api)).map(KafkaPermissionsTest::newTopic).toList()).all().get();
+            owner.createTopics(Stream.concat(denied.stream(), Stream.of(api))
+                            .map(KafkaPermissionsTest::newTopic)
+                            .toList())
+                    .all()
+                    .get();
         }
         if (api.equals("Fetch")) {
             produce(port.plain(token("owner", HOUR)), api);
@@ -140,21 +186,29 @@ final class KafkaPermissionsTest {
     @Test
     void listsOnlyPermittedTopicsAndGroups() throws Exception {
         allowAndAwait(rule("alice", "listed", READ));
-        owner.createTopics(List.of(newTopic("listed"), newTopic("hidden"))).all().get();
+        owner.createTopics(List.of(newTopic("listed"), newTopic("hidden")))
+                .all()
+                .get();
         commit(owner, GROUP, "listed");
         commit(owner, GROUP, "hidden");
         commit(owner, "foreign", "listed");
 
         assertThat(alice.listTopics().names().get()).contains("listed").doesNotContain("hidden");
-        assertThat(alice.listGroups().all().get()).extracting(GroupListing::groupId).containsExactly(GROUP);
-        assertThat(alice.listConsumerGroupOffsets(GROUP).partitionsToOffsetAndMetadata().get())
+        assertThat(alice.listGroups().all().get())
+                .extracting(GroupListing::groupId)
+                .containsExactly(GROUP);
+        assertThat(alice.listConsumerGroupOffsets(GROUP)
+                        .partitionsToOffsetAndMetadata()
+                        .get())
                 .containsKey(last("listed"))
                 .doesNotContainKey(last("hidden"));
         List<Operation> onGroup = List.of(
                 group -> commit(alice, group, "listed"),
                 group -> alice.listConsumerGroupOffsets(group).all().get(),
                 group -> alice.describeConsumerGroups(List.of(group)).all().get(),
-                group -> alice.deleteConsumerGroupOffsets(group, Set.of(last("listed"))).all().get(),
+                group -> alice.deleteConsumerGroupOffsets(group, Set.of(last("listed")))
+                        .all()
+                        .get(),
                 group -> alice.deleteConsumerGroups(List.of(group)).all().get());
         for (Operation operation : onGroup) {
             assertThat(failureOf(operation, "foreign")).isInstanceOf(GroupAuthorizationException.class);
@@ -176,8 +230,11 @@ final class KafkaPermissionsTest {
     /** Stores a rule, and waits until the proxy applies it and all earlier rules. */
     private static void allowAndAwait(Rule rule) {
         Awaiting.real(port.proxy.access().allow(rule));
-        Operation describe = topic -> alice.describeTopics(List.of(topic)).allTopicNames().get();
-        Awaiting.until("the rule is in effect", () -> !(failureOf(describe, rule.prefix()) instanceof TopicAuthorizationException));
+        Operation describe =
+                topic -> alice.describeTopics(List.of(topic)).allTopicNames().get();
+        Awaiting.until(
+                "the rule is in effect",
+                () -> !(failureOf(describe, rule.prefix()) instanceof TopicAuthorizationException));
     }
 
     private static Throwable failureOf(Operation operation, String name) {
@@ -199,7 +256,9 @@ final class KafkaPermissionsTest {
     }
 
     private static void commit(Admin admin, String group, String topic) throws Exception {
-        admin.alterConsumerGroupOffsets(group, Map.of(last(topic), new OffsetAndMetadata(0))).all().get();
+        admin.alterConsumerGroupOffsets(group, Map.of(last(topic), new OffsetAndMetadata(0)))
+                .all()
+                .get();
     }
 
     private static void produce(String topic) throws Exception {

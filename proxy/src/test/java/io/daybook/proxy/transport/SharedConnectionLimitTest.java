@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.channel.embedded.EmbeddedChannel;
 import org.junit.jupiter.api.Test;
 
-final class ConnectionLimitTest {
+final class SharedConnectionLimitTest {
     @Test
     void closesNewConnectionsUntilAnAdmittedOneCloses() {
-        ConnectionLimit limit = new ConnectionLimit(1);
+        SharedConnectionLimit limit = new SharedConnectionLimit(1);
         EmbeddedChannel first = new EmbeddedChannel();
         EmbeddedChannel second = new EmbeddedChannel();
 

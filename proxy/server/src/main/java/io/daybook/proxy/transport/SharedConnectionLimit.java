@@ -4,7 +4,7 @@ import io.netty.channel.Channel;
 import java.util.concurrent.Semaphore;
 
 /** Limits the client connections of all of a proxy's ports together. Thread-safe. */
-public final class ConnectionLimit {
+public final class SharedConnectionLimit {
     private final Semaphore free;
 
     /**
@@ -12,7 +12,7 @@ public final class ConnectionLimit {
      *
      * @param max the largest number of open connections
      */
-    public ConnectionLimit(int max) {
+    public SharedConnectionLimit(int max) {
         this.free = new Semaphore(max);
     }
 
