@@ -114,42 +114,68 @@ public final class OpenBatch {
         if (applicationTxids) {
             Check.state(record.txid() >= lastTxid || count == 0, "txid %s after %s", record.txid(), lastTxid);
         }
-        byte[] key = record.key();
-        byte[] value = record.value();
-        List<RecordHeader> headers = record.headers();
-        long eventTime = record.eventTime();
-        boolean timed = eventTime != LogRecord.NO_EVENT_TIME;
-        boolean nullValues = record.hasNullHeaderValue();
+        int attrs = attributes(record);
         if (eventTimes != null) {
-            eventTimes.add(eventTime);
-        } else if (timed || nullValues) {
+            eventTimes.add(record.eventTime());
+        } else if (!RecordFormat.validAttributes(attrs, false)) {
             throw new IllegalArgumentException("a batch of format version 1 has no event times or null header values");
         }
-        int attrs = (key == null ? 0 : RecordFormat.ATTR_KEY)
-                | (headers.isEmpty() ? 0 : RecordFormat.ATTR_HEADERS)
-                | (value == null ? RecordFormat.ATTR_TOMBSTONE : 0)
-                | (timed ? RecordFormat.ATTR_EVENT_TIME : 0)
-                | (nullValues ? RecordFormat.ATTR_NULL_HEADER_VALUES : 0);
-        Uvarint.write(
-                bytes, bodySize(key, value, headers, nullValues, txidDelta) + (timed ? Uvarint.size(eventTime) : 0));
+        write(record, attrs, txidDelta);
+        lastTxid = record.txid();
+        count++;
+    }
+
+    private static int attributes(LogRecord record) {
+        int attrs = (record.key() == null ? 0 : RecordFormat.ATTR_KEY)
+                | (record.value() == null ? RecordFormat.ATTR_TOMBSTONE : 0)
+                | (record.eventTime() == LogRecord.NO_EVENT_TIME ? 0 : RecordFormat.ATTR_EVENT_TIME);
+        if (!record.headers().isEmpty()) {
+            attrs |= RecordFormat.ATTR_HEADERS
+                    | (record.hasNullHeaderValue() ? RecordFormat.ATTR_NULL_HEADER_VALUES : 0);
+        }
+        return attrs;
+    }
+
+    private void write(LogRecord record, int attrs, long txidDelta) {
+        byte[] key = record.key();
+        byte[] value = record.value();
+        Uvarint.write(bytes, bodySize(record, attrs, txidDelta));
         bytes.writeByte(attrs);
         if (applicationTxids) {
             Uvarint.write(bytes, txidDelta);
         }
-        if (timed) {
-            Uvarint.write(bytes, eventTime);
+        if ((attrs & RecordFormat.ATTR_EVENT_TIME) != 0) {
+            Uvarint.write(bytes, record.eventTime());
         }
         if (key != null) {
-            writeField(key);
+            Uvarint.write(bytes, key.length);
+            bytes.writeBytes(key);
         }
-        if (!headers.isEmpty()) {
-            HeaderFields.write(bytes, headers, nullValues);
+        if ((attrs & RecordFormat.ATTR_HEADERS) != 0) {
+            HeaderFields.write(bytes, record.headers(), (attrs & RecordFormat.ATTR_NULL_HEADER_VALUES) != 0);
         }
         if (value != null) {
             bytes.writeBytes(value);
         }
-        lastTxid = record.txid();
-        count++;
+    }
+
+    private int bodySize(LogRecord record, int attrs, long txidDelta) {
+        byte[] key = record.key();
+        byte[] value = record.value();
+        int size = 1 + (value == null ? 0 : value.length);
+        if (applicationTxids) {
+            size += Uvarint.size(txidDelta);
+        }
+        if ((attrs & RecordFormat.ATTR_EVENT_TIME) != 0) {
+            size += Uvarint.size(record.eventTime());
+        }
+        if (key != null) {
+            size += Uvarint.size(key.length) + key.length;
+        }
+        if ((attrs & RecordFormat.ATTR_HEADERS) != 0) {
+            size += HeaderFields.size(record.headers(), (attrs & RecordFormat.ATTR_NULL_HEADER_VALUES) != 0);
+        }
+        return size;
     }
 
     /**
@@ -252,29 +278,5 @@ public final class OpenBatch {
     /** Releases the buffer without producing a batch. */
     public void release() {
         bytes.release();
-    }
-
-    private int bodySize(
-            byte @Nullable [] key,
-            byte @Nullable [] value,
-            List<RecordHeader> headers,
-            boolean nullValues,
-            long txidDelta) {
-        int size = 1 + (value == null ? 0 : value.length);
-        if (applicationTxids) {
-            size += Uvarint.size(txidDelta);
-        }
-        if (key != null) {
-            size += Uvarint.size(key.length) + key.length;
-        }
-        if (!headers.isEmpty()) {
-            size += HeaderFields.size(headers, nullValues);
-        }
-        return size;
-    }
-
-    private void writeField(byte[] field) {
-        Uvarint.write(bytes, field.length);
-        bytes.writeBytes(field);
     }
 }
