@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.fetch;
 
+import io.daybook.base.time.Clock;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -17,6 +18,7 @@ final class CatchUpTurns {
     // Long enough to amortize the opening of a reader.
     private static final long TURN_NANOS = 200_000_000;
 
+    private final Clock clock;
     // The holders of turns, with the times at which their turns began.
     private final Map<Holder, Long> holders = new LinkedHashMap<>();
     private final Set<Holder> waiting = new LinkedHashSet<>();
@@ -27,13 +29,17 @@ final class CatchUpTurns {
         void onTurn();
     }
 
+    CatchUpTurns(Clock clock) {
+        this.clock = clock;
+    }
+
     /** Returns whether {@code holder} has a turn. If not, it is queued for one. */
     boolean take(Holder holder) {
         if (holders.containsKey(holder)) {
             return true;
         }
         if (holders.size() < TURNS_MAX) {
-            holders.put(holder, System.nanoTime());
+            holders.put(holder, clock.nanos());
             return true;
         }
         waiting.add(holder);
@@ -48,7 +54,7 @@ final class CatchUpTurns {
     /** Returns whether {@code holder} has had its turn for more than {@code nanos}, while others are waiting. */
     boolean lastsLonger(Holder holder, long nanos) {
         Long began = waiting.isEmpty() ? null : holders.get(holder);
-        return began != null && System.nanoTime() - began > nanos;
+        return began != null && clock.nanos() - began > nanos;
     }
 
     boolean hasWaiters() {
@@ -61,7 +67,7 @@ final class CatchUpTurns {
         if (holders.remove(holder) != null && !waiting.isEmpty()) {
             Holder next = waiting.iterator().next();
             waiting.remove(next);
-            holders.put(next, System.nanoTime());
+            holders.put(next, clock.nanos());
             next.onTurn();
         }
     }

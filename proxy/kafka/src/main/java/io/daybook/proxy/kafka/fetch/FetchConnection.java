@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.fetch;
 
+import io.daybook.base.time.Clock;
 import io.daybook.proxy.kafka.api.ConnectionState;
 import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.stream.LogStream;
@@ -30,7 +31,8 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
 
     private final FetchComponents components;
     private final EventExecutor executor;
-    private final CatchUpTurns turns = new CatchUpTurns();
+    private final Clock clock;
+    private final CatchUpTurns turns;
     private final Map<TopicPartition, PartitionReader> readers = new LinkedHashMap<>();
     private @Nullable PendingFetch current;
     private @Nullable ScheduledFuture<?> sweep;
@@ -39,6 +41,8 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
     FetchConnection(FetchComponents components, EventExecutor executor) {
         this.components = components;
         this.executor = executor;
+        this.clock = components.clock();
+        this.turns = new CatchUpTurns(clock);
     }
 
     CompletableFuture<FetchResponse> fetch(KafkaRequest request) {
@@ -99,7 +103,7 @@ final class FetchConnection implements ConnectionState.Attachment, PendingFetch.
     }
 
     private void sweep() {
-        long now = System.nanoTime();
+        long now = clock.nanos();
         for (TopicPartition partition : List.copyOf(readers.keySet())) {
             PartitionReader reader = readers.get(partition);
             if (reader == null || (current != null && current.includes(partition))) {

@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.fetch;
 
 import io.daybook.base.exec.Futures;
+import io.daybook.base.time.Clock;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import io.daybook.proxy.memory.ResponseMemory;
@@ -65,14 +66,15 @@ final class PartitionReader implements CatchUpTurns.Holder {
     private final Runnable onChange;
     private final MemoryBudget responses;
     private final BatchBuffer buffer;
-    private final long openedNanos = System.nanoTime();
+    private final Clock clock;
+    private final long openedNanos;
     private final boolean afterOutage;
 
     private State state = State.LOCATING;
     private Errors error = Errors.NONE;
     private long failedNanos;
     private boolean errorSent;
-    private long usedNanos = openedNanos;
+    private long usedNanos;
     private @Nullable Source source;
     // How many bytes to read ahead; 0 while the consumer does not fetch this partition.
     private int wantedBytes;
@@ -115,6 +117,9 @@ final class PartitionReader implements CatchUpTurns.Holder {
         this.executor = executor;
         this.turns = turns;
         this.onChange = onChange;
+        this.clock = components.clock();
+        this.openedNanos = clock.nanos();
+        this.usedNanos = openedNanos;
         this.responses = components.tails().memory().responses();
         this.buffer = new BatchBuffer(position, components.converted(), responses.newReservation());
         locate(openedNanos);
@@ -140,7 +145,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
         tail = Math.max(tail, latest.offset());
         if (buffer.end() <= latest.offset()) {
             follow();
-        } else if (latest.certain() || System.nanoTime() - sinceNanos > UNCERTAIN_TAIL_NANOS) {
+        } else if (latest.certain() || clock.nanos() - sinceNanos > UNCERTAIN_TAIL_NANOS) {
             fail(new OffsetOutOfRangeException("the offset is beyond the tail"));
         } else {
             locateLater(sinceNanos);
@@ -226,7 +231,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
                         closeSource();
                         turns.leave(this);
                         state = State.LOCATING;
-                        locateLater(System.nanoTime());
+                        locateLater(clock.nanos());
                     } else {
                         fail(failure);
                     }
@@ -285,7 +290,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
 
     private void fail(Throwable failure) {
         state = State.FAILED;
-        failedNanos = System.nanoTime();
+        failedNanos = clock.nanos();
         error = components.streams().report(partition, failure);
         if (isPositionInvalid()) {
             buffer.clear();
@@ -298,7 +303,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
 
     /** Reports that a fetch wants up to {@code bytes} of this partition. */
     void request(int bytes) {
-        usedNanos = System.nanoTime();
+        usedNanos = clock.nanos();
         wantedBytes = Math.max(1, bytes);
         readAhead();
     }
@@ -306,7 +311,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
     /** Reports that a response for this partition is being sent. */
     void onResponse() {
         errorSent = state == State.FAILED;
-        usedNanos = System.nanoTime();
+        usedNanos = clock.nanos();
     }
 
     /** Updates the offsets, and returns the error to send. An error follows the records that were read before it. */
@@ -374,7 +379,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
      * awaited, because each of them would stall the other partitions.
      */
     boolean isAwaited(long timeoutNanos) {
-        return !afterOutage && System.nanoTime() - openedNanos < timeoutNanos;
+        return !afterOutage && clock.nanos() - openedNanos < timeoutNanos;
     }
 
     /** Returns when a fetch last asked for this partition or was answered. */
@@ -387,7 +392,7 @@ final class PartitionReader implements CatchUpTurns.Holder {
         if (state != State.FAILED || !buffer.isEmpty()) {
             return false;
         }
-        return (errorSent && isPositionInvalid()) || System.nanoTime() - failedNanos >= RETRY_BACKOFF_NANOS;
+        return (errorSent && isPositionInvalid()) || clock.nanos() - failedNanos >= RETRY_BACKOFF_NANOS;
     }
 
     private boolean isPositionInvalid() {

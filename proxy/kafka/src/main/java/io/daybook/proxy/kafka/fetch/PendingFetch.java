@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.fetch;
 
+import io.daybook.base.time.Clock;
 import io.daybook.proxy.kafka.api.KafkaRequest;
 import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
@@ -98,7 +99,8 @@ final class PendingFetch {
     private final FetchComponents components;
     private final EventExecutor executor;
     private final int rotation;
-    private final long startedNanos = System.nanoTime();
+    private final Clock clock;
+    private final long startedNanos;
     private final long deadlineNanos;
     private final Map<TopicPartition, Slot> slots = new LinkedHashMap<>();
     private final Map<String, List<Slot>> topics = new LinkedHashMap<>();
@@ -116,6 +118,8 @@ final class PendingFetch {
         this.components = components;
         this.executor = request.connection().executor();
         this.rotation = rotation;
+        this.clock = components.clock();
+        this.startedNanos = clock.nanos();
         this.deadlineNanos = startedNanos + TimeUnit.MILLISECONDS.toNanos(Math.max(0, message.maxWaitMs()));
         for (FetchTopic topic : message.topics()) {
             for (FetchPartition wanted : topic.partitions()) {
@@ -204,7 +208,7 @@ final class PendingFetch {
     }
 
     private void check() {
-        long now = System.nanoTime();
+        long now = clock.nanos();
         if (isDue(now)) {
             finish();
         } else if (timer == null) {

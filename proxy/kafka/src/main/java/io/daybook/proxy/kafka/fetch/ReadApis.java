@@ -18,7 +18,12 @@ public final class ReadApis {
         LatestOffsets latest = new LatestOffsets(service.writes());
         ConvertedBatches converted =
                 new ConvertedBatches(service.memory().sharedTails().bytes() / 8);
-        FetchComponents shared = new FetchComponents(streams, latest, components.tails(), converted);
+        FetchComponents shared = new FetchComponents(
+                streams,
+                latest,
+                components.tails(),
+                converted,
+                components.loop().clock());
         apis.add(ApiKeys.FETCH, 4, 12, request -> {
             ConnectionState connection = request.connection();
             return connection

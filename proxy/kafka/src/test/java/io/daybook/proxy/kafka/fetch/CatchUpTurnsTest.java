@@ -2,13 +2,14 @@ package io.daybook.proxy.kafka.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.base.time.SystemClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class CatchUpTurnsTest {
-    private final CatchUpTurns turns = new CatchUpTurns();
+    private final CatchUpTurns turns = new CatchUpTurns(SystemClock.INSTANCE);
     private final List<Integer> granted = new ArrayList<>();
     private final List<CatchUpTurns.Holder> partitions = IntStream.range(0, 19)
             .<CatchUpTurns.Holder>mapToObj(index -> () -> granted.add(index))

@@ -305,7 +305,8 @@ class ReadApisTest {
     void refusesAnOffsetThatADirectWriterDoesNotReach() throws IOException {
         append(create(direct, topic), 1);
         assertThat(error(client.fetch(topic, 2))).isEqualTo(Errors.NONE);
-        assertThat(error(client.fetch(fetchOf(topic, 2).setMaxWaitMs(LONG_WAIT_MILLIS)).get(0)))
+        assertThat(error(client.fetch(fetchOf(topic, 2).setMaxWaitMs(LONG_WAIT_MILLIS))
+                        .get(0)))
                 .isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
     }
 
@@ -313,18 +314,23 @@ class ReadApisTest {
     @Tag("long")
     void asksTheOwningProxyForTheTail() throws IOException {
         try (KafkaProxies proxies = new KafkaProxies();
-                Namespace namespace = Namespaces.connect(SharedCluster.uri().toString(), proxies.namespace()).join();
+                Namespace namespace = Namespaces.connect(SharedCluster.uri().toString(), proxies.namespace())
+                        .join();
                 WireClient owner = new WireClient(proxies.start(KafkaProxies.CONFIG))) {
             namespace.create(topic).join();
             owner.produce(topic, 1);
             try (WireClient other = new WireClient(proxies.start(KafkaProxies.CONFIG))) {
                 for (long tail = 2; tail < 10; tail++) {
                     owner.produce(topic, 1);
-                    assertThat(other.listOffset(topic, ListOffsetsRequest.LATEST_TIMESTAMP).offset()).isEqualTo(tail);
-                    assertThat(offsets(other.fetch(fetchOf(topic, tail - 1).setMaxWaitMs(LONG_WAIT_MILLIS)).get(0)))
+                    assertThat(other.listOffset(topic, ListOffsetsRequest.LATEST_TIMESTAMP)
+                                    .offset())
+                            .isEqualTo(tail);
+                    assertThat(offsets(other.fetch(fetchOf(topic, tail - 1).setMaxWaitMs(LONG_WAIT_MILLIS))
+                                    .get(0)))
                             .containsExactly(tail - 1);
                 }
-                assertThat(error(other.fetch(fetchOf(topic, 10).setMaxWaitMs(LONG_WAIT_MILLIS)).get(0)))
+                assertThat(error(other.fetch(fetchOf(topic, 10).setMaxWaitMs(LONG_WAIT_MILLIS))
+                                .get(0)))
                         .isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
             }
         }
