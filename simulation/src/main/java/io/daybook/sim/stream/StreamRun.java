@@ -57,13 +57,14 @@ final class StreamRun {
     // The calls that must complete before the final checks, by process.
     private final Map<String, List<CompletableFuture<?>>> pendingCalls = new TreeMap<>();
     private final List<Producer> producers = List.of(new Producer("p"), new Producer("q"));
+    private final List<PipeliningProducer> pipelining = new ArrayList<>();
     private final List<UnresolvedAppend> unresolved = new ArrayList<>();
     private final List<Follower> followers = new ArrayList<>();
     private int counter;
     private long fence;
     private boolean finishing;
 
-    StreamRun(SimWorld sim) {
+    StreamRun(SimWorld sim, int pipeliningProducers) {
         this.sim = sim;
         this.world = new StreamWorld(sim);
         world.loopCount = 1 + sim.random("loops").below(3);
@@ -75,6 +76,9 @@ final class StreamRun {
         if (random.flip()) {
             // A low limit moves old segments to metadata pages.
             world.config = world.config.withRecordSegmentsMax(4);
+        }
+        for (int i = 0; i < pipeliningProducers; i++) {
+            pipelining.add(new PipeliningProducer("k" + i, sim, history, this::payloads));
         }
     }
 
@@ -152,6 +156,11 @@ final class StreamRun {
             open(process);
             return;
         }
+        for (PipeliningProducer producer : pipelining) {
+            if (random.below(3) == 0) {
+                producer.produce(process, writer);
+            }
+        }
         SimNode node = sim.node(process);
         switch (choice) {
             case 4 -> {
@@ -159,6 +168,7 @@ final class StreamRun {
                 writers.remove(process);
                 namespaces.remove(process);
                 producers.forEach(producer -> producer.lost(process));
+                pipelining.forEach(producer -> producer.lost(process));
                 pendingCalls.remove(process);
             }
             case 5 -> pauseOwner(process, writer);
@@ -424,6 +434,11 @@ final class StreamRun {
             if (producer.current != null) {
                 produce(producer, "judge", writer);
             }
+        }
+        for (PipeliningProducer producer : pipelining) {
+            StreamHistory.require(
+                    sim.runUntil(producer::isIdle, SETTLE_TIMEOUT), "SI41", "a pipelined append never got a response");
+            producer.produce("judge", writer);
         }
         Append last = history.append(List.of("end"), sim.now(), null, 0);
         long end = world.await(send(writer, last, AppendOptions.DEFAULT)).firstOffset() + 1;

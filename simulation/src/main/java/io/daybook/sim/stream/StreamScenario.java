@@ -24,9 +24,13 @@ public final class StreamScenario implements Scenario {
 
     @Override
     public ScenarioResult run(long seed, Options options) {
+        return run(seed, options, 0);
+    }
+
+    static ScenarioResult run(long seed, Options options, int pipeliningProducers) {
         SimRandom random = new SimRandom(seed).split("stream mode");
         SimMode mode = SimMode.values()[random.below(SimMode.values().length)];
         SimWorld world = new SimWorld(seed, mode, SimFaults.none());
-        return ScenarioResult.of(world, options, () -> new StreamRun(world).run());
+        return ScenarioResult.of(world, options, () -> new StreamRun(world, pipeliningProducers).run());
     }
 }
