@@ -3,10 +3,10 @@ package io.daybook.sim.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.time.SystemClock;
+import io.daybook.sim.Scenario;
 import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
-import io.daybook.sim.Scenario;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,11 +31,14 @@ class ProducersSimulationTest {
     void findsPlantedBug() {
         Scenario planted = SimRunner.scenario("producers!FORGETS_NUMBERING");
 
-        assertThat(LongStream.rangeClosed(1, 400).anyMatch(seed -> !planted.run(seed, OPTIONS).passed())).isTrue();
+        assertThat(LongStream.rangeClosed(1, 400)
+                        .anyMatch(seed -> !planted.run(seed, OPTIONS).passed()))
+                .isTrue();
     }
 
     private static void assertInvariantsHold(long first, int runs) {
-        Summary summary = new SimRunner(SystemClock.INSTANCE, System.out, 2).run(new ProducersScenario(), first, runs, OPTIONS);
+        Summary summary =
+                new SimRunner(SystemClock.INSTANCE, System.out, 2).run(new ProducersScenario(), first, runs, OPTIONS);
 
         assertThat(summary.failedSeeds()).isEmpty();
     }

@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
+import io.daybook.namespace.LogWriter;
 import io.daybook.namespace.SharedCluster;
+import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.proxy.kafka.KafkaProxies;
 import io.daybook.proxy.server.ProxyProcess;
@@ -36,7 +38,7 @@ import org.junit.jupiter.api.Test;
 
 final class ProduceHandlerTest {
     private static final KafkaProxies PROXIES = KafkaProxies.shared();
-    private static final Daybook DAYBOOK = connect(PROXIES);
+    private static final Daybook DAYBOOK = connect(PROXIES.namespace());
     private static final StreamConfig EVENT_TIMES = StreamConfig.DEFAULT.withEventTimes(true);
 
     private final String topic = KafkaProxies.uniqueName();
@@ -54,9 +56,9 @@ final class ProduceHandlerTest {
         DAYBOOK.close();
     }
 
-    private static Daybook connect(KafkaProxies proxies) {
-        return Daybook.of(Namespaces.connect(SharedCluster.uri().toString(), proxies.namespace())
-                .join());
+    private static Daybook connect(NamespaceConfig namespace) {
+        return Daybook.of(
+                Namespaces.connect(SharedCluster.uri().toString(), namespace).join());
     }
 
     private static SimpleRecord[] numbers(int first, int count) {
@@ -174,6 +176,21 @@ final class ProduceHandlerTest {
     }
 
     @Test
+    void reportsUnknownOutcomeAtTimeoutAndRefusesLaterBatches() throws IOException {
+        DAYBOOK.create(topic);
+        // The proxy waits for a direct writer that has an address.
+        try (Daybook application = connect(PROXIES.namespace().withAddress("application"));
+                LogWriter owner = application.openWriter(topic)) {
+            owner.append("0");
+
+            assertFails(client.call(plain(1, 1).setTimeoutMs(1)), Errors.REQUEST_TIMED_OUT);
+            assertFails(client.call(plain(2, 1)), Errors.NOT_ENOUGH_REPLICAS);
+        }
+
+        assertStored(DAYBOOK, 2);
+    }
+
+    @Test
     void refusesInvalidRequests() throws IOException {
         assertFails(client.call(plain(0, 1)), Errors.UNKNOWN_TOPIC_OR_PARTITION);
         DAYBOOK.create(topic);
@@ -203,14 +220,14 @@ final class ProduceHandlerTest {
     void respondsToRetryAtNextOwnerWithOriginalOffset() throws IOException {
         try (KafkaProxies proxies = new KafkaProxies()) {
             ProxyProcess first = proxies.start(KafkaProxies.CONFIG);
-            try (Daybook daybook = connect(proxies);
+            try (Daybook daybook = connect(proxies.namespace());
                     ProduceClient toFirst = new ProduceClient(first)) {
                 daybook.create(topic, EVENT_TIMES);
                 toFirst.call(idempotent(0, 0, 3));
                 toFirst.call(idempotent(0, 3, 20));
             }
             ProxyProcess second = proxies.start(KafkaProxies.CONFIG);
-            try (Daybook daybook = connect(proxies);
+            try (Daybook daybook = connect(proxies.namespace());
                     ProduceClient toSecond = new ProduceClient(second)) {
                 assertFails(toSecond.call(idempotent(0, 3, 20)), Errors.NOT_LEADER_OR_FOLLOWER);
                 proxies.stop(first);
