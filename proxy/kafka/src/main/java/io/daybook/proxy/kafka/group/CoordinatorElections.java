@@ -6,8 +6,6 @@ import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.kafka.grouplog.GroupLog;
 import io.daybook.proxy.kafka.grouplog.GroupLogs;
 import io.daybook.proxy.service.CursorOperations;
-import io.netty.util.concurrent.DefaultThreadFactory;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,9 +13,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
@@ -34,21 +29,16 @@ import org.slf4j.LoggerFactory;
  */
 final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(CoordinatorElections.class);
-    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
     private final int nodeId;
     private final TopicCatalog catalog;
     private final Timer loadTime;
     private final OffsetCursors cursors;
-
-    // Callbacks of the logs and the catalog can arrive after close, and then have nothing left to do.
-    private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(
-            1, new DefaultThreadFactory("db-kafka-groups", true), new ThreadPoolExecutor.DiscardPolicy());
-
+    private final CoordinatorThread executor = new CoordinatorThread();
     private final AtomicBoolean starting = new AtomicBoolean();
     private final CompletableFuture<RunningCoordinator> started = new CompletableFuture<>();
 
-    /** The shard of the latest election of each index. */
+    /** The shards by index, from their election until the coordinator has resigned. */
     private final Map<Integer, GroupShard> shards = new ConcurrentHashMap<>();
 
     /** The latest election or resignation of each index. */
@@ -71,7 +61,6 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
                     "protocol",
                     protocol);
         }
-        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
     /** Returns the coordinator, which the first call starts. */
@@ -92,7 +81,7 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
     }
 
     private GroupShard shard(TopicPartition partition) {
-        return Objects.requireNonNull(shards.get(partition.partition()), "the shard has had no election");
+        return Objects.requireNonNull(shards.get(partition.partition()), "the shard is not elected");
     }
 
     @Override
@@ -112,7 +101,9 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
             // The coordinator resigns asynchronously, and identifies a shard only by its index. The next election must
             // wait, or records that result from the old state would be appended to the new log. A listing is queued
             // behind the resignation; its filter matches no group.
-            return coordinator.listGroups(null, new ListGroupsRequestData().setStatesFilter(List.of("none")));
+            return coordinator
+                    .listGroups(null, new ListGroupsRequestData().setStatesFilter(List.of("none")))
+                    .thenRunAsync(() -> shards.remove(log.index()), executor);
         });
     }
 
@@ -133,14 +124,7 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
     /** Stops the coordinator, and blocks until its threads have ended. Requests in flight fail with NOT_COORDINATOR. */
     @Override
     public void close() {
-        executor.shutdown();
-        try {
-            if (!executor.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.warn("the thread of the Kafka groups did not end within {} s", CLOSE_TIMEOUT.toSeconds());
-            }
-        } catch (InterruptedException interrupted) {
-            Thread.currentThread().interrupt();
-        }
+        executor.close();
         started.thenAccept(RunningCoordinator::close);
     }
 }

@@ -89,9 +89,7 @@ final class FindCoordinatorHandler implements ApiHandler {
                         return brokers.leader("", owner)
                                 .map(node -> FindCoordinatorResponse.prepareCoordinatorResponse(Errors.NONE, key, node))
                                 .orElseGet(() -> error(
-                                        key,
-                                        Errors.COORDINATOR_NOT_AVAILABLE,
-                                        "the group's proxy is not known as a broker yet"));
+                                        key, Errors.COORDINATOR_NOT_AVAILABLE, "the group's proxy has no Kafka port"));
                     }
                     if (Futures.cause(failure) instanceof StreamException unavailable) {
                         return error(key, Errors.COORDINATOR_NOT_AVAILABLE, unavailable.getMessage());

@@ -32,7 +32,7 @@ final class GroupAdminHandlers {
 
     /** The groups that a request names, split by the caller's permission. */
     private record NamedGroups(List<String> permitted, List<String> denied) {
-        static NamedGroups of(GroupRequest request, List<String> groups) {
+        static NamedGroups of(CoordinatorRequest request, List<String> groups) {
             NamedGroups named = new NamedGroups(new ArrayList<>(), new ArrayList<>());
             for (String group : new LinkedHashSet<>(groups)) {
                 (GroupAccess.mayUse(request.caller(), group) ? named.permitted : named.denied).add(group);
@@ -42,7 +42,7 @@ final class GroupAdminHandlers {
     }
 
     /** Lists the groups that this proxy coordinates. Clients send the request to every broker. */
-    static CompletableFuture<AbstractResponse> list(GroupRequest request) {
+    static CompletableFuture<AbstractResponse> list(CoordinatorRequest request) {
         return request.coordinator()
                 .listGroups(
                         request.context(),
@@ -52,7 +52,7 @@ final class GroupAdminHandlers {
                         .toList())));
     }
 
-    static CompletableFuture<AbstractResponse> describe(GroupRequest request) {
+    static CompletableFuture<AbstractResponse> describe(CoordinatorRequest request) {
         DescribeGroupsRequestData data =
                 request.message(DescribeGroupsRequest.class).data();
         NamedGroups groups = NamedGroups.of(request, data.groups());
@@ -71,7 +71,7 @@ final class GroupAdminHandlers {
                 });
     }
 
-    static CompletableFuture<AbstractResponse> describeConsumerGroups(GroupRequest request) {
+    static CompletableFuture<AbstractResponse> describeConsumerGroups(CoordinatorRequest request) {
         ConsumerGroupDescribeRequestData data =
                 request.message(ConsumerGroupDescribeRequest.class).data();
         NamedGroups groups = NamedGroups.of(request, data.groupIds());
@@ -105,7 +105,7 @@ final class GroupAdminHandlers {
                         .setErrorMessage("the group consumes a topic that you may not describe");
     }
 
-    static CompletableFuture<AbstractResponse> delete(GroupRequest request) {
+    static CompletableFuture<AbstractResponse> delete(CoordinatorRequest request) {
         NamedGroups groups = NamedGroups.of(
                 request, request.message(DeleteGroupsRequest.class).data().groupsNames());
         return request.coordinator()

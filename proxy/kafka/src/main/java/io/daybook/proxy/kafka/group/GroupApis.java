@@ -43,29 +43,26 @@ public final class GroupApis implements AutoCloseable {
                 components.namespace().metrics());
         this.logs = new GroupLogs(components, components.owned().self(), elections);
         MembershipHandlers members = new MembershipHandlers(catalog);
-        OffsetWriteHandlers offsets = new OffsetWriteHandlers(catalog);
         apis.add(ApiKeys.FIND_COORDINATOR, 0, 4, new FindCoordinatorHandler(logs, brokers));
-        apis.add(ApiKeys.JOIN_GROUP, 0, 9, inOrder(members::join));
-        apis.add(ApiKeys.SYNC_GROUP, 0, 5, inOrder(members::sync));
-        apis.add(ApiKeys.HEARTBEAT, 0, 4, inOrder(members::heartbeat));
-        apis.add(ApiKeys.LEAVE_GROUP, 0, 5, inOrder(members::leave));
-        apis.add(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 0, 1, inOrder(members::consumerHeartbeat));
-        apis.add(ApiKeys.OFFSET_COMMIT, 2, 9, inOrder(offsets::commit));
-        apis.add(ApiKeys.OFFSET_DELETE, 0, 0, inOrder(offsets::delete));
-        apis.add(ApiKeys.OFFSET_FETCH, 1, 9, inOrder(new OffsetFetchHandler(catalog)::fetch));
-        apis.add(ApiKeys.LIST_GROUPS, 0, 5, inOrder(GroupAdminHandlers::list));
-        apis.add(ApiKeys.DESCRIBE_GROUPS, 0, 5, inOrder(GroupAdminHandlers::describe));
-        apis.add(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, inOrder(GroupAdminHandlers::describeConsumerGroups));
-        apis.add(ApiKeys.DELETE_GROUPS, 0, 2, inOrder(GroupAdminHandlers::delete));
+        apis.add(ApiKeys.JOIN_GROUP, 0, 9, withCoordinator(members::join));
+        apis.add(ApiKeys.SYNC_GROUP, 0, 5, withCoordinator(members::sync));
+        apis.add(ApiKeys.HEARTBEAT, 0, 4, withCoordinator(members::heartbeat));
+        apis.add(ApiKeys.LEAVE_GROUP, 0, 5, withCoordinator(members::leave));
+        apis.add(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 0, 1, withCoordinator(members::consumerHeartbeat));
+        apis.add(ApiKeys.OFFSET_COMMIT, 2, 9, new OffsetCommitHandler(catalog, elections));
+        apis.add(ApiKeys.OFFSET_DELETE, 0, 0, withCoordinator(new OffsetDeleteHandler(catalog)::delete));
+        apis.add(ApiKeys.OFFSET_FETCH, 1, 9, withCoordinator(new OffsetFetchHandler(catalog)::fetch));
+        apis.add(ApiKeys.LIST_GROUPS, 0, 5, withCoordinator(GroupAdminHandlers::list));
+        apis.add(ApiKeys.DESCRIBE_GROUPS, 0, 5, withCoordinator(GroupAdminHandlers::describe));
+        apis.add(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, withCoordinator(GroupAdminHandlers::describeConsumerGroups));
+        apis.add(ApiKeys.DELETE_GROUPS, 0, 2, withCoordinator(GroupAdminHandlers::delete));
         logs.start();
     }
 
-    private ApiHandler inOrder(Function<GroupRequest, CompletableFuture<AbstractResponse>> handler) {
-        return request -> request.connection()
-                .attachment(GroupRequestOrder.class, GroupRequestOrder::new)
-                .serve(() -> elections
-                        .coordinator()
-                        .thenCompose(coordinator -> handler.apply(new GroupRequest(request, coordinator))));
+    private ApiHandler withCoordinator(Function<CoordinatorRequest, CompletableFuture<AbstractResponse>> handler) {
+        return request -> elections
+                .coordinator()
+                .thenCompose(coordinator -> handler.apply(new CoordinatorRequest(request, coordinator)));
     }
 
     /** Gives up this proxy's groups and stops the coordinator. Blocks until its threads have ended. */

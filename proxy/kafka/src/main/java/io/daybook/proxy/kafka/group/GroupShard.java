@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RecordTooLargeException;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.Utils;
@@ -47,8 +48,7 @@ final class GroupShard {
     GroupShard(GroupLog log, Consumer<TopicPartition> onOffsetAddedOrRemoved) {
         this.log = log;
         this.onOffsetAddedOrRemoved = onOffsetAddedOrRemoved;
-        this.partition =
-                new TopicPartition(org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME, log.index());
+        this.partition = new TopicPartition(Topic.GROUP_METADATA_TOPIC_NAME, log.index());
     }
 
     /** Returns the index of the shard that has a group. This must equal the coordinator's {@code partitionFor}. */

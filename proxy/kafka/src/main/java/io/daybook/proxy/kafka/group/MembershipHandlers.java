@@ -31,7 +31,7 @@ final class MembershipHandlers {
         this.catalog = catalog;
     }
 
-    CompletableFuture<AbstractResponse> join(GroupRequest request) {
+    CompletableFuture<AbstractResponse> join(CoordinatorRequest request) {
         JoinGroupRequestData data = request.message(JoinGroupRequest.class).data();
         return request.ifPermitted(
                 data.groupId(),
@@ -40,7 +40,7 @@ final class MembershipHandlers {
                         .thenApply(response -> new JoinGroupResponse(response, request.version())));
     }
 
-    CompletableFuture<AbstractResponse> sync(GroupRequest request) {
+    CompletableFuture<AbstractResponse> sync(CoordinatorRequest request) {
         SyncGroupRequest sync = request.message(SyncGroupRequest.class);
         if (!sync.areMandatoryProtocolTypeAndNamePresent()) {
             return request.fail(Errors.INCONSISTENT_GROUP_PROTOCOL);
@@ -52,14 +52,14 @@ final class MembershipHandlers {
                         .thenApply(SyncGroupResponse::new));
     }
 
-    CompletableFuture<AbstractResponse> heartbeat(GroupRequest request) {
+    CompletableFuture<AbstractResponse> heartbeat(CoordinatorRequest request) {
         HeartbeatRequestData data = request.message(HeartbeatRequest.class).data();
         return request.ifPermitted(
                 data.groupId(),
                 () -> request.coordinator().heartbeat(request.context(), data).thenApply(HeartbeatResponse::new));
     }
 
-    CompletableFuture<AbstractResponse> leave(GroupRequest request) {
+    CompletableFuture<AbstractResponse> leave(CoordinatorRequest request) {
         LeaveGroupRequestData data = request.message(LeaveGroupRequest.class).normalizedData();
         return request.ifPermitted(
                 data.groupId(),
@@ -68,7 +68,7 @@ final class MembershipHandlers {
                         .thenApply(response -> new LeaveGroupResponse(response, request.version())));
     }
 
-    CompletableFuture<AbstractResponse> consumerHeartbeat(GroupRequest request) {
+    CompletableFuture<AbstractResponse> consumerHeartbeat(CoordinatorRequest request) {
         ConsumerGroupHeartbeatRequestData data =
                 request.message(ConsumerGroupHeartbeatRequest.class).data();
         // The names are sent only when the subscription changes.

@@ -19,12 +19,11 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Copies committed offsets to cursors named {@code kafka/GROUP}, on the streams whose retention waits for cursors.
@@ -43,7 +42,7 @@ final class OffsetCursors {
     private final TopicCatalog catalog;
     private final CursorOperations cursors;
     private final Collection<GroupShard> shards;
-    private final ScheduledExecutorService executor;
+    private final CoordinatorThread executor;
 
     /** The partitions to copy, one at a time, to limit the load on the metadata store. */
     private final Set<TopicPartition> due = new LinkedHashSet<>();
@@ -52,10 +51,7 @@ final class OffsetCursors {
 
     /** Creates an instance for a live view of this proxy's shards. */
     OffsetCursors(
-            TopicCatalog catalog,
-            CursorOperations cursors,
-            Collection<GroupShard> shards,
-            ScheduledExecutorService executor) {
+            TopicCatalog catalog, CursorOperations cursors, Collection<GroupShard> shards, CoordinatorThread executor) {
         this.catalog = catalog;
         this.cursors = cursors;
         this.shards = shards;
@@ -63,8 +59,7 @@ final class OffsetCursors {
     }
 
     void start() {
-        long interval = COPY_INTERVAL.toMillis();
-        executor.scheduleWithFixedDelay(this::copyAll, interval, interval, TimeUnit.MILLISECONDS);
+        executor.repeat(COPY_INTERVAL, this::copyAll);
     }
 
     /** Copies the offsets of a partition without waiting for the interval. */
@@ -172,7 +167,7 @@ final class OffsetCursors {
         boolean expected = cause instanceof StreamException.NotFound
                 || cause instanceof StreamException.Deleted
                 || cause instanceof StreamException.Closed;
-        LOG.atLevel(expected ? org.slf4j.event.Level.DEBUG : org.slf4j.event.Level.WARN)
+        LOG.atLevel(expected ? Level.DEBUG : Level.WARN)
                 .log(
                         "cannot copy the Kafka offsets of {} to cursors; retrying in a minute: {}",
                         subject,

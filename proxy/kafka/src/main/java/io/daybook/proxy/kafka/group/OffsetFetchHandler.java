@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
@@ -28,7 +29,7 @@ final class OffsetFetchHandler {
         this.catalog = catalog;
     }
 
-    CompletableFuture<AbstractResponse> fetch(GroupRequest request) {
+    CompletableFuture<AbstractResponse> fetch(CoordinatorRequest request) {
         List<CompletableFuture<OffsetFetchResponseGroup>> groups =
                 request.message(OffsetFetchRequest.class).groups().stream()
                         .map(group -> fetch(request, group))
@@ -39,7 +40,8 @@ final class OffsetFetchHandler {
                         .build(request.version()));
     }
 
-    private CompletableFuture<OffsetFetchResponseGroup> fetch(GroupRequest request, OffsetFetchRequestGroup group) {
+    private CompletableFuture<OffsetFetchResponseGroup> fetch(
+            CoordinatorRequest request, OffsetFetchRequestGroup group) {
         if (!GroupAccess.mayUse(request.caller(), group.groupId())) {
             return fail(request, group, Errors.GROUP_AUTHORIZATION_FAILED);
         }
@@ -47,7 +49,8 @@ final class OffsetFetchHandler {
     }
 
     /** The coordinator does not compare topic ids when it lists all offsets, so they are fetched again by name. */
-    private CompletableFuture<OffsetFetchResponseGroup> fetchAll(GroupRequest request, OffsetFetchRequestGroup group) {
+    private CompletableFuture<OffsetFetchResponseGroup> fetchAll(
+            CoordinatorRequest request, OffsetFetchRequestGroup group) {
         return read(request, group).thenCompose(all -> {
             if (all.errorCode() != Errors.NONE.code()) {
                 return CompletableFuture.completedFuture(all);
@@ -66,7 +69,7 @@ final class OffsetFetchHandler {
     }
 
     private CompletableFuture<OffsetFetchResponseGroup> fetchNamed(
-            GroupRequest request, OffsetFetchRequestGroup group) {
+            CoordinatorRequest request, OffsetFetchRequestGroup group) {
         Stream<String> names = group.topics().stream().map(OffsetFetchRequestTopics::name);
         return NamedTopics.lookUp(catalog, request.caller(), Action.DESCRIBE, names)
                 .thenCompose(topics -> {
@@ -95,18 +98,17 @@ final class OffsetFetchHandler {
     }
 
     private static CompletableFuture<OffsetFetchResponseGroup> read(
-            GroupRequest request, OffsetFetchRequestGroup group) {
+            CoordinatorRequest request, OffsetFetchRequestGroup group) {
         boolean stable = request.message(OffsetFetchRequest.class).requireStable();
         return request.coordinator()
                 .fetchOffsets(request.context(), group, stable)
-                .exceptionallyCompose(
-                        failure -> Futures.cause(failure) instanceof org.apache.kafka.common.errors.ApiException refused
-                                ? fail(request, group, Errors.forException(refused))
-                                : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof ApiException refused
+                        ? fail(request, group, Errors.forException(refused))
+                        : CompletableFuture.failedFuture(failure));
     }
 
     private static CompletableFuture<OffsetFetchResponseGroup> fail(
-            GroupRequest request, OffsetFetchRequestGroup group, Errors error) {
+            CoordinatorRequest request, OffsetFetchRequestGroup group, Errors error) {
         return CompletableFuture.completedFuture(OffsetFetchResponse.groupError(group, error, request.version()));
     }
 

@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.group;
 
+import com.yammer.metrics.core.MetricsRegistry;
 import io.daybook.base.metrics.Timer;
 import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.kafka.grouplog.GroupLogs;
@@ -7,7 +8,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.internals.Plugin;
@@ -41,13 +41,13 @@ final class RunningCoordinator implements AutoCloseable {
     /**
      * Starts the coordinator, which has no shards yet.
      *
-     * @param shards returns the shard of the latest election for one of the coordinator's partitions
+     * @param shards returns the shard of one of the coordinator's partitions
      */
     RunningCoordinator(
             int nodeId,
             TopicCatalog catalog,
             Function<TopicPartition, GroupShard> shards,
-            ScheduledExecutorService executor,
+            CoordinatorThread executor,
             Timer loadTime) {
         GroupCoordinatorConfig config = GroupCoordinatorConfig.fromProps(Map.of(
                 GroupCoordinatorConfig.GROUP_INITIAL_REBALANCE_DELAY_MS_CONFIG, 0,
@@ -67,8 +67,7 @@ final class RunningCoordinator implements AutoCloseable {
                 .withTimer(new SystemTimerReaper("db-kafka-groups-reaper", new SystemTimer("db-kafka-groups-timer")))
                 .withCoordinatorRuntimeMetrics(
                         new CoordinatorRuntimeMetricsImpl(metrics, GroupCoordinatorMetrics.METRICS_GROUP, true))
-                .withGroupCoordinatorMetrics(
-                        new GroupCoordinatorMetrics(new com.yammer.metrics.core.MetricsRegistry(), metrics))
+                .withGroupCoordinatorMetrics(new GroupCoordinatorMetrics(new MetricsRegistry(), metrics))
                 .withGroupConfigManager(
                         new GroupConfigManager(config.extractGroupConfigMap(shareConfig), config, shareConfig))
                 .withAuthorizerPlugin(Optional.of(Plugin.wrapInstance(new PatternAuthorizer(), metrics, "authorizer")))
@@ -76,7 +75,7 @@ final class RunningCoordinator implements AutoCloseable {
                 .withPersister(new NoOpStatePersister())
                 .withPartitionMetadataClient(new NoShareGroups())
                 .build();
-        this.topics = new TopicImages(catalog, service, executor);
+        this.topics = new TopicImages(catalog, service::onMetadataUpdate, executor);
         service.startup(() -> GroupLogs.COUNT);
         topics.start();
     }

@@ -3,8 +3,6 @@ package io.daybook.proxy.kafka.group;
 import io.daybook.base.metrics.Timer;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
@@ -29,13 +27,13 @@ final class ShardLoader implements CoordinatorLoader<CoordinatorRecord> {
 
     private final Function<TopicPartition, GroupShard> shards;
     private final Supplier<CompletableFuture<Void>> topicsKnown;
-    private final ScheduledExecutorService executor;
+    private final CoordinatorThread executor;
     private final Timer loadTime;
 
     ShardLoader(
             Function<TopicPartition, GroupShard> shards,
             Supplier<CompletableFuture<Void>> topicsKnown,
-            ScheduledExecutorService executor,
+            CoordinatorThread executor,
             Timer loadTime) {
         this.shards = shards;
         this.topicsKnown = topicsKnown;
@@ -77,8 +75,7 @@ final class ShardLoader implements CoordinatorLoader<CoordinatorRecord> {
                                         "group log %d has a record that this release cannot apply; if a later release wrote it, upgrade this proxy"
                                                 .formatted(partition.partition()),
                                         rejected));
-                                executor.schedule(
-                                        shard.log()::abandon, REJECTED_BACKOFF.toMillis(), TimeUnit.MILLISECONDS);
+                                executor.schedule(REJECTED_BACKOFF, shard.log()::abandon);
                             }
                         },
                         executor);

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.coordinator.common.runtime.PartitionWriter;
@@ -13,8 +14,8 @@ import org.apache.kafka.storage.internals.log.VerificationGuard;
 
 /** Stores the coordinator's records in the logs of its shards. Thread-safe. */
 final class ShardWriter implements PartitionWriter {
-    private final LogConfig config = new LogConfig(
-            Map.of(org.apache.kafka.common.config.TopicConfig.MAX_MESSAGE_BYTES_CONFIG, GroupLog.APPEND_BYTES_MAX));
+    private final LogConfig config =
+            new LogConfig(Map.of(TopicConfig.MAX_MESSAGE_BYTES_CONFIG, GroupLog.APPEND_BYTES_MAX));
     private final Function<TopicPartition, GroupShard> shards;
 
     ShardWriter(Function<TopicPartition, GroupShard> shards) {

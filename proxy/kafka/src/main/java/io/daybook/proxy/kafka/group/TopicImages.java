@@ -12,14 +12,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.metadata.PartitionRecord;
 import org.apache.kafka.common.metadata.RemoveTopicRecord;
 import org.apache.kafka.common.metadata.TopicRecord;
 import org.apache.kafka.common.utils.Time;
-import org.apache.kafka.coordinator.group.GroupCoordinator;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
@@ -48,15 +46,16 @@ final class TopicImages {
     private static final Duration REFRESH_INTERVAL = Duration.ofMinutes(1);
 
     private final TopicCatalog catalog;
-    private final GroupCoordinator coordinator;
-    private final ScheduledExecutorService executor;
+    private final BiConsumer<MetadataDelta, MetadataImage> coordinator;
+    private final CoordinatorThread executor;
     private final CompletableFuture<Void> complete = new CompletableFuture<>();
     private volatile MetadataImage image = MetadataImage.EMPTY;
     private boolean outdated;
     private boolean refreshing;
     private boolean failing;
 
-    TopicImages(TopicCatalog catalog, GroupCoordinator coordinator, ScheduledExecutorService executor) {
+    TopicImages(
+            TopicCatalog catalog, BiConsumer<MetadataDelta, MetadataImage> coordinator, CoordinatorThread executor) {
         this.catalog = catalog;
         this.coordinator = coordinator;
         this.executor = executor;
@@ -64,7 +63,8 @@ final class TopicImages {
 
     void start() {
         catalog.onChange(() -> executor.execute(this::onOutdated));
-        executor.scheduleWithFixedDelay(this::onOutdated, 0, REFRESH_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        executor.execute(this::onOutdated);
+        executor.repeat(REFRESH_INTERVAL, this::onOutdated);
     }
 
     /** Returns a future that completes once the coordinator has received all topics for the first time. */
@@ -129,7 +129,7 @@ final class TopicImages {
             refreshing = false;
             refreshIfOutdated();
         };
-        executor.schedule(resume, pauseNanos, TimeUnit.NANOSECONDS);
+        executor.schedule(Duration.ofNanos(pauseNanos), resume);
     }
 
     /**
@@ -196,7 +196,7 @@ final class TopicImages {
         // its own. Versions therefore follow the wall clock. Clock skew only delays the resolution of a pattern.
         long now = Time.SYSTEM.milliseconds();
         MetadataImage next = delta.apply(new MetadataProvenance(Math.max(image.offset() + 1, now), 0, now, true));
-        coordinator.onMetadataUpdate(delta, next);
+        coordinator.accept(delta, next);
         image = next;
     }
 }

@@ -15,7 +15,7 @@ import org.apache.kafka.coordinator.group.GroupCoordinator;
  * @param request the request of the client
  * @param running the coordinator, which responds with NOT_COORDINATOR for the groups of other proxies
  */
-record GroupRequest(KafkaRequest request, RunningCoordinator running) {
+record CoordinatorRequest(KafkaRequest request, RunningCoordinator running) {
 
     GroupCoordinator coordinator() {
         return running.service();
