@@ -136,6 +136,13 @@ public final class StreamCommand extends CommandGroup {
                         "start a new segment when the current one reaches this size (default: see 'stream defaults')")
         private @Nullable DataSize segmentSize;
 
+        @Option(
+                names = "--event-times",
+                negatable = true,
+                description =
+                        "accept records with event times and null header values; fixed at creation (default: see 'stream defaults')")
+        private @Nullable Boolean eventTimes;
+
         @Mixin
         private final RetentionOptions retention = new RetentionOptions();
 
@@ -144,6 +151,7 @@ public final class StreamCommand extends CommandGroup {
             return CommandFailure.checkUsage(() -> {
                 StreamConfig config = retention.applyTo(defaults);
                 config = replication == null ? config : config.withReplication(replication);
+                config = eventTimes == null ? config : config.withEventTimes(eventTimes);
                 return segmentSize == null ? config : config.withSegmentSizeMax(segmentSize);
             });
         }
@@ -154,10 +162,16 @@ public final class StreamCommand extends CommandGroup {
 
         /** Fails if a setting that was given differs from that of the existing stream. */
         void requireSame(Namespace namespace, String name) {
-            if (replication == null && segmentSize == null && retention.isEmpty()) {
+            if (replication == null && segmentSize == null && eventTimes == null && retention.isEmpty()) {
                 return;
             }
             StreamConfig config = namespace.describe(name).join().config();
+            if (eventTimes != null && eventTimes != config.eventTimes()) {
+                throw new CommandFailure(
+                        ExitCode.CONFLICT,
+                        "stream %s exists %s event times, which is fixed at creation; omit the option, or use another stream"
+                                .formatted(name, config.eventTimes() ? "with" : "without"));
+            }
             if (!applyTo(config).equals(config)) {
                 throw new CommandFailure(
                         ExitCode.CONFLICT,
