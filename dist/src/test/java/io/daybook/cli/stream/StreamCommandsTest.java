@@ -67,16 +67,21 @@ class StreamCommandsTest {
     @Test
     void copiesEventTimesAndNullHeaderValuesOnlyToStreamsThatAcceptThem() {
         String fields = "\"eventTime\":5,\"headers\":[{\"name\":\"a\",\"value\":null},{\"name\":\"b\",\"value\":\"\"}]";
-        assertThat(run("create", "timed", "--event-times", "-o", "json").text()).containsPattern("\"eventTimes\" ?: ?true");
-        feed("{" + fields + ",\"value\":\"x\"}\n", "append", "timed", "--format", "json").assertSucceeded(1);
+        assertThat(run("create", "timed", "--event-times", "-o", "json").text())
+                .containsPattern("\"eventTimes\" ?: ?true");
+        feed("{" + fields + ",\"value\":\"x\"}\n", "append", "timed", "--format", "json")
+                .assertSucceeded(1);
 
         for (String format : List.of("json", "ndjson")) {
             String printed = run("read", "timed", "--format", format).text();
-            feed(printed, "append", "timed-" + format, "--create", "--event-times", "--format", format).assertSucceeded(1);
+            feed(printed, "append", "timed-" + format, "--create", "--event-times", "--format", format)
+                    .assertSucceeded(1);
             assertThat(run("read", "timed-" + format, "-o", "json").text()).contains(fields);
-            feed(printed, "append", "untimed", "--create", "--format", format).assertFailed(ExitCode.REFUSED, "without event times");
+            feed(printed, "append", "untimed", "--create", "--format", format)
+                    .assertFailed(ExitCode.REFUSED, "without event times");
         }
-        feed("x\n", "append", "untimed", "--create", "--event-times").assertFailed(ExitCode.CONFLICT, "fixed at creation");
+        feed("x\n", "append", "untimed", "--create", "--event-times")
+                .assertFailed(ExitCode.CONFLICT, "fixed at creation");
     }
 
     @Test

@@ -57,8 +57,45 @@ public record BatchHeader(
     }
 
     /** Creates a header of format version 1. */
-    public BatchHeader(boolean control, Codec codec, int flags, int headerLength, int bodyCrc, long streamId, long seq, long epoch, long baseOffset, int recordCount, int bodyLength, int bodyLengthUncompressed, int snapshotEntry, long timestamp, long firstTxid, long lastTxid, long fence, List<ProducerFrame> frames) {
-        this(control, codec, flags, headerLength, bodyCrc, streamId, seq, epoch, baseOffset, recordCount, bodyLength, bodyLengthUncompressed, snapshotEntry, timestamp, firstTxid, lastTxid, fence, LogRecord.NO_EVENT_TIME, frames);
+    public BatchHeader(
+            boolean control,
+            Codec codec,
+            int flags,
+            int headerLength,
+            int bodyCrc,
+            long streamId,
+            long seq,
+            long epoch,
+            long baseOffset,
+            int recordCount,
+            int bodyLength,
+            int bodyLengthUncompressed,
+            int snapshotEntry,
+            long timestamp,
+            long firstTxid,
+            long lastTxid,
+            long fence,
+            List<ProducerFrame> frames) {
+        this(
+                control,
+                codec,
+                flags,
+                headerLength,
+                bodyCrc,
+                streamId,
+                seq,
+                epoch,
+                baseOffset,
+                recordCount,
+                bodyLength,
+                bodyLengthUncompressed,
+                snapshotEntry,
+                timestamp,
+                firstTxid,
+                lastTxid,
+                fence,
+                LogRecord.NO_EVENT_TIME,
+                frames);
     }
 
     /** Returns the offset after the last record. */
