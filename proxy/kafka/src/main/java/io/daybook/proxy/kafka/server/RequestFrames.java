@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.server;
 
 import io.daybook.base.exec.Loop;
+import io.daybook.base.time.Deadline;
 import io.daybook.proxy.kafka.server.Disconnect.Reason;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
@@ -8,6 +9,7 @@ import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.proxy.transport.RequestMemory;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.function.Consumer;
@@ -18,7 +20,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>While memory is plentiful, the buffer of a frame grows with the bytes that have arrived, so a client cannot occupy
  * the budget by declaring a size. While memory is scarce, a frame waits until all of it fits. Frames that may still
- * have to wait thus hold at most half of the budget, and cannot block each other permanently.
+ * have to wait thus hold at most half of the budget, and cannot block each other permanently. A frame that is
+ * larger than those of clients with default settings stays out of the budget's queue and retries instead, so that a few
+ * slow senders of such frames cannot hold up all other requests.
  *
  * <p>Frames are on the heap and are not pooled, because a handler may still use one after its connection has closed.
  *
@@ -30,6 +34,8 @@ final class RequestFrames implements AutoCloseable {
 
     // The API key, the version, the correlation id and the length of the client id.
     private static final int HEADER_BYTES_MIN = 10;
+    private static final int QUEUED_BYTES_MAX = 2 << 20;
+    private static final Duration RETRY_INTERVAL = Duration.ofMillis(20);
     private static final int GROWTH_FACTOR = 16;
     private static final int TLS_HANDSHAKE_PREFIX = 0x1603;
     private static final byte[] EMPTY = {};
@@ -43,7 +49,7 @@ final class RequestFrames implements AutoCloseable {
 
     private final MemoryBudget budget;
     private final Loop loop;
-    private final Runnable onMemoryGranted;
+    private final Runnable resume;
     private final Consumer<Disconnect> disconnect;
     private final ArrayDeque<ByteBuf> unread = new ArrayDeque<>();
 
@@ -55,15 +61,17 @@ final class RequestFrames implements AutoCloseable {
     private Reservation memory;
     private boolean fullyReserved;
     private @Nullable Reservation awaited;
+    private Loop.@Nullable Timer retry;
+    private @Nullable Deadline retryDeadline;
 
     /**
-     * @param onMemoryGranted called when {@link #poll} can continue after a wait for memory
+     * @param resume called when {@link #poll} can continue after a wait for memory
      * @param disconnect closes the connection; called on any thread
      */
-    RequestFrames(MemoryBudget budget, Loop loop, Runnable onMemoryGranted, Consumer<Disconnect> disconnect) {
+    RequestFrames(MemoryBudget budget, Loop loop, Runnable resume, Consumer<Disconnect> disconnect) {
         this.budget = budget;
         this.loop = loop;
-        this.onMemoryGranted = onMemoryGranted;
+        this.resume = resume;
         this.disconnect = disconnect;
         this.memory = budget.newReservation();
     }
@@ -91,11 +99,11 @@ final class RequestFrames implements AutoCloseable {
      * Returns the next frame, or null if more bytes or more memory are needed.
      *
      * @param alone whether the connection has no request in flight
-     * @throws Disconnect if the size of the frame is not valid
+     * @throws Disconnect if the size of the frame is not valid, or the frame has waited too long for memory
      */
     @Nullable
     Frame poll(int sizeMax, boolean alone) {
-        while (awaited == null && !unread.isEmpty()) {
+        while (awaited == null && retry == null && !unread.isEmpty()) {
             ByteBuf input = unread.getFirst();
             if (sizeFieldBytes < Integer.BYTES) {
                 size = size << 8 | input.readUnsignedByte();
@@ -151,18 +159,40 @@ final class RequestFrames implements AutoCloseable {
             if (memory.tryResizeIfPlentiful(charge(proportional))) {
                 capacity = proportional;
             } else if (!memory.tryResize(charge(size))) {
-                awaitMemory();
+                memory.clientDone();
+                if (size > QUEUED_BYTES_MAX) {
+                    retryLater();
+                } else {
+                    awaitMemory();
+                }
                 return false;
             }
         }
+        retryDeadline = null;
         body = Arrays.copyOf(body, capacity);
         return true;
+    }
+
+    private void retryLater() {
+        if (retryDeadline == null) {
+            retryDeadline = Deadline.after(loop.clock(), ServiceLimits.REQUEST_TIMEOUT);
+        } else if (retryDeadline.remainingNanos(loop.clock()) <= 0) {
+            throw overloaded();
+        }
+        retry = loop.schedule(RETRY_INTERVAL.toNanos(), () -> {
+            retry = null;
+            resume.run();
+        });
+    }
+
+    private Disconnect overloaded() {
+        return new Disconnect(
+                Reason.OVERLOADED, String.valueOf(memory.rejection().getMessage()));
     }
 
     // The callback handles every outcome of the wait.
     @SuppressWarnings("FutureReturnValueIgnored")
     private void awaitMemory() {
-        memory.clientDone();
         // A reservation holds nothing while it waits, so a second one waits for the part that is missing.
         Reservation missing = budget.newReservation();
         awaited = missing;
@@ -172,16 +202,14 @@ final class RequestFrames implements AutoCloseable {
                         return;
                     }
                     if (!granted) {
-                        disconnect.accept(new Disconnect(
-                                Reason.OVERLOADED,
-                                String.valueOf(missing.rejection().getMessage())));
+                        disconnect.accept(overloaded());
                         return;
                     }
                     memory.resize(charge(size));
                     missing.close();
                     awaited = null;
                     fullyReserved = true;
-                    onMemoryGranted.run();
+                    resume.run();
                 });
     }
 
@@ -207,6 +235,9 @@ final class RequestFrames implements AutoCloseable {
         unread.forEach(ByteBuf::release);
         unread.clear();
         body = EMPTY;
+        if (retry != null) {
+            retry.cancel();
+        }
         Reservation missing = awaited;
         awaited = null;
         if (missing != null) {

@@ -98,6 +98,8 @@ final class EmbeddedConnections implements Clock, AutoCloseable {
         for (long second = 0; second < time.toSeconds(); second++) {
             nanos += TimeUnit.SECONDS.toNanos(1);
             channels.forEach(channel -> channel.advanceTimeBy(1, TimeUnit.SECONDS));
+            // A channel runs its timers after its tasks, so the tasks that they queue need a second round.
+            runTasks();
             runTasks();
         }
     }

@@ -214,6 +214,30 @@ final class KafkaConnectionTest {
     }
 
     @Test
+    void letsOrdinaryRequestPassVeryLargeOneThatWaitsForMemory() {
+        try (Reservation others = port.requests.newReservation()) {
+            others.resize(BUDGET_BYTES * 3 / 4);
+            send(channel, produce(1, new byte[3 << 20]));
+            send(port.connect(), produce(1, new byte[50_000]));
+            assertThat(port.calls).hasSize(1);
+        }
+        port.pass(SECOND);
+        assertThat(port.calls).hasSize(2);
+    }
+
+    @Test
+    void closesConnectionsThatWaitTooLongForMemory() {
+        try (Reservation others = port.requests.newReservation()) {
+            others.resize(BUDGET_BYTES);
+            send(channel, ints(3 << 20, 0));
+            send(port.connect(), ints(50_000, 0));
+            port.pass(ServiceLimits.REQUEST_TIMEOUT.plus(SECOND));
+        }
+        assertThat(port.metric("daybook.proxy.kafka.disconnects", "reason", "overloaded"))
+                .isEqualTo(2);
+    }
+
+    @Test
     void completesInterleavedRequestsThatExceedTheBudgetTogether() {
         byte[] request = produce(1, new byte[BUDGET_BYTES / 4]);
         List<EmbeddedChannel> clients = Stream.generate(port::connect).limit(8).toList();
