@@ -268,9 +268,10 @@ final class ProxyRun {
                             .withCaller(name),
                     append.payloads().stream().map(LogRecord::of).toList(),
                     AppendOptions.DEFAULT.withProducer(number));
-            response.whenComplete((result, failure) -> {
+            response.whenComplete(StreamHistory.checked(sim, (result, failure) -> {
                 if (generation != attempt) {
-                    StreamHistory.require(false, "SI41", "%s got two responses", name);
+                    // The client has given up on this attempt, because its proxy was killed.
+ return;
                 }
                 currentProxy = null;
                 if (result != null) {
@@ -292,7 +293,7 @@ final class ProxyRun {
                 } else {
                     retry();
                 }
-            });
+            }));
         }
 
         private void retry() {
@@ -335,7 +336,7 @@ final class ProxyRun {
 
     private void follow(StreamReader from, ReaderHistory into) {
         long next = from.offset();
-        from.next(1 + random.below(50), 1 << 16, Duration.ofSeconds(5)).whenComplete((records, failure) -> {
+        from.next(1 + random.below(50), 1 << 16, Duration.ofSeconds(5)).whenComplete(StreamHistory.checked(sim, (records, failure) -> {
             if (failure == null) {
                 records.forEach(into::record);
                 decode(records.batches(), next, into);
@@ -346,7 +347,7 @@ final class ProxyRun {
             } else {
                 sim.fail("SI35 is broken: a reader stopped at offset " + from.offset(), failure);
             }
-        });
+        }));
     }
 
     /** Decodes batches that were returned in their stored format, as a client does. */

@@ -308,7 +308,7 @@ final class StreamRun {
     private CompletableFuture<AppendResult> send(StreamWriter writer, Append append, AppendOptions options) {
         append.sent();
         return writer.append(append.payloads().stream().map(LogRecord::of).toList(), options)
-                .whenComplete((result, failure) -> {
+                .whenComplete(StreamHistory.checked(sim, (result, failure) -> {
                     if (result != null) {
                         append.acknowledged(sim.now(), result.firstOffset(), writer.epoch());
                     } else if (Futures.cause(failure) instanceof StreamException known) {
@@ -318,7 +318,7 @@ final class StreamRun {
                             unresolved.add(new UnresolvedAppend(append, attempt));
                         }
                     }
-                });
+                }));
     }
 
     private void produce(Producer producer, String process, StreamWriter writer) {
@@ -333,7 +333,7 @@ final class StreamRun {
         producer.inFlight = true;
         producer.currentProcess = process;
         ProducerSequence number = new ProducerSequence(ProducerSequence.idOf(producer.name), 0, producer.sequence);
-        send(writer, append, AppendOptions.DEFAULT.withProducer(number)).whenComplete((result, failure) -> {
+        send(writer, append, AppendOptions.DEFAULT.withProducer(number)).whenComplete(StreamHistory.checked(sim, (result, failure) -> {
             producer.inFlight = false;
             if (result != null) {
                 producer.sequence++;
@@ -342,13 +342,13 @@ final class StreamRun {
                     || Futures.cause(failure) instanceof StreamException.UnknownProducer) {
                 StreamHistory.require(false, "SI8", "the stream forgot producer %s: %s", producer.name, failure);
             }
-        });
+        }));
     }
 
     private void resolve(StreamWriter writer) {
         for (UnresolvedAppend unresolvedAppend : List.copyOf(unresolved)) {
             if (unresolvedAppend.attempt().epoch() < writer.epoch()) {
-                writer.resolve(unresolvedAppend.attempt()).whenComplete((found, failure) -> {
+                writer.resolve(unresolvedAppend.attempt()).whenComplete(StreamHistory.checked(sim, (found, failure) -> {
                     if (failure == null && unresolved.remove(unresolvedAppend)) {
                         unresolvedAppend
                                 .append()
@@ -356,7 +356,7 @@ final class StreamRun {
                                         found.isPresent(),
                                         unresolvedAppend.attempt().firstOffset());
                     }
-                });
+                }));
             }
         }
     }
@@ -364,8 +364,9 @@ final class StreamRun {
     private void barrier(StreamWriter writer) {
         long committed = writer.committedTail();
         writer.barrier()
-                .thenAccept(tail -> StreamHistory.require(
-                        tail >= committed, "SI18", "a barrier found the tail at %d, below %d", tail, committed));
+                .whenComplete(StreamHistory.checked(sim, (result, failure) -> {
+ StreamHistory.require(failure != null || result >= committed, "SI18", "a barrier found the tail at %d, below %d", result, committed);
+ }));
     }
 
     private void truncate() {
@@ -402,7 +403,7 @@ final class StreamRun {
         }
 
         private void follow(StreamReader from, ReaderHistory into) {
-            from.next().whenComplete((records, failure) -> {
+            from.next().whenComplete(StreamHistory.checked(sim, (records, failure) -> {
                 if (failure == null) {
                     into.gaps(records.gaps());
                     records.forEach(into::record);
@@ -413,7 +414,7 @@ final class StreamRun {
                 } else if (!(Futures.cause(failure) instanceof StreamException.Closed)) {
                     sim.fail("SI35 is broken: a reader stopped at offset " + from.offset(), failure);
                 }
-            });
+            }));
         }
     }
 
