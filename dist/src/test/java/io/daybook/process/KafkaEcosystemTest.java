@@ -1,32 +1,30 @@
 package io.daybook.process;
 
-import java.nio.file.Path;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
-import java.util.regex.MatchResult;
-import java.util.stream.IntStream;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.io.CleanupMode;
-import java.io.IOException;
-import java.nio.file.StandardOpenOption;
-import org.junit.jupiter.api.Timeout;
-import java.util.regex.Pattern;
-import java.util.concurrent.TimeUnit;
-import java.nio.file.Files;
-import io.daybook.base.exec.Awaiting;
-import org.junit.jupiter.api.BeforeEach;
-import io.daybook.cli.support.ProgramInfo;
-import java.net.URI;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
+import io.daybook.base.exec.Awaiting;
+import io.daybook.cli.support.ProgramInfo;
+import java.io.IOException;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse.BodyHandlers;
-import org.junit.jupiter.api.Tag;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Runs unmodified releases of Kafka's tools, clients in other languages, and frameworks against the Kafka port. */
 @Tag("external")
@@ -53,7 +51,8 @@ class KafkaEcosystemTest {
     @Test
     void followsTheTutorialWithKcat() throws Exception {
         Programs.require(Programs.installed("kcat") != null, "kcat is not installed");
-        String daybook = String.join(" ", KafkaSandbox.java("'" + System.getProperty("java.class.path") + "'", ProgramInfo.MAIN_CLASS));
+        String daybook = String.join(
+                " ", KafkaSandbox.java("'" + System.getProperty("java.class.path") + "'", ProgramInfo.MAIN_CLASS));
         List<MatchResult> steps = Pattern.compile("(?m)^ {4}\\$ (.*)\n((?: {4}[^$].*\n)*)")
                 .matcher(Files.readString(Path.of("../docs/tutorials/10-kafka-clients.md")))
                 .results()
@@ -61,9 +60,13 @@ class KafkaEcosystemTest {
 
         assertThat(steps).isNotEmpty();
         for (MatchResult step : steps) {
-            String command = step.group(1).replace("127.0.0.1:9092", sandbox.broker()).replace("127.0.0.1:3180", sandbox.http()).replace("./daybook", daybook);
+            String command = step.group(1)
+                    .replace("127.0.0.1:9092", sandbox.broker())
+                    .replace("127.0.0.1:3180", sandbox.http())
+                    .replace("./daybook", daybook);
             Path script = Files.writeString(directory.resolve("step.sh"), command);
-            String output = sandbox.run("", List.of("env", "DAYBOOK_METADATA=" + sandbox.metadata(), "sh", script.toString()));
+            String output =
+                    sandbox.run("", List.of("env", "DAYBOOK_METADATA=" + sandbox.metadata(), "sh", script.toString()));
             assertThat(output).as(step.group(1)).isEqualTo(step.group(2).replaceAll("(?m)^ {4}", ""));
         }
     }
@@ -73,19 +76,23 @@ class KafkaEcosystemTest {
         Programs.require(Programs.installed("npm") != null, "npm is not installed");
         sandbox.run("", List.of("npm", "install", "--prefix", ".", "--ignore-scripts", "--no-audit", "kafkajs@2.2.4"));
 
-        String output = sandbox.run("", List.of("node", sandbox.resource("roundtrip.js").toString(), sandbox.broker()));
+        String output =
+                sandbox.run("", List.of("node", sandbox.resource("roundtrip.js").toString(), sandbox.broker()));
 
-        assertThat(output.lines()).containsExactly("0 0 k0 v0 0", "0 1 k2 v2 2", "1 0 k1 v1 1", "1 1 k3 v3 3", "committed 2,2");
+        assertThat(output.lines())
+                .containsExactly("0 0 k0 v0 0", "0 1 k2 v2 2", "1 0 k1 v1 1", "1 1 k3 v3 3", "committed 2,2");
     }
 
     @Test
     void administersTopicsAndGroupsWithKafkasTools() throws Exception {
         String groups = "consumer.group.ConsumerGroupCommand --group billing";
         tool("", "TopicCommand --create --topic orders --partitions 3 --config retention.ms=3600000");
-        assertThat(tool("", "TopicCommand --describe --topic orders")).contains("PartitionCount: 3", "retention.ms=3600000");
+        assertThat(tool("", "TopicCommand --describe --topic orders"))
+                .contains("PartitionCount: 3", "retention.ms=3600000");
 
         tool("one\ntwo\nthree\n", "ConsoleProducer --topic orders");
-        assertThat(tool("", "consumer.ConsoleConsumer --topic orders --group billing --from-beginning --max-messages 3").lines())
+        assertThat(tool("", "consumer.ConsoleConsumer --topic orders --group billing --from-beginning --max-messages 3")
+                        .lines())
                 .contains("one", "two", "three");
         assertThat(lag(tool("", groups + " --describe"))).isZero();
 
@@ -103,16 +110,19 @@ class KafkaEcosystemTest {
     }
 
     private static long lag(String description) {
-        List<String> rows = description.lines().filter(line -> line.startsWith("billing")).toList();
+        List<String> rows =
+                description.lines().filter(line -> line.startsWith("billing")).toList();
         assertThat(rows).as(description).hasSize(3);
-        return rows.stream().mapToLong(row -> Long.parseLong(row.split("\\s+", -1)[5])).sum();
+        return rows.stream()
+                .mapToLong(row -> Long.parseLong(row.split("\\s+", -1)[5]))
+                .sum();
     }
 
     @Test
     void copiesAFileWithDistributedConnect() throws Exception {
         String classPath = Programs.classPath(
                 "org.apache.kafka:connect-runtime:4.3.1", "org.apache.kafka:connect-file:4.3.1", LOGGER);
-        
+
         Path settings = Files.writeString(directory.resolve("connect.properties"), """
                 bootstrap.servers=%s
                 listeners=http://127.0.0.1:0
@@ -124,13 +134,18 @@ class KafkaEcosystemTest {
                 value.converter=org.apache.kafka.connect.storage.StringConverter
                 plugin.discovery=service_load
                 """.formatted(sandbox.broker()));
-        List<String> worker = KafkaSandbox.java(classPath, "-Dorg.slf4j.simpleLogger.log.org.apache.kafka.connect.runtime.rest.RestServer=info", "org.apache.kafka.connect.cli.ConnectDistributed", settings.toString());
+        List<String> worker = KafkaSandbox.java(
+                classPath,
+                "-Dorg.slf4j.simpleLogger.log.org.apache.kafka.connect.runtime.rest.RestServer=info",
+                "org.apache.kafka.connect.cli.ConnectDistributed",
+                settings.toString());
         Path source = Files.writeString(directory.resolve("source.txt"), "one\ntwo\n");
         Path sink = Files.createFile(directory.resolve("sink.txt"));
 
         Path log = directory.resolve("connect.log");
         Process first = sandbox.start(log, worker);
-        String url = Awaiting.value("Connect listens", () -> Files.readString(log), text -> text.contains(", advertising URL"))
+        String url = Awaiting.value(
+                        "Connect listens", () -> Files.readString(log), text -> text.contains(", advertising URL"))
                 .replaceAll("(?s).*REST server listening at (\\S+), advertising URL.*", "$1");
         putConnector(url, "source", """
                 {"connector.class": "FileStreamSource", "file": "%s", "topic": "copied"}""".formatted(source));
@@ -158,14 +173,16 @@ class KafkaEcosystemTest {
         Awaiting.value(
                 "Connect accepts the connector " + name,
                 () -> client.sendAsync(request, BodyHandlers.ofString())
-                        .handle((response, failure) -> failure != null ? failure.toString() : response.statusCode() + " " + response.body())
+                        .handle((response, failure) ->
+                                failure != null ? failure.toString() : response.statusCode() + " " + response.body())
                         .join(),
                 response -> response.startsWith("20"));
     }
 
     @Test
     void restoresACountOfKafkaStreamsFromItsChangelog() throws Exception {
-        String classPath = sandbox.compile("WordCount.java", Programs.classPath("org.apache.kafka:kafka-streams:4.3.1", LOGGER));
+        String classPath =
+                sandbox.compile("WordCount.java", Programs.classPath("org.apache.kafka:kafka-streams:4.3.1", LOGGER));
         Path log = directory.resolve("streams.log");
         sandbox.createTopic("lines", 3);
         sandbox.createTopic("counts", 1);
@@ -183,11 +200,13 @@ class KafkaEcosystemTest {
 
     @Test
     void restoresAFlinkJobFromACheckpoint() throws Exception {
-        String classPath = sandbox.compile("FlinkCount.java", Programs.classPath(
-                "org.apache.flink:flink-clients:2.1.2",
-                "org.apache.flink:flink-connector-base:2.1.2",
-                "org.apache.flink:flink-connector-kafka:5.0.0-2.1",
-                LOGGER));
+        String classPath = sandbox.compile(
+                "FlinkCount.java",
+                Programs.classPath(
+                        "org.apache.flink:flink-clients:2.1.2",
+                        "org.apache.flink:flink-connector-base:2.1.2",
+                        "org.apache.flink:flink-connector-kafka:5.0.0-2.1",
+                        LOGGER));
         Path log = directory.resolve("flink.log");
         sandbox.createTopic("flink-in", 3);
         sandbox.createTopic("flink-out", 1);

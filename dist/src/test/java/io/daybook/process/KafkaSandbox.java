@@ -1,18 +1,18 @@
 package io.daybook.process;
 
-import java.util.function.Predicate;
-import java.nio.file.Path;
-import java.util.Map;
-import java.io.InputStream;
-import java.io.File;
-import java.io.IOException;
-import java.util.ArrayList;
-import java.nio.file.Files;
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
+import java.io.File;
+import java.io.IOException;
+import java.io.InputStream;
 import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
 import javax.tools.ToolProvider;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -35,7 +35,8 @@ final class KafkaSandbox implements AutoCloseable {
         this.dev = DaybookProcess.start(
                 directory.resolve("dev.log"),
                 Map.of("XDG_RUNTIME_DIR", directory.toString()),
-                DaybookProcess.devOnFreePorts("--data", directory.resolve("data").toString()));
+                DaybookProcess.devOnFreePorts(
+                        "--data", directory.resolve("data").toString()));
         this.ready = dev.awaitReady();
     }
 
@@ -44,10 +45,10 @@ final class KafkaSandbox implements AutoCloseable {
     }
 
     String http() {
- return readyField("http");
- }
+        return readyField("http");
+    }
 
- String metadata() {
+    String metadata() {
         return readyField("metadata");
     }
 
@@ -64,15 +65,27 @@ final class KafkaSandbox implements AutoCloseable {
 
     /** Compiles a source file of the tests' resources, and returns the class path with which it runs. */
     String compile(String name, String classPath) throws IOException {
-        String[] arguments = {"-proc:none", "-cp", classPath, "-d", directory.toString(), resource(name).toString()};
-        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
+        String[] arguments = {
+            "-proc:none",
+            "-cp",
+            classPath,
+            "-d",
+            directory.toString(),
+            resource(name).toString()
+        };
+        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments))
+                .isZero();
         return classPath + File.pathSeparator + directory;
     }
 
     static List<String> java(String classPath, String... mainAndArguments) {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1", "-Xmx512m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", classPath));
+                "-XX:TieredStopAtLevel=1",
+                "-Xmx512m",
+                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+                "-cp",
+                classPath));
         command.addAll(List.of(mainAndArguments));
         return command;
     }
@@ -94,18 +107,23 @@ final class KafkaSandbox implements AutoCloseable {
         Path errors = directory.resolve("program.err");
         Process process = new ProcessBuilder(command)
                 .directory(directory.toFile())
-                .redirectInput(Files.writeString(directory.resolve("program.in"), input).toFile())
+                .redirectInput(Files.writeString(directory.resolve("program.in"), input)
+                        .toFile())
                 .redirectOutput(output.toFile())
                 .redirectError(errors.toFile())
                 .start();
         programs.add(process);
-        assertThat(process.waitFor()).as("%s%s", Files.readString(output), Files.readString(errors)).isZero();
+        assertThat(process.waitFor())
+                .as("%s%s", Files.readString(output), Files.readString(errors))
+                .isZero();
         return Files.readString(output);
     }
 
     void createTopic(String name, int partitions) throws Exception {
         try (Admin admin = Admin.create(connection())) {
-            admin.createTopics(List.of(new NewTopic(name, partitions, (short) 1))).all().get();
+            admin.createTopics(List.of(new NewTopic(name, partitions, (short) 1)))
+                    .all()
+                    .get();
         }
     }
 

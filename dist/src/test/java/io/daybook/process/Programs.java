@@ -82,14 +82,18 @@ public final class Programs {
      * @param artifacts the coordinates, as {@code group:artifact:version}
      */
     static String classPath(String... artifacts) throws IOException, InterruptedException {
-        Path directory = Path.of(System.getProperty("java.io.tmpdir"), "class-paths", artifacts[0].replace(':', '_')).toAbsolutePath();
+        Path directory = Path.of(System.getProperty("java.io.tmpdir"), "class-paths", artifacts[0].replace(':', '_'))
+                .toAbsolutePath();
         Path result = Files.createDirectories(directory).resolve("class-path");
         Path maven = installed("mvn");
         if (!Files.exists(result) && maven != null) {
-            StringBuilder pom = new StringBuilder("<project><modelVersion>4.0.0</modelVersion><groupId>test</groupId><artifactId>test</artifactId><version>1</version><dependencies>");
+            StringBuilder pom = new StringBuilder(
+                    "<project><modelVersion>4.0.0</modelVersion><groupId>test</groupId><artifactId>test</artifactId><version>1</version><dependencies>");
             for (String artifact : artifacts) {
                 String[] parts = artifact.split(":", -1);
-                pom.append("<dependency><groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version></dependency>".formatted(parts[0], parts[1], parts[2]));
+                pom.append(
+                        "<dependency><groupId>%s</groupId><artifactId>%s</artifactId><version>%s</version></dependency>"
+                                .formatted(parts[0], parts[1], parts[2]));
             }
             Files.writeString(directory.resolve("pom.xml"), pom + "</dependencies></project>");
             String goal = "org.apache.maven.plugins:maven-dependency-plugin:3.9.0:build-classpath";

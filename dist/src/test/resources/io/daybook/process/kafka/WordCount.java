@@ -17,13 +17,20 @@ public final class WordCount {
                 .mapValues((word, count) -> word + "=" + count)
                 .to("counts");
         StreamsConfig config = new StreamsConfig(Map.of(
-                "application.id", "word-count",
-                "bootstrap.servers", args[0],
-                "state.dir", args[1],
-                "commit.interval.ms", 200,
-                "consumer.session.timeout.ms", 6000,
-                "default.key.serde", Serdes.StringSerde.class,
-                "default.value.serde", Serdes.StringSerde.class));
+                "application.id",
+                "word-count",
+                "bootstrap.servers",
+                args[0],
+                "state.dir",
+                args[1],
+                "commit.interval.ms",
+                200,
+                "consumer.session.timeout.ms",
+                6000,
+                "default.key.serde",
+                Serdes.StringSerde.class,
+                "default.value.serde",
+                Serdes.StringSerde.class));
         KafkaStreams streams = new KafkaStreams(topology.build(), config);
         Runtime.getRuntime().addShutdownHook(new Thread(streams::close));
         streams.start();

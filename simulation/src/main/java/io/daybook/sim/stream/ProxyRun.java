@@ -271,7 +271,7 @@ final class ProxyRun {
             response.whenComplete(StreamHistory.checked(sim, (result, failure) -> {
                 if (generation != attempt) {
                     // The client has given up on this attempt, because its proxy was killed.
- return;
+                    return;
                 }
                 currentProxy = null;
                 if (result != null) {
@@ -336,18 +336,19 @@ final class ProxyRun {
 
     private void follow(StreamReader from, ReaderHistory into) {
         long next = from.offset();
-        from.next(1 + random.below(50), 1 << 16, Duration.ofSeconds(5)).whenComplete(StreamHistory.checked(sim, (records, failure) -> {
-            if (failure == null) {
-                records.forEach(into::record);
-                decode(records.batches(), next, into);
-                follow(from, into);
-            } else if (Futures.cause(failure) instanceof StreamException.ReadStalled
-                    || Futures.cause(failure) instanceof StreamException.Unavailable) {
-                follow(from, into);
-            } else {
-                sim.fail("SI35 is broken: a reader stopped at offset " + from.offset(), failure);
-            }
-        }));
+        from.next(1 + random.below(50), 1 << 16, Duration.ofSeconds(5))
+                .whenComplete(StreamHistory.checked(sim, (records, failure) -> {
+                    if (failure == null) {
+                        records.forEach(into::record);
+                        decode(records.batches(), next, into);
+                        follow(from, into);
+                    } else if (Futures.cause(failure) instanceof StreamException.ReadStalled
+                            || Futures.cause(failure) instanceof StreamException.Unavailable) {
+                        follow(from, into);
+                    } else {
+                        sim.fail("SI35 is broken: a reader stopped at offset " + from.offset(), failure);
+                    }
+                }));
     }
 
     /** Decodes batches that were returned in their stored format, as a client does. */

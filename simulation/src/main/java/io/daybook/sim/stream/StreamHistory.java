@@ -1,7 +1,6 @@
 package io.daybook.sim.stream;
 
 import io.daybook.sim.SimWorld;
-import java.util.function.BiConsumer;
 import io.daybook.stream.Gap;
 import io.daybook.stream.ReadRecord;
 import java.util.ArrayList;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -333,16 +333,18 @@ final class StreamRun {
         producer.inFlight = true;
         producer.currentProcess = process;
         ProducerSequence number = new ProducerSequence(ProducerSequence.idOf(producer.name), 0, producer.sequence);
-        send(writer, append, AppendOptions.DEFAULT.withProducer(number)).whenComplete(StreamHistory.checked(sim, (result, failure) -> {
-            producer.inFlight = false;
-            if (result != null) {
-                producer.sequence++;
-                producer.current = null;
-            } else if (Futures.cause(failure) instanceof StreamException.SequenceGap
-                    || Futures.cause(failure) instanceof StreamException.UnknownProducer) {
-                StreamHistory.require(false, "SI8", "the stream forgot producer %s: %s", producer.name, failure);
-            }
-        }));
+        send(writer, append, AppendOptions.DEFAULT.withProducer(number))
+                .whenComplete(StreamHistory.checked(sim, (result, failure) -> {
+                    producer.inFlight = false;
+                    if (result != null) {
+                        producer.sequence++;
+                        producer.current = null;
+                    } else if (Futures.cause(failure) instanceof StreamException.SequenceGap
+                            || Futures.cause(failure) instanceof StreamException.UnknownProducer) {
+                        StreamHistory.require(
+                                false, "SI8", "the stream forgot producer %s: %s", producer.name, failure);
+                    }
+                }));
     }
 
     private void resolve(StreamWriter writer) {
@@ -363,10 +365,14 @@ final class StreamRun {
 
     private void barrier(StreamWriter writer) {
         long committed = writer.committedTail();
-        writer.barrier()
-                .whenComplete(StreamHistory.checked(sim, (result, failure) -> {
- StreamHistory.require(failure != null || result >= committed, "SI18", "a barrier found the tail at %d, below %d", result, committed);
- }));
+        writer.barrier().whenComplete(StreamHistory.checked(sim, (result, failure) -> {
+            StreamHistory.require(
+                    failure != null || result >= committed,
+                    "SI18",
+                    "a barrier found the tail at %d, below %d",
+                    result,
+                    committed);
+        }));
     }
 
     private void truncate() {

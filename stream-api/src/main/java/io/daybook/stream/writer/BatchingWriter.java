@@ -459,6 +459,11 @@ final class BatchingWriter implements StreamWriter {
                 // Acknowledge a duplicate only after a write to the bookies, because the stream may have been deleted
                 // since the original append.
                 process(barrierRequest(), null);
+            } else if (request.refusal instanceof StreamException.SequenceGap
+                    || request.refusal instanceof StreamException.UnknownProducer) {
+                // A producer takes these failures as a sign of lost records. Confirm the ownership first, because the
+                // missing appends may have gone to a newer owner.
+                process(barrierRequest(), null);
             }
             completeInOrder(request);
         } else {
