@@ -233,17 +233,20 @@ groups:
           summary: Proxy {{ $labels.instance }} rejects requests or disconnects clients because its {{ $labels.budget }} budget is used up
           action: Raise the proxy's `memory` setting, add proxies, or find the clients that read slowly.
 
-  # The active janitor exports the metrics of cursors. Aggregating away its instance keeps an alert firing when another
-  # janitor is elected, and last_over_time bridges the gap until that janitor has finished its first scan.
+  # The active janitor exports the metrics of cursors and Kafka consumer groups. Aggregating away its instance keeps an
+  # alert firing when another janitor is elected, and last_over_time bridges the gap until that janitor has finished its
+  # first scan.
   - name: daybook-consumers
     rules:
       - alert: DaybookConsumerLagging
-        expr: max by (stream_namespace, stream, cursor) (last_over_time(daybook_cursor_lag_seconds[3m])) > 15 * 60
+        expr: |
+          max by (stream_namespace, stream, cursor) (last_over_time(daybook_cursor_lag_seconds[3m])) > 15 * 60
+          or max by (stream_namespace, topic, group) (last_over_time(daybook_group_lag_seconds[3m])) > 15 * 60
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Cursor {{ $labels.cursor }} of stream {{ $labels.stream }} is {{ $value | humanizeDuration }} behind
-          action: Start or speed up its consumer. Remove an obsolete cursor with `daybook stream cursor delete`.
+          summary: "{{ if $labels.topic }}Group {{ $labels.group }} of topic {{ $labels.topic }}{{ else }}Cursor {{ $labels.cursor }} of stream {{ $labels.stream }}{{ end }} is {{ $value | humanizeDuration }} behind"
+          action: Start or speed up its consumer. {{ if $labels.topic }}`daybook group describe` shows the lag of each partition.{{ else }}Remove an obsolete cursor with `daybook stream cursor delete`.{{ end }}
 
       - alert: DaybookConsumerDead
         expr: |
@@ -288,6 +291,14 @@ groups:
         annotations:
           summary: "{{ $value }} cursors of namespace {{ $labels.stream_namespace }} have no metrics"
           action: Raise janitor.metrics.cursors-max on all proxies and janitors, or delete obsolete cursors.
+
+      - alert: DaybookGroupOffsetsOmitted
+        expr: max by (stream_namespace) (daybook_janitor_omitted_group_offsets) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} offsets of Kafka consumer groups in namespace {{ $labels.stream_namespace }} have no metrics"
+          action: Raise janitor.metrics.cursors-max on all proxies and janitors, or delete obsolete groups.
 
   - name: daybook-zookeeper
     rules:

@@ -1,9 +1,9 @@
-// The consumers of all streams, and those of one stream. A consumer is shown through its cursor.
+// The consumers of all streams, and those of one stream. A consumer is a cursor, or a Kafka consumer group's offset in one partition.
 
 import { request, streamPath } from "./api.js";
 import { confirmDeletion, field, openDialog } from "./dialog.js";
 import { h } from "./dom.js";
-import { count, span, time } from "./format.js";
+import { count, plural, span, time } from "./format.js";
 import { Listing, staleNotice } from "./listing.js";
 import { emptyState, lag, pageHeader, stateBadge, streamHref, streamLink, table } from "./parts.js";
 import { whenLoaded } from "./token.js";
@@ -20,42 +20,54 @@ export const close = () => listing.close();
 
 export const view = () => [
   pageHeader("Consumers"),
-  h("p.quiet", null, "Each consumer has a cursor, which stores its committed offset. Lag is the number of unread records. Java and gRPC consumers hold a lease on their cursor while they run; HTTP consumers do not."),
-  whenLoaded(listing.source, (page) => [staleNotice(page), listing.toolbar("Filter by consumer or stream", page.matching), list(page.consumers)]),
+  h("p.quiet", null, "A consumer stores its committed offset in a cursor, or in a Kafka consumer group, which has one row for each partition. Lag is the number of unread records. Java and gRPC consumers hold a lease on their cursor while they run; HTTP consumers do not."),
+  whenLoaded(listing.source, (page) => [staleNotice(page), groupsNotice(page), listing.toolbar("Filter by consumer or stream", page.matching), list(page.consumers)]),
 ];
 
 function list(consumers) {
   if (consumers.length === 0) return emptyState(listing.filter ? `No consumer or stream name contains “${listing.filter}”.` : NO_CONSUMERS);
   return table(
     "Consumers",
-    [listing.sortable("Consumer", "name"), listing.sortable("Stream", "stream"), { title: "Lease" }, { title: "Committed offset", number: true }, listing.sortable("Lag", "lag", true), listing.sortable("Last update", "updated", true)],
+    [listing.sortable("Consumer", "name"), listing.sortable("Stream", "stream"), { title: "State" }, { title: "Committed offset", number: true }, listing.sortable("Lag", "lag", true), listing.sortable("Last update", "updated", true)],
     consumers.map((each) => ({
-      key: JSON.stringify([each.stream, each.name]),
-      cells: [h("span.name", null, each.name), streamLink(each.stream, "consumers"), state(each), offsetLink(each), lag(each.lag), time(each.updated)],
+      key: JSON.stringify([each.stream, each.kind, each.name]),
+      cells: [label(each), streamLink(each.stream, "consumers"), state(each), offsetLink(each), lag(each.lag), time(each.updated)],
     })),
   );
 }
 
+const isGroup = (consumer) => consumer.kind === "GROUP";
+
+const label = (consumer) => [h("span.name", null, consumer.name), isGroup(consumer) && [" ", h("span.word", null, "Kafka group")]];
+
+const groupsNotice = ({ groupsProblem }) => groupsProblem && h("p.failed", { role: "alert" }, `Kafka consumer groups are missing or show their last known offsets: ${groupsProblem}`);
+
 const state = (consumer) => [
-  h("span", { title: consumer.holder && `Holder: ${consumer.holder}` }, stateBadge(consumer.state)),
+  isGroup(consumer)
+    ? h(consumer.members > 0 ? "span.word.ok" : "span.word.plain", null, consumer.members > 0 ? plural(consumer.members, "member") : "no members")
+    : h("span", { title: consumer.holder && `Holder: ${consumer.holder}` }, stateBadge(consumer.state)),
   consumer.truncated > 0 && [" ", h("span.word.critical", null, `${count(consumer.truncated)} deleted unread`)],
 ];
 
 const offsetLink = (consumer) => h("a", { href: streamHref(consumer.stream, "records", consumer.offset) }, consumer.offset);
 
 /** Renders the consumers of one stream. Calls refresh() after the user has changed one. */
-export function consumersTab(stream, { stream: { status }, consumers }, refresh) {
+export const consumersTab = (stream, details, refresh) => [groupsNotice(details), streamConsumers(stream, details, refresh)];
+
+function streamConsumers(stream, { stream: { status }, consumers }, refresh) {
   if (consumers.length === 0) return emptyState(NO_CONSUMERS);
   const age = ({ oldestUnread }) => (oldestUnread === undefined ? "–" : `${span((status.time - oldestUnread) / 1000)} old`);
   const actions = (consumer) =>
-    h("div.line.row-actions", null, h("button", { onclick: () => move(stream, consumer, refresh) }, "Set offset"), h("button.danger", { onclick: () => remove(stream, consumer, refresh) }, "Delete"));
+    isGroup(consumer)
+      ? h("span.quiet", null, "use Kafka's tools")
+      : h("div.line.row-actions", null, h("button", { onclick: () => move(stream, consumer, refresh) }, "Set offset"), h("button.danger", { onclick: () => remove(stream, consumer, refresh) }, "Delete"));
   return table(
     "Consumers",
-    [{ title: "Consumer" }, { title: "Lease" }, { title: "Committed offset", number: true }, { title: "Lag", number: true }, { title: "Oldest unread", number: true }, { title: "Last update", number: true }, { title: "Actions", number: true }],
+    [{ title: "Consumer" }, { title: "State" }, { title: "Committed offset", number: true }, { title: "Lag", number: true }, { title: "Oldest unread", number: true }, { title: "Last update", number: true }, { title: "Actions", number: true }],
     // Rows that were sorted by lag would move while the user aims at their buttons.
     consumers
       .toSorted((a, b) => a.name.localeCompare(b.name, "en"))
-      .map((each) => ({ key: each.name, cells: [h("span.name", null, each.name), state(each), offsetLink(each), lag(each.lag), age(each), time(each.updated), actions(each)] })),
+      .map((each) => ({ key: `${each.kind} ${each.name}`, cells: [label(each), state(each), offsetLink(each), lag(each.lag), age(each), time(each.updated), actions(each)] })),
   );
 }
 

@@ -460,6 +460,30 @@ tests:
               action: "Start or speed up its consumer. Remove an obsolete cursor with `daybook stream cursor delete`."
       - {alertname: DaybookConsumerLagging, eval_time: 23m, exp_alerts: []}
 
+  - name: a group that lags in two partitions raises one alert
+    interval: 1m
+    input_series:
+      - {series: 'daybook_group_lag_seconds{stream_namespace="default", stream="orders", topic="orders", partition="0", group="billing", instance="p1"}', values: 1800x70}
+      - {series: 'daybook_group_lag_seconds{stream_namespace="default", stream="orders/1", topic="orders", partition="1", group="billing", instance="p1"}', values: 3600x70}
+      - {series: 'daybook_group_lag_seconds{stream_namespace="default", stream="orders", topic="orders", partition="0", group="audit", instance="p1"}', values: 30x70}
+      - {series: 'daybook_janitor_omitted_group_offsets{stream_namespace="default", instance="p1"}', values: 7x70}
+    alert_rule_test:
+      - alertname: DaybookConsumerLagging
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {stream_namespace: default, topic: orders, group: billing, severity: warning}
+            exp_annotations:
+              summary: "Group billing of topic orders is 1h 0m 0s behind"
+              action: "Start or speed up its consumer. `daybook group describe` shows the lag of each partition."
+      - {alertname: DaybookGroupOffsetsOmitted, eval_time: 30m, exp_alerts: []}
+      - alertname: DaybookGroupOffsetsOmitted
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: {stream_namespace: default, severity: warning}
+            exp_annotations:
+              summary: "7 offsets of Kafka consumer groups in namespace default have no metrics"
+              action: "Raise janitor.metrics.cursors-max on all proxies and janitors, or delete obsolete groups."
+
   - name: consumers die, with and without unread records
     interval: 1m
     input_series:

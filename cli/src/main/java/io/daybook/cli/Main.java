@@ -12,6 +12,7 @@ import io.daybook.cli.dev.SimulateCommand;
 import io.daybook.cli.dev.TestCommand;
 import io.daybook.cli.dev.TutorialCommand;
 import io.daybook.cli.dev.ZooKeeperCommand;
+import io.daybook.cli.group.GroupCommand;
 import io.daybook.cli.input.StandardInput;
 import io.daybook.cli.ledger.LedgerCommand;
 import io.daybook.cli.output.StandardOutput;
@@ -49,6 +50,7 @@ public final class Main extends CommandGroup {
             PackageCommand.class,
             DevCommand.class,
             StreamCommand.class,
+            GroupCommand.class,
             LedgerCommand.class,
             BookieCommand.class,
             ProxyCommand.class,

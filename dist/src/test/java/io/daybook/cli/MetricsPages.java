@@ -18,6 +18,7 @@ import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogWriter;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.summary.ScanConfig;
+import io.daybook.proxy.server.KafkaPortConfig;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.stream.StreamConfig;
@@ -30,6 +31,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
 
 /** Scrapes real servers for the tests of dashboards and alerts. */
 public final class MetricsPages {
@@ -37,7 +41,7 @@ public final class MetricsPages {
 
     /**
      * Returns the pages {@code /metrics?legacy=false} of a bookie, a proxy and a ZooKeeper server. The process has loaded
-     * a certificate, and the cluster has a stream with a cursor.
+     * a certificate, and the cluster has a stream with a cursor and a Kafka consumer group.
      */
     public static List<String> scrape(Path directory) throws IOException {
         CommandOutcome.daybook("tls", "init", directory.resolve("tls").toString(), "client/app")
@@ -63,17 +67,37 @@ public final class MetricsPages {
                         cluster.uri(),
                         ClientConfig.DEFAULT,
                         NamespaceConfig.DEFAULT,
-                        ProxyConfig.DEFAULT,
+                        ProxyConfig.builder().kafka(KafkaPortConfig.at(0)).build(),
                         new ScanConfig(Duration.ofMillis(100), 10, 10)));
                 Daybook client = Daybook.connect("daybook://" + proxy.address())) {
             admin.serve(cluster.bookie(0));
+            CommandOutcome.daybook(
+                    "stream",
+                    "defaults",
+                    "--replication",
+                    "1/1/1",
+                    "--metadata",
+                    cluster.uri().toString());
             client.createIfMissing("orders", StreamConfig.DEFAULT.withReplication(new Replication(1, 1, 1)));
             try (LogWriter writer = client.openWriter("orders")) {
                 writer.append("one");
             }
             client.openReader("orders", "billing").close();
+            commitGroupOffset(proxy);
             await().until(() -> get(proxy.adminAddress()).contains("daybook_cursor_lag_seconds{"));
+            await().until(() -> get(proxy.adminAddress()).contains("daybook_group_lag_seconds{"));
             return List.of(get(admin.address()), get(proxy.adminAddress()));
+        }
+    }
+
+    private static void commitGroupOffset(ProxyProcess proxy) {
+        try (Admin kafka = Admin.create(
+                Map.of("bootstrap.servers", proxy.kafkaAddress().orElseThrow().toString()))) {
+            kafka.alterConsumerGroupOffsets("audit", Map.of(new TopicPartition("orders", 0), new OffsetAndMetadata(0)))
+                    .all()
+                    .toCompletionStage()
+                    .toCompletableFuture()
+                    .join();
         }
     }
 

@@ -24,6 +24,7 @@ import io.daybook.ledger.metadata.SessionGauge;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.summary.NamespaceMetrics;
+import io.daybook.proxy.kafka.group.StoredGroups;
 import io.daybook.stream.reader.ReaderConfig;
 import io.daybook.stream.writer.WriterConfig;
 import java.util.List;
@@ -36,7 +37,7 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "janitor",
         description =
-                "Runs a janitor for a namespace until it is interrupted. The janitor applies retention, deletes the ledgers of truncated and deleted streams, and exports the lag of cursors as metrics. If several janitors run, one is elected to do the work.",
+                "Runs a janitor for a namespace until it is interrupted. The janitor applies retention, deletes the ledgers of truncated and deleted streams, and exports the lag of cursors and Kafka consumer groups as metrics. If several janitors run, one is elected to do the work.",
         footer = {
             "",
             "Example: daybook cluster janitor --metadata zk+hierarchical://127.0.0.1:2181/ledgers --set janitor.admin.port=8083"
@@ -97,7 +98,12 @@ final class JanitorCommand implements Callable<Integer> {
                 Namespace streams = connection.namespace(namespace.root, namespace.name, ONE_RECORD);
                 Janitor janitor = connection.janitor(namespace.root, namespace.name);
                 NamespaceMetrics scan = new NamespaceMetrics(
-                        streams, namespace.name, settings.scan(), janitor::isActive, connection.loop());
+                        streams,
+                        new StoredGroups(streams, connection.loop()),
+                        namespace.name,
+                        settings.scan(),
+                        janitor::isActive,
+                        connection.loop());
                 AdminServer admin = openAdmin(settings, metrics, scan)) {
             janitor.start();
             scan.start();

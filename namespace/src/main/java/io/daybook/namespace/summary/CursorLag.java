@@ -15,7 +15,8 @@ import io.daybook.stream.StreamInfo;
  * @param updatedMillis the time of the last commit or lease renewal, in milliseconds since the epoch
  */
 public record CursorLag(
-        String name, long offset, long records, long truncated, State state, String holder, long updatedMillis) {
+        String name, long offset, long records, long truncated, State state, String holder, long updatedMillis)
+        implements ConsumerLag {
 
     /** Whether a consumer holds a cursor. */
     public enum State {

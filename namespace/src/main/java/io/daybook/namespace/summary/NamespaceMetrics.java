@@ -6,7 +6,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.summary.CursorLag.State;
-import io.daybook.namespace.summary.ScanResult.CursorSample;
+import io.daybook.namespace.summary.ScanResult.ConsumerSample;
 import io.daybook.namespace.summary.ScanResult.StreamSample;
 import java.time.Duration;
 import java.util.Collections;
@@ -15,8 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * The metrics of all streams and cursors of a namespace. Only the active janitor scans the streams and exports the
- * result, so each series has one source, and does not depend on a running consumer or on the stream's owner.
+ * The metrics of all streams, cursors and Kafka consumer groups of a namespace. Only the active janitor scans the
+ * streams and exports the result, so each series has one source, and does not depend on a running consumer or on the
+ * stream's owner.
  *
  * <p>Thread safety: all methods may be called from any thread. Scans run on the loop.
  */
@@ -30,6 +31,7 @@ public final class NamespaceMetrics implements AutoCloseable {
     private static final int PAUSE_FACTOR = 3;
 
     private final Namespace namespace;
+    private final GroupSource groups;
     private final String name;
     private final ScanConfig config;
     private final BooleanSupplier active;
@@ -45,13 +47,21 @@ public final class NamespaceMetrics implements AutoCloseable {
      * Creates metrics that stay empty until they are started.
      *
      * @param namespace the namespace, which the caller closes after this object
+     * @param groups reads the Kafka consumer groups of the namespace
      * @param name the name of the namespace, which is a tag of every series
      * @param config the interval of the scans, and the limits on the number of series
      * @param active returns whether the janitor of this process is the active one
      * @param loop runs the scans
      */
-    public NamespaceMetrics(Namespace namespace, String name, ScanConfig config, BooleanSupplier active, Loop loop) {
+    public NamespaceMetrics(
+            Namespace namespace,
+            GroupSource groups,
+            String name,
+            ScanConfig config,
+            BooleanSupplier active,
+            Loop loop) {
         this.namespace = namespace;
+        this.groups = groups;
         this.name = name;
         this.config = config;
         this.active = active;
@@ -79,16 +89,19 @@ public final class NamespaceMetrics implements AutoCloseable {
         }
         pause = config.interval();
         Leadership leadership = new Leadership();
-        return new StreamScan(namespace, config, result, leadership, loop).run().thenAccept(next -> {
-            long endNanos = loop.clock().nanos();
-            if (leadership.getAsBoolean()) {
-                result = next;
-                resultNanos = endNanos;
-                // Failed streams take long because of timeouts, not because of load, and their recovery must show soon.
-                long factor = next.failedStreams() == 0 ? PAUSE_FACTOR : 0;
-                pause = Collections.max(List.of(pause, Duration.ofNanos(factor * (endNanos - startNanos))));
-            }
-        });
+        return new StreamScan(namespace, groups, config, result, leadership, loop)
+                .run()
+                .thenAccept(next -> {
+                    long endNanos = loop.clock().nanos();
+                    if (leadership.getAsBoolean()) {
+                        result = next;
+                        resultNanos = endNanos;
+                        // Failed streams take long because of timeouts, not because of load, and their recovery must
+                        // show soon.
+                        long factor = next.failedStreams() == 0 ? PAUSE_FACTOR : 0;
+                        pause = Collections.max(List.of(pause, Duration.ofNanos(factor * (endNanos - startNanos))));
+                    }
+                });
     }
 
     /** Stays false once the janitor was seen inactive, because the scan has then skipped streams. */
@@ -119,8 +132,9 @@ public final class NamespaceMetrics implements AutoCloseable {
         snapshot.gauge("daybook.janitor.scan.failed.streams", NAMESPACE, name).set(last.failedStreams());
         snapshot.gauge("daybook.janitor.omitted.streams", NAMESPACE, name).set(last.omittedStreams());
         snapshot.gauge("daybook.janitor.omitted.cursors", NAMESPACE, name).set(last.omittedCursors());
+        snapshot.gauge("daybook.janitor.omitted.group.offsets", NAMESPACE, name).set(last.omittedGroupOffsets());
         last.streams().forEach(stream -> add(stream, snapshot));
-        last.cursors().forEach(cursor -> add(cursor, snapshot));
+        last.consumers().forEach(consumer -> add(consumer, snapshot));
     }
 
     private void add(StreamSample stream, Metrics snapshot) {
@@ -130,8 +144,15 @@ public final class NamespaceMetrics implements AutoCloseable {
         snapshot.gauge("daybook.stream.tail.offset", tags).set(stream.tail());
     }
 
-    private void add(CursorSample cursor, Metrics snapshot) {
-        CursorLag lag = cursor.lag();
+    private void add(ConsumerSample consumer, Metrics snapshot) {
+        if (consumer.lag() instanceof GroupLag group) {
+            addGroup(consumer, group, snapshot);
+        } else if (consumer.lag() instanceof CursorLag cursor) {
+            addCursor(consumer, cursor, snapshot);
+        }
+    }
+
+    private void addCursor(ConsumerSample cursor, CursorLag lag, Metrics snapshot) {
         String[] tags = {NAMESPACE, name, "stream", cursor.stream().name(), "cursor", lag.name()};
         snapshot.gauge("daybook.cursor.offset", tags).set(lag.offset());
         snapshot.gauge("daybook.cursor.lag.records", tags).set(lag.records());
@@ -141,6 +162,31 @@ public final class NamespaceMetrics implements AutoCloseable {
         cursor.lagMillis()
                 .ifPresent(millis ->
                         snapshot.gauge("daybook.cursor.lag.seconds", tags).set(millis / 1_000));
+    }
+
+    private void addGroup(ConsumerSample sample, GroupLag lag, Metrics snapshot) {
+        GroupOffset committed = lag.committed();
+        String partition = Integer.toString(committed.partition());
+        String[] tags = {
+            NAMESPACE,
+            name,
+            "stream",
+            committed.stream(),
+            "topic",
+            committed.topic(),
+            "partition",
+            partition,
+            "group",
+            lag.name()
+        };
+        snapshot.gauge("daybook.group.offset", tags).set(lag.offset());
+        snapshot.gauge("daybook.group.lag.records", tags).set(lag.records());
+        snapshot.gauge("daybook.group.truncated.records", tags).set(lag.truncated());
+        sample.lagMillis()
+                .ifPresent(millis ->
+                        snapshot.gauge("daybook.group.lag.seconds", tags).set(millis / 1_000));
+        snapshot.gauge("daybook.group.members", NAMESPACE, name, "group", lag.name())
+                .set(committed.group().members());
     }
 
     /** Stops scanning and exporting. */

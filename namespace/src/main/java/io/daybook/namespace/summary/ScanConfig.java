@@ -9,7 +9,8 @@ import java.time.Duration;
  *
  * @param interval the minimum time from the end of one scan to the start of the next
  * @param streamsMax how many streams get metrics; the largest ones are chosen
- * @param cursorsMax how many cursors get metrics; those with the most unread records are chosen
+ * @param cursorsMax how many cursors get metrics, and how many offsets of Kafka consumer groups; those
+ *     with the most unread records are chosen
  */
 public record ScanConfig(Duration interval, int streamsMax, int cursorsMax) {
     private static final int LIMIT_MAX = 100_000;

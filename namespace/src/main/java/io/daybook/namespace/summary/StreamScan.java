@@ -4,7 +4,7 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.namespace.Namespace;
-import io.daybook.namespace.summary.ScanResult.CursorSample;
+import io.daybook.namespace.summary.ScanResult.ConsumerSample;
 import io.daybook.namespace.summary.ScanResult.StreamSample;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
@@ -17,14 +17,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One pass over all streams of a namespace, which selects the largest streams and the cursors with the most lag.
+ * One pass over all streams of a namespace, which selects the largest streams and the consumers with the most lag.
  *
  * <p>A stream that cannot be read keeps its samples from the previous scan. Otherwise an outage of its bookies would
- * resolve the alerts about its consumers.
+ * resolve the alerts about its consumers. If the Kafka consumer groups cannot be read, their last known offsets apply.
  *
  * <p>Thread safety: confined to the loop.
  */
@@ -33,29 +34,44 @@ final class StreamScan {
     private static final int PAGE_SIZE = 1_000;
     private static final int PARALLELISM = 8;
 
+    /** The name under which the system streams of the groups count as one failed stream. */
+    private static final String GROUP_STREAMS = ".kafka/groups";
+
     // Ties are broken by name, so that the selection does not change from one scan to the next.
     private static final Comparator<StreamSample> LARGEST_FIRST =
             Comparator.comparingLong(StreamSample::bytes).reversed().thenComparing(StreamSample::name);
-    private static final Comparator<CursorSample> MOST_LAG_FIRST = Comparator.<CursorSample>comparingLong(
-                    cursor -> -cursor.lag().records())
-            .thenComparing(cursor -> cursor.stream().name())
-            .thenComparing(cursor -> cursor.lag().name());
+    private static final Comparator<ConsumerSample> MOST_LAG_FIRST = Comparator.<ConsumerSample>comparingLong(
+                    consumer -> -consumer.lag().records())
+            .thenComparing(consumer -> consumer.stream().name())
+            .thenComparing(consumer -> consumer.lag().name());
 
     private final Namespace namespace;
+    private final GroupSource groupSource;
     private final ScanConfig config;
     private final ScanResult previous;
     private final BooleanSupplier wanted;
     private final Loop loop;
 
     private final List<StreamSample> streams = new ArrayList<>();
-    private final List<CursorSample> cursors = new ArrayList<>();
+    private final List<ConsumerSample> cursors = new ArrayList<>();
+    private final List<ConsumerSample> groupOffsets = new ArrayList<>();
     private final Set<String> failed = new TreeSet<>();
+    private ConsumerGroups groups;
     private long omittedStreams;
     private long omittedCursors;
+    private long omittedGroupOffsets;
 
     /** @param wanted the scan ends early, with an incomplete result, once this returns false */
-    StreamScan(Namespace namespace, ScanConfig config, ScanResult previous, BooleanSupplier wanted, Loop loop) {
+    StreamScan(
+            Namespace namespace,
+            GroupSource groupSource,
+            ScanConfig config,
+            ScanResult previous,
+            BooleanSupplier wanted,
+            Loop loop) {
         this.namespace = namespace;
+        this.groupSource = groupSource;
+        this.groups = previous.groups();
         this.config = config;
         this.previous = previous;
         this.wanted = wanted;
@@ -67,12 +83,19 @@ final class StreamScan {
         return scanAfter("")
                 .thenRun(this::keepSamplesOfFailedStreams)
                 .thenCompose(done -> addLagTimes())
-                .thenApply(timed ->
-                        new ScanResult(List.copyOf(streams), timed, omittedStreams, omittedCursors, failed.size()));
+                .thenApply(timed -> new ScanResult(
+                        List.copyOf(streams),
+                        timed,
+                        groups,
+                        omittedStreams,
+                        omittedCursors,
+                        omittedGroupOffsets,
+                        failed.size()));
     }
 
     private Promise<Void> scanAfter(String after) {
-        return loop.<List<String>>adopt(namespace.list("", after, PAGE_SIZE))
+        return readGroups()
+                .thenCompose(read -> loop.<List<String>>adopt(namespace.list("", after, PAGE_SIZE)))
                 .thenCompose(names -> Async.forEachWhile(loop, names, PARALLELISM, wanted, this::scan)
                         .thenRun(this::applyLimits)
                         .thenCompose(done -> names.size() < PAGE_SIZE || !wanted.getAsBoolean()
@@ -80,9 +103,22 @@ final class StreamScan {
                                 : scanAfter(names.get(PAGE_SIZE - 1))));
     }
 
+    /** Runs before each page of streams, because offsets that are older than the tails overstate the lag. */
+    private Promise<Void> readGroups() {
+        if (failed.contains(GROUP_STREAMS)) {
+            return loop.completed(null);
+        }
+        return loop.<ConsumerGroups>adopt(groupSource.read())
+                .thenAccept(read -> groups = read)
+                .recover(StreamException.class, failure -> {
+                    onFailure(GROUP_STREAMS, failure);
+                    return null;
+                });
+    }
+
     private Promise<Void> scan(String name) {
         return loop.<LogStream>adopt(namespace.open(name))
-                .thenCompose(stream -> loop.<StreamSummary>adopt(StreamSummary.of(stream, loop.clock()))
+                .thenCompose(stream -> loop.<StreamSummary>adopt(StreamSummary.of(stream, groups, loop.clock()))
                         .thenAccept(summary -> add(stream, summary)))
                 .recover(StreamException.class, failure -> {
                     onFailure(name, failure);
@@ -96,9 +132,14 @@ final class StreamScan {
                 summary.bytes(),
                 summary.info().head(),
                 summary.info().tail()));
-        for (CursorLag lag : summary.cursors()) {
-            cursors.add(new CursorSample(stream, lag, OptionalLong.empty(), OptionalLong.empty()));
+        for (ConsumerLag lag : summary.consumers()) {
+            add(new ConsumerSample(stream, lag, OptionalLong.empty(), OptionalLong.empty()));
         }
+    }
+
+    /** Groups have a limit of their own, so that a topic with many partitions does not displace the cursors. */
+    private void add(ConsumerSample consumer) {
+        (consumer.lag() instanceof GroupLag ? groupOffsets : cursors).add(consumer);
     }
 
     private void onFailure(String name, StreamException failure) {
@@ -114,15 +155,16 @@ final class StreamScan {
 
     private void keepSamplesOfFailedStreams() {
         previous.streams().stream().filter(each -> failed.contains(each.name())).forEach(streams::add);
-        previous.cursors().stream()
+        previous.consumers().stream()
                 .filter(each -> failed.contains(each.stream().name()))
-                .forEach(cursors::add);
+                .forEach(this::add);
         applyLimits();
     }
 
     private void applyLimits() {
         omittedStreams += keepFirst(streams, LARGEST_FIRST, config.streamsMax());
         omittedCursors += keepFirst(cursors, MOST_LAG_FIRST, config.cursorsMax());
+        omittedGroupOffsets += keepFirst(groupOffsets, MOST_LAG_FIRST, config.cursorsMax());
     }
 
     /** Returns the number of samples that were removed. */
@@ -134,37 +176,39 @@ final class StreamScan {
         return count;
     }
 
-    /** Finds the lag in time of the selected cursors. A cursor that has not moved needs no read. */
-    private Promise<List<CursorSample>> addLagTimes() {
+    /** Finds the lag in time of the selected consumers. A consumer that has not moved needs no read. */
+    private Promise<List<ConsumerSample>> addLagTimes() {
         Map<String, Long> known = new TreeMap<>();
-        for (CursorSample cursor : previous.cursors()) {
-            cursor.oldestUnreadMillis().ifPresent(millis -> known.put(cursor.position(), millis));
+        for (ConsumerSample consumer : previous.consumers()) {
+            consumer.oldestUnreadMillis().ifPresent(millis -> known.put(consumer.position(), millis));
         }
-        return Async.map(loop, cursors, PARALLELISM, cursor -> {
-            Long millis = known.get(cursor.position());
-            if (cursor.lag().records() <= cursor.lag().truncated()) {
-                return loop.completed(
-                        new CursorSample(cursor.stream(), cursor.lag(), OptionalLong.empty(), OptionalLong.of(0)));
+        List<ConsumerSample> selected =
+                Stream.concat(cursors.stream(), groupOffsets.stream()).toList();
+        return Async.map(loop, selected, PARALLELISM, consumer -> {
+            Long millis = known.get(consumer.position());
+            if (consumer.lag().records() <= consumer.lag().truncated()) {
+                return loop.completed(new ConsumerSample(
+                        consumer.stream(), consumer.lag(), OptionalLong.empty(), OptionalLong.of(0)));
             }
-            return millis == null ? readLagTime(cursor) : loop.completed(withOldestUnread(cursor, millis));
+            return millis == null ? readLagTime(consumer) : loop.completed(withOldestUnread(consumer, millis));
         });
     }
 
-    private Promise<CursorSample> readLagTime(CursorSample cursor) {
-        String name = cursor.stream().name();
+    private Promise<ConsumerSample> readLagTime(ConsumerSample consumer) {
+        String name = consumer.stream().name();
         if (failed.contains(name) || !wanted.getAsBoolean()) {
-            return loop.completed(cursor);
+            return loop.completed(consumer);
         }
-        return loop.<OptionalLong>adopt(StreamSummary.oldestUnreadMillis(cursor.stream(), cursor.lag()))
-                .thenApply(millis -> millis.isPresent() ? withOldestUnread(cursor, millis.getAsLong()) : cursor)
+        return loop.<OptionalLong>adopt(StreamSummary.oldestUnreadMillis(consumer.stream(), consumer.lag()))
+                .thenApply(millis -> millis.isPresent() ? withOldestUnread(consumer, millis.getAsLong()) : consumer)
                 .recover(StreamException.class, failure -> {
                     onFailure(name, failure);
-                    return cursor;
+                    return consumer;
                 });
     }
 
-    private CursorSample withOldestUnread(CursorSample cursor, long millis) {
+    private ConsumerSample withOldestUnread(ConsumerSample consumer, long millis) {
         long age = Math.max(0, loop.clock().millis() - millis);
-        return new CursorSample(cursor.stream(), cursor.lag(), OptionalLong.of(millis), OptionalLong.of(age));
+        return new ConsumerSample(consumer.stream(), consumer.lag(), OptionalLong.of(millis), OptionalLong.of(age));
     }
 }

@@ -11,32 +11,49 @@ import io.daybook.stream.StreamInfo;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
- * The size of a stream and the lag of its cursors at one moment. A summary is read from the metadata and the bookies,
+ * The size of a stream and the lag of its consumers at one moment. A summary is read from the metadata and the bookies,
  * so it needs no owner and does not disturb one. Futures complete on an I/O thread, and fail like those of
  * {@link LogStream}.
  *
  * @param info the offsets, settings, owner and segments; the tail includes the confirmed records of an open segment
  * @param cursors the cursors, sorted by name
+ * @param groups the Kafka consumer groups that have an offset in the stream, sorted by name
  */
-public record StreamSummary(StreamInfo info, List<CursorLag> cursors) {
+public record StreamSummary(StreamInfo info, List<CursorLag> cursors, List<GroupLag> groups) {
     private static final ReaderOptions SKIPPING_GAPS = ReaderOptions.skipping(Gap.Reason.values());
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(10);
 
     public StreamSummary {
         cursors = List.copyOf(cursors);
+        groups = List.copyOf(groups);
     }
 
     /**
-     * Reads the summary of a stream.
+     * Reads the summary of a stream, without Kafka consumer groups.
      *
      * @param stream the stream, from a direct client or a proxy client
      * @param clock decides whether the lease of a cursor has expired
      * @return a future with the summary. It fails with {@code NotFound} or {@code Deleted} if the stream is gone.
      */
     public static CompletableFuture<StreamSummary> of(LogStream stream, Clock clock) {
+        return of(stream, ConsumerGroups.EMPTY, clock);
+    }
+
+    /**
+     * Reads the summary of a stream, including the lag of Kafka consumer groups.
+     *
+     * @param stream the stream, from a direct client or a proxy client
+     * @param groups the groups of the stream's namespace
+     * @param clock decides whether the lease of a cursor has expired
+     * @return a future with the summary. It fails with {@code NotFound} or {@code Deleted} if the stream is gone.
+     */
+    public static CompletableFuture<StreamSummary> of(LogStream stream, ConsumerGroups groups, Clock clock) {
         long startMillis = clock.millis();
         // The cursors are read first, so that the tail is at least as recent as their offsets.
         return Futures.own(stream.cursors()
@@ -45,26 +62,30 @@ public record StreamSummary(StreamInfo info, List<CursorLag> cursors) {
                                 info,
                                 cursors.stream()
                                         .map(cursor -> CursorLag.of(cursor, info, startMillis))
+                                        .toList(),
+                                groups.offsetsIn(info.id(), stream.name()).stream()
+                                        .map(committed -> GroupLag.of(committed, info))
                                         .toList()))));
     }
 
     /**
-     * Finds the timestamp of the oldest record that a cursor has not read and that still exists. The age of that record
-     * is the cursor's lag in time. This opens a reader, which costs more than a summary.
+     * Finds the timestamp of the oldest record that a consumer has not read and that still exists. The age of that record
+     * is the consumer's lag in time. This opens a reader, which costs more than a summary.
      *
-     * @param stream the stream of the cursor
-     * @param cursor a cursor from a summary of {@code stream}
+     * @param stream the stream of the consumer
+     * @param consumer a consumer from a summary of {@code stream}
      * @return a future with the timestamp in milliseconds since the epoch. It is empty if there is no such record, or
      *     if the record does not arrive within 10 s.
      */
-    public static CompletableFuture<OptionalLong> oldestUnreadMillis(LogStream stream, CursorLag cursor) {
-        if (cursor.records() <= cursor.truncated()) {
+    public static CompletableFuture<OptionalLong> oldestUnreadMillis(LogStream stream, ConsumerLag consumer) {
+        if (consumer.records() <= consumer.truncated()) {
             return CompletableFuture.completedFuture(OptionalLong.empty());
         }
-        return Futures.own(stream.openReader(StartPosition.offset(cursor.offset() + cursor.truncated()), SKIPPING_GAPS)
-                .thenCompose(
-                        reader -> reader.next(1, 1, READ_TIMEOUT).whenComplete((records, failure) -> reader.close()))
-                .thenApply(StreamSummary::firstTimestamp));
+        return Futures.own(
+                stream.openReader(StartPosition.offset(consumer.offset() + consumer.truncated()), SKIPPING_GAPS)
+                        .thenCompose(reader ->
+                                reader.next(1, 1, READ_TIMEOUT).whenComplete((records, failure) -> reader.close()))
+                        .thenApply(StreamSummary::firstTimestamp));
     }
 
     private static OptionalLong firstTimestamp(Records records) {
@@ -81,8 +102,17 @@ public record StreamSummary(StreamInfo info, List<CursorLag> cursors) {
         return info.segments().stream().mapToLong(StreamInfo.Segment::bytes).sum();
     }
 
-    /** Returns the largest lag of a cursor in records, or 0 if the stream has no cursors. */
+    /** Returns the cursors and then the groups. A cursor that is the copy of a listed group's offset is omitted. */
+    public List<ConsumerLag> consumers() {
+        Set<String> copies = new TreeSet<>();
+        groups.forEach(group -> copies.add(GroupOffset.CURSOR_PREFIX + group.name()));
+        return Stream.<ConsumerLag>concat(
+                        cursors.stream().filter(cursor -> !copies.contains(cursor.name())), groups.stream())
+                .toList();
+    }
+
+    /** Returns the largest lag of a consumer in records, or 0 if the stream has no consumers. */
     public long lagMax() {
-        return cursors.stream().mapToLong(CursorLag::records).max().orElse(0);
+        return consumers().stream().mapToLong(ConsumerLag::records).max().orElse(0);
     }
 }

@@ -12,6 +12,7 @@ import io.daybook.base.time.Clock;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.client.Namespaces;
+import io.daybook.namespace.summary.GroupSource;
 import io.daybook.proxy.console.ConsoleResponses.ClusterSample;
 import io.daybook.proxy.console.ConsoleResponses.StreamList;
 import io.daybook.proxy.console.ConsoleResponses.StreamRow;
@@ -46,7 +47,7 @@ class StreamTrackerTest {
     private final ThreadLoop loop = ThreadLoop.start("tracker", clock);
     private final Namespace namespace =
             Awaiting.real(Namespaces.connect(SharedCluster.uri().toString(), SharedCluster.newNamespace()));
-    private final StreamTracker tracker = new StreamTracker(namespace, loop);
+    private final StreamTracker tracker = new StreamTracker(namespace, GroupSource.NONE, loop);
 
     @AfterEach
     void close() {

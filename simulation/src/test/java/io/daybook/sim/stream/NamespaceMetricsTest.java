@@ -6,31 +6,40 @@ import static org.assertj.core.api.Assertions.entry;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.retention.Janitor;
+import io.daybook.namespace.summary.ConsumerGroups;
+import io.daybook.namespace.summary.GroupOffset;
+import io.daybook.namespace.summary.GroupSource;
 import io.daybook.namespace.summary.NamespaceMetrics;
 import io.daybook.namespace.summary.ScanConfig;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamCursor;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamWriter;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Tests the metrics that the active janitor exports for streams and cursors. */
+/** Tests the metrics that the active janitor exports for streams, cursors and Kafka consumer groups. */
 final class NamespaceMetricsTest {
     private static final Duration INTERVAL = Duration.ofSeconds(10);
     private static final String LAG = "daybook.cursor.lag.records";
     private static final String LAG_TIME = "daybook.cursor.lag.seconds";
+    private static final String GROUP_LAG = "daybook.group.lag.records";
 
     private final StreamWorld world = new StreamWorld(7);
     private final Namespace application = world.process("application");
     private final Janitor janitor = world.janitor();
+    private GroupSource groups = GroupSource.NONE;
 
     private NamespaceMetrics start(int limit) {
         NamespaceMetrics metrics = new NamespaceMetrics(
                 world.process("exporter"),
+                () -> groups.read(),
                 "default",
                 new ScanConfig(INTERVAL, limit, limit),
                 janitor::isActive,
@@ -61,6 +70,17 @@ final class NamespaceMetricsTest {
         return cursor;
     }
 
+    private static GroupOffset offset(String group, LogStream stream, long offset) {
+        return new GroupOffset(new ConsumerGroups.Group(group, "classic", 0), stream.name(), 0, stream.id(), offset, 0);
+    }
+
+    private void setOffsets(GroupOffset... offsets) {
+        List<GroupOffset> all = List.of(offsets);
+        ConsumerGroups state = new ConsumerGroups(
+                all.stream().map(GroupOffset::group).distinct().toList(), all);
+        groups = () -> CompletableFuture.completedFuture(state);
+    }
+
     /** Returns the series of a metric by the value of their last tag. */
     private static Map<String, Long> values(NamespaceMetrics metrics, String name) {
         Metrics snapshot = new Metrics();
@@ -88,6 +108,65 @@ final class NamespaceMetricsTest {
         // The last record is old too, but a consumer of an idle stream is not behind.
         assertThat(values(metrics, LAG_TIME)).containsEntry("live", 0L);
         assertThat(values(metrics, "daybook.stream.tail.offset")).containsExactly(entry("s", 10L));
+    }
+
+    @Test
+    void reportsAGroupWithoutMembersInPlaceOfItsCursor() {
+        LogStream stream = create("s", 10);
+        setOffsets(offset("dead", stream, 4), offset("ahead", stream, 11));
+        commit(application, "s", "kafka/dead", 2);
+        commit(application, "s", "dead", 9);
+        NamespaceMetrics metrics = start(10);
+        world.sim.runFor(Duration.ofMinutes(2));
+
+        assertThat(values(metrics, GROUP_LAG)).containsExactly(entry("ahead", 0L), entry("dead", 6L));
+        assertThat(values(metrics, "daybook.group.lag.seconds").get("dead")).isBetween(120L, 140L);
+        assertThat(values(metrics, "daybook.group.members")).containsEntry("dead", 0L);
+        assertThat(values(metrics, LAG)).containsExactly(entry("dead", 1L));
+    }
+
+    @Test
+    void ignoresTheGroupOffsetsOfARecreatedOrRenamedStream() {
+        setOffsets(offset("g", create("recreated", 2), 1), offset("h", create("renamed", 2), 1));
+        NamespaceMetrics metrics = start(10);
+        assertThat(values(metrics, GROUP_LAG)).hasSize(2);
+
+        world.await(application.delete("recreated"));
+        create("recreated", 5);
+        world.await(application.rename("renamed", "other"));
+        awaitScan();
+
+        assertThat(values(metrics, GROUP_LAG)).isEmpty();
+    }
+
+    @Test
+    void limitsGroupOffsetsWithoutDisplacingCursors() {
+        LogStream stream = create("s", 9);
+        setOffsets(offset("near", stream, 5), offset("far", stream, 0));
+        commit(application, "s", "current", 9);
+
+        NamespaceMetrics metrics = start(1);
+
+        assertThat(values(metrics, GROUP_LAG)).containsExactly(entry("far", 9L));
+        assertThat(values(metrics, "daybook.group.members")).containsOnlyKeys("far");
+        assertThat(values(metrics, "daybook.janitor.omitted.group.offsets")).containsValue(1L);
+        assertThat(values(metrics, LAG)).containsOnlyKeys("current");
+    }
+
+    @Test
+    void keepsTheLastOffsetsWhileTheGroupsCannotBeRead() {
+        setOffsets(offset("g", create("s", 3), 1));
+        NamespaceMetrics metrics = start(10);
+
+        groups = () -> CompletableFuture.failedFuture(
+                new StreamException.Unavailable(StreamException.Outcome.NOT_APPLIED, "no bookie responds", null));
+        commit(application, "s", "fresh", 2);
+        awaitScan();
+        awaitScan();
+
+        assertThat(values(metrics, GROUP_LAG)).containsExactly(entry("g", 2L));
+        assertThat(values(metrics, LAG)).containsExactly(entry("fresh", 1L));
+        assertThat(values(metrics, "daybook.janitor.scan.failed.streams")).containsValue(1L);
     }
 
     @Test

@@ -18,6 +18,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.time.SystemClock;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.summary.GroupSource;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import java.time.Duration;
@@ -54,8 +55,9 @@ public final class ConsoleApi implements HttpService, AutoCloseable {
     private final PeriodicTask scanning;
     private final PeriodicTask sampling;
 
-    private ConsoleApi(Namespace namespace, Supplier<CompletableFuture<BookieLoad>> bookies, ThreadLoop loop) {
-        StreamTracker tracker = new StreamTracker(namespace, loop);
+    private ConsoleApi(
+            Namespace namespace, GroupSource groups, Supplier<CompletableFuture<BookieLoad>> bookies, ThreadLoop loop) {
+        StreamTracker tracker = new StreamTracker(namespace, groups, loop);
         this.loop = loop;
         this.pages = new StreamPages(namespace, tracker, loop);
         this.sampler = new ClusterSampler(tracker, bookies, namespace.metrics(), loop);
@@ -72,10 +74,13 @@ public final class ConsoleApi implements HttpService, AutoCloseable {
      * Starts to sample the cluster in the background.
      *
      * @param namespace the namespace to show, which the caller closes after this API
+     * @param groups reads the Kafka consumer groups of the namespace
      * @param bookies polls the bookies for their load
      */
-    public static ConsoleApi start(Namespace namespace, Supplier<CompletableFuture<BookieLoad>> bookies) {
-        ConsoleApi api = new ConsoleApi(namespace, bookies, ThreadLoop.start("db-history", SystemClock.INSTANCE));
+    public static ConsoleApi start(
+            Namespace namespace, GroupSource groups, Supplier<CompletableFuture<BookieLoad>> bookies) {
+        ConsoleApi api =
+                new ConsoleApi(namespace, groups, bookies, ThreadLoop.start("db-history", SystemClock.INSTANCE));
         api.scanning.start(FIRST_SCAN_DELAY);
         api.sampling.start(SAMPLE_INTERVAL);
         return api;

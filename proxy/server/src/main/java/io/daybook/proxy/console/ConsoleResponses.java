@@ -35,17 +35,28 @@ final class ConsoleResponses {
             int consumers,
             long lag) {}
 
-    record StreamDetails(StreamRow stream, List<ConsumerRow> consumers, List<StreamSample> history) {}
+    record StreamDetails(
+            StreamRow stream,
+            List<ConsumerRow> consumers,
+            List<StreamSample> history,
+            @Nullable String groupsProblem) {}
 
     record StreamSample(long time, @Nullable Double recordsPerSecond, long bytes, long lag) {}
 
-    record ConsumerList(boolean current, int matching, List<ConsumerRow> consumers) {}
+    record ConsumerList(
+            boolean current,
+            int matching,
+            List<ConsumerRow> consumers,
+            @Nullable String groupsProblem) {}
 
+    /** A cursor, or the offset of a Kafka consumer group in one stream. Only a group has {@code members}. */
     record ConsumerRow(
             String stream,
             String name,
+            String kind,
             String state,
             @Nullable String holder,
+            @Nullable Integer members,
             String offset,
             long lag,
             long truncated,
@@ -53,7 +64,7 @@ final class ConsoleResponses {
             @Nullable Long oldestUnread) {
 
         ConsumerRow withOldestUnread(long millis) {
-            return new ConsumerRow(stream, name, state, holder, offset, lag, truncated, updated, millis);
+            return new ConsumerRow(stream, name, kind, state, holder, members, offset, lag, truncated, updated, millis);
         }
     }
 

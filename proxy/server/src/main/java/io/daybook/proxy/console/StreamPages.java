@@ -5,7 +5,7 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.namespace.Namespace;
-import io.daybook.namespace.summary.CursorLag;
+import io.daybook.namespace.summary.ConsumerLag;
 import io.daybook.namespace.summary.StreamSummary;
 import io.daybook.proxy.console.ConsoleResponses.ConsumerList;
 import io.daybook.proxy.console.ConsoleResponses.ConsumerRow;
@@ -115,7 +115,7 @@ final class StreamPages {
                                         .toList())
                         .thenApply(refreshed -> {
                             List<ConsumerRow> rows = consumerRows(query);
-                            return new ConsumerList(current, rows.size(), query.page(rows));
+                            return new ConsumerList(current, rows.size(), query.page(rows), tracker.groupsProblem());
                         }));
     }
 
@@ -150,38 +150,43 @@ final class StreamPages {
     /** Reads one stream. Fails with {@code Deleted} if no stream has the id. */
     Promise<StreamDetails> details(StreamId id) {
         return loop.adopt(namespace.find(id))
-                .thenCompose(stream -> loop.adopt(StreamSummary.of(stream, loop.clock()))
-                        .thenCompose(summary -> {
-                            TrackedStream tracked = tracker.track(stream.name());
-                            tracker.update(tracked, summary);
-                            return withOldestUnread(stream, summary.cursors())
-                                    .thenApply(rows -> new StreamDetails(tracked.row(), rows, tracked.history()));
-                        }));
+                .thenCompose(stream -> tracker.summarize(stream).thenCompose(summary -> {
+                    TrackedStream tracked = tracker.track(stream.name());
+                    tracker.update(tracked, summary);
+                    return withOldestUnread(stream, summary.consumers())
+                            .thenApply(rows ->
+                                    new StreamDetails(tracked.row(), rows, tracked.history(), tracker.groupsProblem()));
+                }));
     }
 
     /** Returns the consumers, largest lag first. */
-    private Promise<List<ConsumerRow>> withOldestUnread(LogStream stream, List<CursorLag> cursors) {
-        List<CursorLag> sorted = cursors.stream()
-                .sorted(Comparator.comparingLong(CursorLag::records).reversed())
+    private Promise<List<ConsumerRow>> withOldestUnread(LogStream stream, List<ConsumerLag> consumers) {
+        List<ConsumerLag> sorted = consumers.stream()
+                .sorted(Comparator.comparingLong(ConsumerLag::records).reversed())
                 .toList();
         int timed = Math.min(TIMED_CONSUMERS_MAX, sorted.size());
         return Async.map(
-                        loop, sorted.subList(0, timed), TIMED_CONSUMERS_MAX, cursor -> withOldestUnread(stream, cursor))
+                        loop,
+                        sorted.subList(0, timed),
+                        TIMED_CONSUMERS_MAX,
+                        consumer -> withOldestUnread(stream, consumer))
                 .thenApply(first -> {
                     List<ConsumerRow> rows = new ArrayList<>(first);
-                    sorted.stream().skip(timed).forEach(cursor -> rows.add(TrackedStream.row(stream.name(), cursor)));
+                    sorted.stream()
+                            .skip(timed)
+                            .forEach(consumer -> rows.add(TrackedStream.row(stream.name(), consumer)));
                     return rows;
                 });
     }
 
     /** The lag in records is still useful if the record cannot be read, so such a failure only omits the time. */
-    private Promise<ConsumerRow> withOldestUnread(LogStream stream, CursorLag cursor) {
-        ConsumerRow row = TrackedStream.row(stream.name(), cursor);
-        var read = StreamSummary.oldestUnreadMillis(stream, cursor);
+    private Promise<ConsumerRow> withOldestUnread(LogStream stream, ConsumerLag consumer) {
+        ConsumerRow row = TrackedStream.row(stream.name(), consumer);
+        var read = StreamSummary.oldestUnreadMillis(stream, consumer);
         return Async.withTimeout(loop, REFRESH_TIMEOUT, "reading the oldest unread record", read)
                 .thenApply(millis -> millis.isPresent() ? row.withOldestUnread(millis.getAsLong()) : row)
                 .recover(Exception.class, failure -> {
-                    LOG.debug("cannot read the next record of cursor '{}' of {}", cursor.name(), stream, failure);
+                    LOG.debug("cannot read the next record of consumer '{}' of {}", consumer.name(), stream, failure);
                     return row;
                 });
     }

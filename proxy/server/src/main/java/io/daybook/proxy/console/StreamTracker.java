@@ -5,10 +5,12 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.summary.GroupSource;
 import io.daybook.namespace.summary.StreamSummary;
 import io.daybook.proxy.console.ConsoleResponses.StreamStatus;
 import io.daybook.proxy.console.ConsoleResponses.StreamTotals;
 import io.daybook.proxy.console.TrackedStream.ListingTime;
+import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamException;
 import java.time.Duration;
 import java.util.Collection;
@@ -38,6 +40,7 @@ final class StreamTracker {
     private static final Duration STATE_TTL = Duration.ofSeconds(2);
 
     private final Namespace namespace;
+    private final RecentGroups groups;
     private final Loop loop;
     private final SortedMap<String, TrackedStream> streams = new TreeMap<>();
     private final Map<String, Promise<Void>> readsInFlight = new HashMap<>();
@@ -46,8 +49,9 @@ final class StreamTracker {
     private @Nullable ListingTime lastScan;
     private boolean lastScanSucceeded;
 
-    StreamTracker(Namespace namespace, Loop loop) {
+    StreamTracker(Namespace namespace, GroupSource groups, Loop loop) {
         this.namespace = namespace;
+        this.groups = new RecentGroups(groups, loop);
         this.loop = loop;
     }
 
@@ -106,6 +110,17 @@ final class StreamTracker {
                 stream -> stream.isNewerThan(STATE_TTL) ? loop.<Void>completed(null) : read(stream));
     }
 
+    /** Reads the summary of a stream, including its Kafka consumer groups. */
+    Promise<StreamSummary> summarize(LogStream stream) {
+        return groups.get().thenCompose(recent -> loop.adopt(StreamSummary.of(stream, recent, loop.clock())));
+    }
+
+    /** Returns why the offsets of the Kafka consumer groups are outdated, or null. */
+    @Nullable
+    String groupsProblem() {
+        return groups.problem();
+    }
+
     /** Stores the result of a read that the caller has made itself. */
     void update(TrackedStream stream, StreamSummary summary) {
         stream.update(summary, lastScan);
@@ -116,7 +131,7 @@ final class StreamTracker {
         if (inFlight != null) {
             return inFlight.copy();
         }
-        var summary = namespace.open(stream.name()).thenCompose(opened -> StreamSummary.of(opened, loop.clock()));
+        var summary = loop.<LogStream>adopt(namespace.open(stream.name())).thenCompose(this::summarize);
         Promise<Void> read = Async.withTimeout(loop, READ_TIMEOUT, "reading the stream", summary)
                 .thenAccept(result -> update(stream, result))
                 .recover(Exception.class, failure -> {

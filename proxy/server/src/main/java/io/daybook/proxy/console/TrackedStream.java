@@ -1,7 +1,9 @@
 package io.daybook.proxy.console;
 
 import io.daybook.base.time.Clock;
+import io.daybook.namespace.summary.ConsumerLag;
 import io.daybook.namespace.summary.CursorLag;
+import io.daybook.namespace.summary.GroupLag;
 import io.daybook.namespace.summary.StreamSummary;
 import io.daybook.proxy.console.ConsoleResponses.ConsumerRow;
 import io.daybook.proxy.console.ConsoleResponses.StreamRow;
@@ -57,7 +59,9 @@ final class TrackedStream {
             restart(info, lastScan);
         }
         Retention retention = info.config().retention();
-        consumers = summary.cursors().stream().map(cursor -> row(name, cursor)).toList();
+        consumers = summary.consumers().stream()
+                .map(consumer -> row(name, consumer))
+                .toList();
         status = new StreamStatus(
                 clock.millis(),
                 info.id().toString(),
@@ -85,12 +89,34 @@ final class TrackedStream {
         }
     }
 
-    static ConsumerRow row(String stream, CursorLag cursor) {
+    static ConsumerRow row(String stream, ConsumerLag consumer) {
+        return consumer instanceof GroupLag group ? groupRow(stream, group) : cursorRow(stream, (CursorLag) consumer);
+    }
+
+    private static ConsumerRow groupRow(String stream, GroupLag group) {
+        int members = group.committed().group().members();
+        return new ConsumerRow(
+                stream,
+                group.name(),
+                "GROUP",
+                members > 0 ? "ACTIVE" : "EMPTY",
+                null,
+                members,
+                Long.toString(group.offset()),
+                group.records(),
+                group.truncated(),
+                group.committed().committedMillis(),
+                null);
+    }
+
+    private static ConsumerRow cursorRow(String stream, CursorLag cursor) {
         return new ConsumerRow(
                 stream,
                 cursor.name(),
+                "CURSOR",
                 cursor.state().name(),
                 cursor.holder().isEmpty() ? null : cursor.holder(),
+                null,
                 Long.toString(cursor.offset()),
                 cursor.records(),
                 cursor.truncated(),

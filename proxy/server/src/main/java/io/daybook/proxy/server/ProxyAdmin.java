@@ -14,6 +14,7 @@ import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.summary.GroupSource;
 import io.daybook.namespace.summary.NamespaceMetrics;
 import io.daybook.proxy.console.ChartLibrary;
 import io.daybook.proxy.console.ConsoleApi;
@@ -127,10 +128,10 @@ final class ProxyAdmin implements AutoCloseable {
         return ProxyConfig.ANY_HOST.contains(bound.host()) ? new HostPort(host, bound.port()) : bound;
     }
 
-    /** Starts to serve the paths below {@code /v1/}, and to sample {@code namespace} for the console. */
-    void serve(HttpApi api, Namespace namespace) {
+    /** Starts to serve the paths below {@code /v1/}, and to sample {@code namespace} and its groups for the console. */
+    void serve(HttpApi api, Namespace namespace, GroupSource groups) {
         if (cluster != null) {
-            console = ConsoleApi.start(namespace, cluster::load);
+            console = ConsoleApi.start(namespace, groups, cluster::load);
         }
         streams = api;
     }

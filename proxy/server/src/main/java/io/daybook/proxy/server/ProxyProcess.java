@@ -4,8 +4,10 @@ import io.daybook.admin.cluster.ClusterApi;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Closing;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.HostPort;
+import io.daybook.base.time.SystemClock;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.Cluster;
@@ -19,6 +21,7 @@ import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.namespace.metadata.ClusterBinding;
 import io.daybook.namespace.retention.Janitor;
+import io.daybook.namespace.summary.GroupSource;
 import io.daybook.namespace.summary.NamespaceMetrics;
 import io.daybook.namespace.summary.ScanConfig;
 import java.time.Duration;
@@ -26,6 +29,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.ServiceLoader;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
@@ -114,6 +118,12 @@ public final class ProxyProcess implements AutoCloseable {
         SameClusterStore store = new SameClusterStore(cluster.store(), cluster.uri(), layout, loop);
         AccessStore access = new AccessStore(store, binding.resolve().join(), loop);
 
+        // Decoding many offsets on a loop of the streams would delay appends.
+        ThreadLoop groupLoop = config.proxy().kafka().on() ? ThreadLoop.start("db-lag", SystemClock.INSTANCE) : null;
+        if (groupLoop != null) {
+            closers.push(groupLoop::close);
+        }
+
         // The ports are bound first, because the namespace publishes their addresses.
         ProxyServer server = ProxyServer.listen(config.proxy());
         closers.push(server::close);
@@ -126,11 +136,13 @@ public final class ProxyProcess implements AutoCloseable {
                 .withAdminAddress(admin.toString())
                 .withReader(namespaceConfig.reader().withReadAheadSize(READ_AHEAD));
         Namespace namespace = Namespaces.open(published, cluster, ledgers).join();
+        GroupSource groups;
         try {
+            groups = groupLoop == null ? GroupSource.NONE : openGroups(namespace, groupLoop);
             if (kafka != null) {
                 claimNodeId(namespace, server.url(), kafka, config.client().sessionTimeout(), loop);
             }
-            server.serve(namespace, cluster.loops(), access).join();
+            server.serve(namespace, groups, cluster.loops(), access).join();
         } catch (RuntimeException failure) {
             // The server takes ownership of the namespace only if serve() succeeds.
             closers.push(namespace::close);
@@ -143,11 +155,19 @@ public final class ProxyProcess implements AutoCloseable {
         closers.push(janitor::close);
         janitor.start();
         NamespaceMetrics namespaceMetrics =
-                new NamespaceMetrics(namespace, published.namespace(), config.scan(), janitor::isActive, loop);
+                new NamespaceMetrics(namespace, groups, published.namespace(), config.scan(), janitor::isActive, loop);
         closers.push(namespaceMetrics::close);
         namespaceMetrics.start();
         server.export(namespaceMetrics);
         return new ProxyProcess(server, admin, kafka, access, new Closing("a proxy", List.copyOf(closers)));
+    }
+
+    /** The provider is in the artifact of the Kafka port, which is open by now. */
+    private static GroupSource openGroups(Namespace namespace, Loop loop) {
+        return ServiceLoader.load(GroupSource.Provider.class, ProxyProcess.class.getClassLoader())
+                .findFirst()
+                .orElseThrow()
+                .open(namespace, loop);
     }
 
     private static void claimNodeId(

@@ -18,6 +18,7 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.access.AccessStore;
+import io.daybook.namespace.summary.GroupSource;
 import io.daybook.namespace.summary.NamespaceMetrics;
 import io.daybook.proxy.access.Authenticator;
 import io.daybook.proxy.grpc.GrpcApi;
@@ -211,15 +212,16 @@ public final class ProxyServer implements AutoCloseable {
      *
      * @param streams a namespace that was opened with the address {@link #url}; on success, this server takes ownership
      *     of it
+     * @param groups the Kafka consumer groups of {@code streams}, which the console shows
      * @param loops the loops of {@code streams}
      * @return a future that completes when requests are served, or fails with Unavailable if the access rules cannot be
      *     read
      */
-    CompletableFuture<Void> serve(Namespace streams, Loops loops, AccessStore access) {
-        return authenticator.start(access).thenRun(() -> begin(streams, loops));
+    CompletableFuture<Void> serve(Namespace streams, GroupSource groups, Loops loops, AccessStore access) {
+        return authenticator.start(access).thenRun(() -> begin(streams, groups, loops));
     }
 
-    private void begin(Namespace streams, Loops loops) {
+    private void begin(Namespace streams, GroupSource groups, Loops loops) {
         OwnedStreams owned = new OwnedStreams(streams, config.limits(), url(), proxies, loops);
         ProxyComponents current = new ProxyComponents(streams, owned, new SharedTails(streams, loops, memory), loops);
         memory.register(streams.metrics());
@@ -237,7 +239,7 @@ public final class ProxyServer implements AutoCloseable {
         }
         ProxyAdmin adminServer = admin;
         if (adminServer != null) {
-            adminServer.serve(new HttpApi(service, Authenticator.DISABLED), streams);
+            adminServer.serve(new HttpApi(service, Authenticator.DISABLED), streams, groups);
         }
     }
 

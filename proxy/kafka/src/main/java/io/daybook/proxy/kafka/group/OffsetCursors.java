@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.group;
 
 import io.daybook.base.exec.Futures;
+import io.daybook.namespace.summary.GroupOffset;
 import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.service.Caller;
@@ -35,7 +36,7 @@ import org.slf4j.event.Level;
  */
 final class OffsetCursors {
     private static final Logger LOG = LoggerFactory.getLogger(OffsetCursors.class);
-    private static final String PREFIX = "kafka/";
+    private static final String PREFIX = GroupOffset.CURSOR_PREFIX;
     private static final Duration COPY_INTERVAL = Duration.ofMinutes(1);
     private static final Caller COORDINATOR = Caller.unrestricted("kafka-groups");
 

@@ -1,0 +1,16 @@
+package io.daybook.namespace.summary;
+
+/** How far a cursor or a Kafka consumer group is behind the tail of one stream. */
+public sealed interface ConsumerLag permits CursorLag, GroupLag {
+    /** Returns the name of the cursor or group. */
+    String name();
+
+    /** Returns the committed offset. */
+    long offset();
+
+    /** Returns the number of offsets between the committed offset and the tail, including {@link #truncated}. */
+    long records();
+
+    /** Returns the number of records that were deleted before the consumer reached them. */
+    long truncated();
+}

@@ -1,0 +1,125 @@
+package io.daybook.proxy.kafka.group;
+
+import io.daybook.namespace.TopicInfo;
+import io.daybook.namespace.summary.ConsumerGroups;
+import io.daybook.namespace.summary.ConsumerGroups.Group;
+import io.daybook.namespace.summary.GroupOffset;
+import io.daybook.proxy.kafka.api.Topic;
+import io.daybook.proxy.kafka.grouplog.GroupRecord;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.coordinator.common.runtime.CoordinatorRecord;
+import org.apache.kafka.coordinator.group.generated.ConsumerGroupMemberMetadataKey;
+import org.apache.kafka.coordinator.group.generated.ConsumerGroupMetadataKey;
+import org.apache.kafka.coordinator.group.generated.CoordinatorRecordType;
+import org.apache.kafka.coordinator.group.generated.GroupMetadataKey;
+import org.apache.kafka.coordinator.group.generated.GroupMetadataValue;
+import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
+import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
+import org.jspecify.annotations.Nullable;
+
+/** The groups and offsets in the folded records of the group streams, before their topics are looked up. */
+final class DecodedGroups {
+    private static final String CLASSIC = "classic";
+    private static final String CONSUMER = "consumer";
+
+    private static final Set<Short> NEEDED_TYPES = Set.of(
+            CoordinatorRecordType.OFFSET_COMMIT.id(),
+            CoordinatorRecordType.GROUP_METADATA.id(),
+            CoordinatorRecordType.CONSUMER_GROUP_METADATA.id(),
+            CoordinatorRecordType.CONSUMER_GROUP_MEMBER_METADATA.id());
+
+    private record Commit(OffsetCommitKey key, StreamId topicId, OffsetCommitValue value) {
+        boolean belongsTo(@Nullable TopicInfo topic) {
+            return topic != null
+                    && topic.name().equals(key.topic())
+                    && key.partition() < topic.partitions().size();
+        }
+    }
+
+    private final Map<String, Group> groups = new HashMap<>();
+    private final List<Commit> commits = new ArrayList<>();
+
+    /** Decodes records without tombstones. Throws {@code Corrupt} if a record cannot be decoded. */
+    DecodedGroups(List<GroupRecord> records) {
+        for (GroupRecord stored : records) {
+            try {
+                if (NEEDED_TYPES.contains(ByteBuffer.wrap(stored.key()).getShort())) {
+                    CoordinatorRecord record = GroupShard.decode(stored);
+                    add(record.key(), Objects.requireNonNull(record.value()).message());
+                }
+            } catch (RuntimeException malformed) {
+                throw new StreamException.Corrupt(
+                        "cannot decode a record of the Kafka consumer groups; if a later release wrote it, upgrade this program",
+                        malformed);
+            }
+        }
+    }
+
+    private void add(ApiMessage key, ApiMessage value) {
+        if (key instanceof OffsetCommitKey partition && value instanceof OffsetCommitValue commit) {
+            addMembers(partition.group(), CLASSIC, 0);
+            StreamId topicId = Topic.streamOf(commit.topicId());
+            // Clients take a negative offset to mean that there is none.
+            if (topicId != null && commit.offset() >= 0 && partition.partition() >= 0) {
+                commits.add(new Commit(partition, topicId, commit));
+            }
+        } else if (key instanceof GroupMetadataKey group && value instanceof GroupMetadataValue metadata) {
+            addMembers(group.group(), CLASSIC, metadata.members().size());
+        } else if (key instanceof ConsumerGroupMetadataKey group) {
+            addMembers(group.groupId(), CONSUMER, 0);
+        } else if (key instanceof ConsumerGroupMemberMetadataKey member) {
+            addMembers(member.groupId(), CONSUMER, 1);
+        }
+    }
+
+    /** A group is classic unless it has a record of the consumer protocol. */
+    private void addMembers(String name, String protocol, int members) {
+        groups.merge(
+                name,
+                new Group(name, protocol, members),
+                (known, added) -> new Group(
+                        name, protocol.equals(CONSUMER) ? CONSUMER : known.protocol(), known.members() + members));
+    }
+
+    /** Returns the ids of the topics that have offsets. */
+    Set<StreamId> topicIds() {
+        return commits.stream().map(Commit::topicId).collect(Collectors.toSet());
+    }
+
+    /** Returns the ids of the topics with an offset for which {@code topics} has no partition. */
+    Set<StreamId> unresolvedTopicIds(Map<StreamId, TopicInfo> topics) {
+        return commits.stream()
+                .filter(commit -> !commit.belongsTo(topics.get(commit.topicId())))
+                .map(Commit::topicId)
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns the groups, with those offsets whose partitions are in {@code topics}. */
+    ConsumerGroups resolve(Map<StreamId, TopicInfo> topics) {
+        List<GroupOffset> offsets = new ArrayList<>();
+        for (Commit commit : commits) {
+            TopicInfo topic = topics.get(commit.topicId());
+            if (topic != null && commit.belongsTo(topic)) {
+                int partition = commit.key().partition();
+                offsets.add(new GroupOffset(
+                        Objects.requireNonNull(groups.get(commit.key().group())),
+                        topic.name(),
+                        partition,
+                        topic.partitions().get(partition).id(),
+                        commit.value().offset(),
+                        commit.value().commitTimestamp()));
+            }
+        }
+        return new ConsumerGroups(List.copyOf(groups.values()), offsets);
+    }
+}

@@ -1,0 +1,85 @@
+package io.daybook.proxy.kafka.group;
+
+import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.TopicInfo;
+import io.daybook.namespace.summary.ConsumerGroups;
+import io.daybook.namespace.summary.GroupSource;
+import io.daybook.proxy.kafka.grouplog.GroupLogReader;
+import io.daybook.proxy.kafka.grouplog.GroupRecord;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the groups and their offsets from the group streams, so it needs no running coordinator.
+ *
+ * <p>Offsets of a topic that was deleted before the first read are omitted. The stream ids of a topic's partitions
+ * never change, so a topic is looked up only once. If it is deleted later, its offsets refer to deleted streams until
+ * a coordinator removes them.
+ *
+ * <p>Thread safety: {@link #read} may be called from any thread. The state is confined to the loop.
+ */
+public final class StoredGroups implements GroupSource {
+    private static final int PARALLELISM = 8;
+
+    /** Creates the source of a proxy. */
+    public static final class Factory implements GroupSource.Provider {
+        @Override
+        public GroupSource open(Namespace namespace, Loop loop) {
+            return new StoredGroups(namespace, loop);
+        }
+    }
+
+    private final Namespace namespace;
+    private final Loop loop;
+    private final GroupLogReader reader;
+    private final Map<StreamId, TopicInfo> topics = new HashMap<>();
+    private @Nullable Promise<ConsumerGroups> lastRead;
+
+    /**
+     * Creates a source, which needs no closing.
+     *
+     * @param namespace a namespace that is connected to the metadata store and the bookies, not to a proxy
+     * @param loop the loop on which the groups are decoded
+     */
+    public StoredGroups(Namespace namespace, Loop loop) {
+        this.namespace = namespace;
+        this.loop = loop;
+        this.reader = new GroupLogReader(namespace, loop);
+    }
+
+    /** Reads all groups. A call during another read shares the result of that read. */
+    @Override
+    public CompletableFuture<ConsumerGroups> read() {
+        return Async.on(loop, () -> {
+            if (lastRead == null || lastRead.isDone()) {
+                lastRead = loop.<List<GroupRecord>>adopt(reader.read())
+                        .thenApply(DecodedGroups::new)
+                        .thenCompose(this::resolve);
+            }
+            return lastRead.copy();
+        });
+    }
+
+    private Promise<ConsumerGroups> resolve(DecodedGroups decoded) {
+        topics.keySet().retainAll(decoded.topicIds());
+        return Async.forEach(loop, List.copyOf(decoded.unresolvedTopicIds(topics)), PARALLELISM, this::lookUp)
+                .thenApply(done -> decoded.resolve(topics));
+    }
+
+    private Promise<Void> lookUp(StreamId id) {
+        return loop.<TopicInfo>adopt(namespace.topics().find(id))
+                .thenAccept(topic -> topics.put(id, topic))
+                .recover(StreamException.NotFound.class, deleted -> {
+                    topics.remove(id);
+                    return null;
+                });
+    }
+}
