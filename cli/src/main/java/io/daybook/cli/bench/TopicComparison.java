@@ -124,7 +124,7 @@ final class TopicComparison {
             LocalCluster cluster, LocalCluster.ProxyAddresses proxy, Path directory) throws IOException {
         Map<TopicFigure, Double> figures = new EnumMap<>(TopicFigure.class);
         for (TopicFigure.Load load : TopicFigure.Load.values()) {
-            List<String> arguments = new ArrayList<>(List.of("bench", "write", "-o", "json", "--keep", "--numbered"));
+            List<String> arguments = new ArrayList<>(List.of("bench", "write", "-o", "json", "--keep"));
             arguments.addAll(List.of("--metadata", cluster.uri(), "--target", "stream", "--proxy", proxy.grpc()));
             arguments.addAll(
                     List.of("--size", load.recordBytes() + "B", "--streams", Integer.toString(load.partitions())));

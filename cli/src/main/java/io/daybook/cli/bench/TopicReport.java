@@ -27,8 +27,8 @@ final class TopicReport {
             String against,
             String figure,
             String unit,
-            double daybook,
-            double other,
+            Number daybook,
+            Number other,
             double ratio,
             double from,
             double to,
@@ -58,8 +58,8 @@ final class TopicReport {
                 against,
                 figure.label(),
                 figure.unit(),
-                round(median(sorted(runs, Pair::ours))),
-                round(median(sorted(runs, Pair::theirs))),
+                measured(median(sorted(runs, Pair::ours))),
+                measured(median(sorted(runs, Pair::theirs))),
                 round(ratio),
                 round(ratios[0]),
                 round(ratios[ratios.length - 1]),
@@ -75,7 +75,14 @@ final class TopicReport {
         return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
     }
 
+    private static Number measured(double value) {
+        if (value >= 100) {
+            return Math.round(value);
+        }
+        return round(value);
+    }
+
     private static double round(double value) {
-        return value >= 100 ? Math.rint(value) : Math.rint(value * 100) / 100;
+        return Math.rint(value * 100) / 100;
     }
 }
