@@ -39,6 +39,11 @@ public final class ProxyOperations {
         return change(caller, Action.DRAIN, "", owned.transfers()::drain);
     }
 
+    /** Returns whether this proxy is draining, which it also does while it stops. */
+    public boolean isDraining() {
+        return owned.transfers().isDraining();
+    }
+
     /** Accepts streams again. */
     public CompletableFuture<ProxyState> resume(Caller caller) {
         return change(caller, Action.DRAIN, "", owned.transfers()::resume);

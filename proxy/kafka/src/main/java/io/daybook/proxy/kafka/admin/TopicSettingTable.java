@@ -20,7 +20,9 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.config.ConfigDef;
 
 /** Kafka's topic configs, and what each means for the streams of a topic. */
@@ -56,7 +58,11 @@ final class TopicSettingTable {
         add(new TopicSetting("cleanup.policy", LIST, TopicSettingTable::cleanup, TopicSettingTable::cleanup));
 
         // Fetch responses are uncompressed.
-        ignored("compression.type", STRING, "uncompressed");
+        ignoredChoice(
+                "compression.type",
+                "uncompressed",
+                Set.of("uncompressed", "producer", "gzip", "snappy", "lz4", "zstd")::contains,
+                "use uncompressed, producer, gzip, snappy, lz4 or zstd");
         ignored("compression.gzip.level", INT, -1);
         ignored("compression.lz4.level", INT, 9);
         ignored("compression.zstd.level", INT, 3);
@@ -78,7 +84,11 @@ final class TopicSettingTable {
         ignored("message.timestamp.after.max.ms", LONG, Long.MAX_VALUE);
         ignored("message.timestamp.difference.max.ms", LONG, Long.MAX_VALUE);
         ignored("message.downconversion.enable", BOOLEAN, false);
-        ignored("message.format.version", STRING, "3.0-IV1");
+        ignoredChoice(
+                "message.format.version",
+                "3.0-IV1",
+                Pattern.compile("\\d+(\\.\\d+){1,3}(-IV\\d+)?").asMatchPredicate(),
+                "use a version of Kafka, such as 3.0-IV1");
         // There is no tiered storage; -2 means that the limits of the topic apply.
         ignored("remote.storage.enable", BOOLEAN, false);
         ignored("remote.log.copy.disable", BOOLEAN, false);
@@ -125,6 +135,15 @@ final class TopicSettingTable {
 
     private static void ignored(String name, ConfigDef.Type type, Object described) {
         add(new TopicSetting(name, type, topic -> described, (topic, value) -> topic));
+    }
+
+    private static void ignoredChoice(String name, String described, Predicate<String> allowed, String advice) {
+        add(new TopicSetting(name, STRING, topic -> described, (topic, value) -> {
+            if (!allowed.test((String) value)) {
+                throw new IllegalArgumentException(advice);
+            }
+            return topic;
+        }));
     }
 
     private static long orNoLimit(long limit) {

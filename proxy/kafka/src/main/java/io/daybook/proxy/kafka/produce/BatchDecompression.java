@@ -116,7 +116,7 @@ final class BatchDecompression {
 
     private static StreamException tooLarge(int bytesMax) {
         return new StreamException.TooLarge(
-                "the batch has more than the stream's limit of %d bytes without compression; lower batch.size"
-                        .formatted(bytesMax));
+                "the batch has more than the stream's limit of %d bytes without compression; ".formatted(bytesMax)
+                        + "send smaller records, or lower batch.size if the batch has several records");
     }
 }

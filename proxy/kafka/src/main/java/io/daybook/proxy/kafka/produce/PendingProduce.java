@@ -8,6 +8,8 @@ import io.daybook.proxy.kafka.produce.BatchConversion.Converted;
 import io.daybook.proxy.kafka.produce.PartitionSessions.Session;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.service.Action;
+import io.daybook.proxy.service.ProxyOperations;
+import io.daybook.proxy.service.StreamService;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.StreamException;
 import io.netty.util.concurrent.EventExecutor;
@@ -39,6 +41,8 @@ final class PendingProduce {
     private final KafkaRequest request;
     private final ProduceRequest produce;
     private final TopicCatalog topics;
+    private final ProxyOperations proxy;
+    private final UnknownProducerLog unknownProducers;
     private final EventExecutor executor;
     // The memory of the converted batches. The connection charges the request itself.
     private final MemoryBudget.Reservation converted;
@@ -55,12 +59,14 @@ final class PendingProduce {
     private record Append(
             Topic topic, Session session, CompletableFuture<AppendResult> stored, PartitionProduceResponse result) {}
 
-    PendingProduce(KafkaRequest request, TopicCatalog topics, MemoryBudget memory) {
+    PendingProduce(KafkaRequest request, TopicCatalog topics, StreamService service, UnknownProducerLog unknownProducers) {
         this.request = request;
         this.produce = request.message(ProduceRequest.class);
         this.topics = topics;
+        this.proxy = service.proxies();
+        this.unknownProducers = unknownProducers;
         this.executor = request.connection().executor();
-        this.converted = memory.newReservation();
+        this.converted = service.memory().requests().newReservation();
     }
 
     /** Returns the response. With acks=0 there is none, and a failure of any partition fails the future. */
@@ -192,7 +198,9 @@ final class PendingProduce {
         try {
             stored = append.stored().join();
         } catch (CompletionException failure) {
-            fail(append.topic(), result, ProduceErrors.of(Futures.cause(failure)));
+            Throwable cause = Futures.cause(failure);
+            unknownProducers.onFailure(cause, request.context().clientAddress());
+            fail(append.topic(), result, ProduceErrors.of(cause));
             return;
         }
         if (stored.firstOffset() < 0) {
@@ -207,7 +215,11 @@ final class PendingProduce {
         }
     }
 
-    private void fail(Topic topic, PartitionProduceResponse result, ApiError error) {
+    private void fail(Topic topic, PartitionProduceResponse result, ApiError cause) {
+        // After NOT_ENOUGH_REPLICAS, a client would retry at this proxy without refreshing its metadata.
+        ApiError error = cause.is(Errors.NOT_ENOUGH_REPLICAS) && proxy.isDraining()
+                ? new ApiError(Errors.NOT_LEADER_OR_FOLLOWER, cause.message())
+                : cause;
         if (error.is(Errors.NOT_LEADER_OR_FOLLOWER) || error.is(Errors.UNKNOWN_TOPIC_OR_PARTITION)) {
             // The client now asks for metadata, and must not get the same outdated response again.
             topics.invalidate(topic.name());

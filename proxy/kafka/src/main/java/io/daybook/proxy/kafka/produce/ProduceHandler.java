@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class ProduceHandler implements ApiHandler {
     private final StreamService service;
     private final TopicCatalog topics;
+    private final UnknownProducerLog unknownProducers = new UnknownProducerLog();
 
     ProduceHandler(StreamService service, TopicCatalog topics) {
         this.service = service;
@@ -27,7 +28,7 @@ final class ProduceHandler implements ApiHandler {
     public CompletableFuture<@Nullable ProduceResponse> handle(KafkaRequest request) {
         Pipeline pipeline = request.connection().attachment(Pipeline.class, Pipeline::new);
         PendingProduce produce =
-                new PendingProduce(request, topics, service.memory().requests());
+                new PendingProduce(request, topics, service, unknownProducers);
         CompletableFuture<?> lookups = produce.lookUpTopics();
         pipeline.waiting.add(new Waiting(produce, lookups));
         pipeline.startReady();

@@ -34,13 +34,12 @@ final class AnnouncedApis {
     }
 
     /**
-     * Returns whether a version of an API is served. Produce 0 to 2 and SaslHandshake 0 are only announced, because
-     * librdkafka infers from them that compression and SASL are available.
+     * Returns whether a version of an API is served. Produce 0 to 2 are only announced, because librdkafka infers
+     * from them that compression is available.
      */
     boolean serves(ApiKeys key, short version) {
         ApiVersion range = versions.get(key);
-        int oldestServed = key == ApiKeys.SASL_HANDSHAKE ? 1 : key.oldestVersion();
-        return range != null && version >= Math.max(range.minVersion(), oldestServed) && version <= range.maxVersion();
+        return range != null && version >= Math.max(range.minVersion(), key.oldestVersion()) && version <= range.maxVersion();
     }
 
     ApiHandler handler(ApiKeys key) {

@@ -47,6 +47,7 @@ final class ConnectionAccess implements AutoCloseable {
     private boolean principalFixed;
     // Set between a handshake and the token.
     private @Nullable SaslMechanism mechanism;
+    private boolean awaitsBareToken;
     // Counts the credentials, so that the late expiry of a replaced one does not close the connection.
     private int generation;
     private boolean closed;
@@ -73,6 +74,11 @@ final class ConnectionAccess implements AutoCloseable {
 
     boolean isAuthenticated() {
         return caller != null;
+    }
+
+    /** Returns whether the next frame is a token without a request header, as after SaslHandshake version 0. */
+    boolean awaitsBareToken() {
+        return awaitsBareToken;
     }
 
     KafkaPrincipal principal() {
@@ -121,6 +127,7 @@ final class ConnectionAccess implements AutoCloseable {
             response.setErrorCode(Errors.ILLEGAL_SASL_STATE.code());
         } else {
             mechanism = SaslMechanism.valueOf(requested);
+            awaitsBareToken = request.version() == 0;
         }
         return new SaslHandshakeResponse(response);
     }
@@ -130,6 +137,7 @@ final class ConnectionAccess implements AutoCloseable {
      * a response, because clients retry after a disconnect but not after an authentication error.
      */
     CompletableFuture<SaslAuthenticateResponse> authenticate(SaslAuthenticateRequest request) {
+        awaitsBareToken = false;
         if (mechanism == null) {
             return CompletableFuture.completedFuture(
                     failure(Errors.ILLEGAL_SASL_STATE, "SaslAuthenticate requires a SaslHandshake before it"));

@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.server;
 
 import io.daybook.base.audit.AuditLog;
+import io.daybook.base.audit.RateLimitedLog;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.time.SystemClock;
 import io.daybook.proxy.kafka.server.Disconnect.Reason;
@@ -12,6 +13,8 @@ import java.net.InetSocketAddress;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,7 +24,8 @@ import org.slf4j.LoggerFactory;
 final class DisconnectLog {
     private static final Logger LOG = LoggerFactory.getLogger(DisconnectLog.class);
 
-    private final AuditLog lines;
+    private final AuditLog denials;
+    private final RateLimitedLog closures;
 
     DisconnectLog() {
         this(LOG::warn);
@@ -29,7 +33,8 @@ final class DisconnectLog {
 
     /** Creates a log that passes the lines about clients to {@code lines} instead of the logger. */
     DisconnectLog(Consumer<String> lines) {
-        this.lines = new AuditLog(lines);
+        this.denials = new AuditLog(lines);
+        this.closures = new RateLimitedLog(lines);
     }
 
     /** Logs a failure that closes a connection. Returns its reason, or null if the client has merely gone away. */
@@ -39,11 +44,18 @@ final class DisconnectLog {
                 failure instanceof DecoderException && failure.getCause() != null ? failure.getCause() : failure);
         Disconnect expected = expected(cause);
         if (expected != null) {
-            lines.denied(
-                    principal.equals(KafkaPrincipal.ANONYMOUS) ? null : principal.getName(),
-                    client.getHostString() + ":" + client.getPort(),
-                    "closing the connection of a Kafka client: " + expected.getMessage(),
-                    SystemClock.INSTANCE.nanos());
+            String identity = principal.equals(KafkaPrincipal.ANONYMOUS) ? null : principal.getName();
+            String peer = client.getHostString() + ":" + client.getPort();
+            String message = String.valueOf(expected.getMessage());
+            long nowNanos = SystemClock.INSTANCE.nanos();
+            if (expected.reason() == Reason.UNAUTHENTICATED || isDenial(cause)) {
+                denials.denied(identity, peer, "closing the connection of a Kafka client: " + message, nowNanos);
+            } else {
+                closures.log(
+                        "closing the connection of the Kafka client at " + peer,
+                        identity == null ? message : "%s (identity=%s)".formatted(message, identity),
+                        nowNanos);
+            }
             return expected.reason();
         }
         if (cause instanceof IOException) {
@@ -52,6 +64,13 @@ final class DisconnectLog {
         }
         LOG.error("closing the connection of the Kafka client at {} after an unexpected failure", client, cause);
         return Reason.FAILED;
+    }
+
+    private static boolean isDenial(Throwable cause) {
+        return cause instanceof StreamException.Denied
+                || cause instanceof StreamException.Unauthenticated
+                || cause instanceof AuthorizationException
+                || cause instanceof AuthenticationException;
     }
 
     private static @Nullable Disconnect expected(Throwable cause) {

@@ -29,12 +29,14 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.SaslAuthenticateRequest;
+import org.apache.kafka.common.requests.SaslAuthenticateResponse;
 import org.apache.kafka.common.requests.SaslHandshakeRequest;
 import org.jspecify.annotations.Nullable;
 
@@ -74,6 +76,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     private record InFlight(
             Frame frame,
             RequestHeader header,
+            boolean bareToken,
             long startNanos,
             CompletableFuture<? extends @Nullable AbstractResponse> response) {}
 
@@ -207,7 +210,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
         boolean backlog = next != null || frames.hasUnread();
         if (phase == Phase.OPEN && inputEnded && !backlog) {
             // A producer with acks=0 may disconnect right after its last request, which must still take effect.
-            if (!inFlight.isEmpty() && !isPipelined(inFlight.getFirst().frame())) {
+            if (!inFlight.isEmpty() && !isPipelined(inFlight.getFirst())) {
                 cancelInFlight();
             }
             finish(null);
@@ -228,10 +231,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                 || !channel.isWritable()) {
             return false;
         }
+        boolean bareToken = access.awaitsBareToken();
         try {
             if (next == null) {
                 int sizeMax = access.isAuthenticated() ? ServiceLimits.REQUEST_BYTES_MAX : UNAUTHENTICATED_BYTES_MAX;
-                next = frames.poll(sizeMax, inFlight.isEmpty());
+                next = frames.poll(sizeMax, inFlight.isEmpty(), bareToken);
             }
             Frame frame = next;
             if (frame == null || !(inFlight.isEmpty() || canFollow(frame, inFlight.getLast()))) {
@@ -239,11 +243,11 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             }
             incompleteSinceNanos = null;
             long startNanos = now();
-            ParsedRequest request = ParsedRequest.parse(frame, resources.apis());
+            ParsedRequest request = bareToken ? ParsedRequest.ofBareToken(frame) : ParsedRequest.parse(frame, resources.apis());
             var response = dispatch(request);
             next = null;
             bytesInFlight += frame.bytes().capacity();
-            inFlight.add(new InFlight(frame, request.header(), startNanos, response));
+            inFlight.add(new InFlight(frame, request.header(), bareToken, startNanos, response));
             if (!response.isDone()) {
                 response.whenComplete((value, failure) -> scheduleAdvance());
             }
@@ -255,11 +259,12 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     }
 
     private static boolean canFollow(Frame frame, InFlight previous) {
-        return isPipelined(frame) && frame.apiKey() == previous.frame().apiKey();
+        return isPipelined(previous) && frame.apiKey() == previous.header().apiKey().id;
     }
 
-    private static boolean isPipelined(Frame frame) {
-        return frame.apiKey() == ApiKeys.PRODUCE.id || frame.apiKey() == ApiKeys.OFFSET_COMMIT.id;
+    private static boolean isPipelined(InFlight request) {
+        ApiKeys key = request.header().apiKey();
+        return key == ApiKeys.PRODUCE || key == ApiKeys.OFFSET_COMMIT;
     }
 
     private CompletableFuture<? extends @Nullable AbstractResponse> dispatch(ParsedRequest request) {
@@ -294,7 +299,12 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             try {
                 AbstractResponse response = request.response().join();
                 metrics.onServed(request.header().apiKey(), response, lastRequestNanos - request.startNanos());
-                if (response != null) {
+                if (request.bareToken()) {
+                    // This exchange has no error response, so a client learns of a rejection from the disconnect.
+                    if (response instanceof SaslAuthenticateResponse verified && verified.error() == Errors.NONE) {
+                        sender.writeEmptyFrame();
+                    }
+                } else if (response != null) {
                     sender.write(request.header(), response);
                 }
             } catch (RuntimeException failure) {

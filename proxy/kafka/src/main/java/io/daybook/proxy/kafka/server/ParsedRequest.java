@@ -7,10 +7,13 @@ import io.daybook.proxy.memory.MemoryBudget.Reservation;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.SaslAuthenticateRequest;
+import org.apache.kafka.common.utils.Utils;
 
 /** The header and the body of a request that the port serves. */
 record ParsedRequest(RequestHeader header, AbstractRequest body) {
@@ -46,6 +49,15 @@ record ParsedRequest(RequestHeader header, AbstractRequest body) {
             throw new Disconnect(
                     Reason.MALFORMED, "cannot parse a request for %s: %s".formatted(describe(id, version), malformed));
         }
+    }
+
+    /** Returns the SaslAuthenticate request that is equivalent to a frame with only a token. */
+    static ParsedRequest ofBareToken(Frame frame) {
+        short version = 0;
+        SaslAuthenticateRequestData token = new SaslAuthenticateRequestData().setAuthBytes(Utils.toArray(frame.bytes()));
+        return new ParsedRequest(
+                new RequestHeader(ApiKeys.SASL_AUTHENTICATE, version, "", 0),
+                new SaslAuthenticateRequest(token, version));
     }
 
     /** Replaces an ApiVersions request by one of version 0, whose response every client can read. */

@@ -99,16 +99,17 @@ final class RequestFrames implements AutoCloseable {
      * Returns the next frame, or null if more bytes or more memory are needed.
      *
      * @param alone whether the connection has no request in flight
+     * @param bareToken whether the frame is a SASL token, which has no request header
      * @throws Disconnect if the size of the frame is not valid, or the frame has waited too long for memory
      */
     @Nullable
-    Frame poll(int sizeMax, boolean alone) {
+    Frame poll(int sizeMax, boolean alone, boolean bareToken) {
         while (awaited == null && retry == null && !unread.isEmpty()) {
             ByteBuf input = unread.getFirst();
             if (sizeFieldBytes < Integer.BYTES) {
                 size = size << 8 | input.readUnsignedByte();
                 if (++sizeFieldBytes == Integer.BYTES) {
-                    checkSize(sizeMax);
+                    checkSize(sizeMax, bareToken);
                 }
             } else if (filled < body.length || grow(input.readableBytes(), alone)) {
                 copy(input);
@@ -123,17 +124,21 @@ final class RequestFrames implements AutoCloseable {
         return null;
     }
 
-    private void checkSize(int sizeMax) {
+    private void checkSize(int sizeMax, boolean bareToken) {
         if (size >>> 16 == TLS_HANDSHAKE_PREFIX) {
             throw new Disconnect(
                     Reason.MALFORMED, "the client uses TLS, but the port does not; check its security.protocol");
         }
-        if (size < HEADER_BYTES_MIN) {
-            throw new Disconnect(Reason.MALFORMED, "%d is not the size of a Kafka request".formatted(size));
+        if (size < (bareToken ? 1 : HEADER_BYTES_MIN)) {
+            String expected = bareToken ? "SASL token" : "Kafka request";
+            throw new Disconnect(Reason.MALFORMED, "%d is not the size of a %s".formatted(size, expected));
         }
         if (size > sizeMax) {
+            String advice = sizeMax < ServiceLimits.REQUEST_BYTES_MAX
+                    ? " before authentication; check the client's security.protocol and the size of its token"
+                    : "; lower the client's max.request.size (message.max.bytes in librdkafka)";
             throw new Disconnect(
-                    Reason.OVERSIZED, "a request has %d bytes, but the limit is %d".formatted(size, sizeMax));
+                    Reason.OVERSIZED, "a request has %d bytes, but the limit is %d%s".formatted(size, sizeMax, advice));
         }
     }
 

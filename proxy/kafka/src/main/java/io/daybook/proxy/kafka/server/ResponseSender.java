@@ -62,6 +62,12 @@ final class ResponseSender {
         }));
     }
 
+    /** Queues the empty frame that accepts a bare SASL token. */
+    void writeEmptyFrame() {
+        unflushed = true;
+        channel.write(channel.alloc().ioBuffer(Integer.BYTES).writeInt(0), channel.voidPromise());
+    }
+
     private ByteBuf encode(RequestHeader request, AbstractResponse response) {
         ResponseHeader header = request.toResponseHeader();
         ObjectSerializationCache cache = new ObjectSerializationCache();

@@ -182,6 +182,9 @@ final class TopicAdminApisTest {
         "max.message.bytes, 10485760",
         "cleanup.policy, shred",
         "message.timestamp.type, Never",
+        "compression.type, bogus",
+        "message.format.version, newest",
+        "preallocate, maybe",
         "min.insync.replicas, all"
     })
     void rejectsAnInvalidConfigAndNamesIt(String name, String value) {
@@ -208,7 +211,7 @@ final class TopicAdminApisTest {
 
     @Test
     void describesIgnoredConfigsWithWhatIsTrue() throws Exception {
-        create(1, Map.of("cleanup.policy", "compact", "compression.type", "zstd", "min.compaction.lag.ms", "0"))
+        create(1, Map.of("cleanup.policy", "compact", "compression.type", "zstd", "message.format.version", "2.8-IV1", "min.compaction.lag.ms", "0"))
                 .get();
 
         Config config = config();

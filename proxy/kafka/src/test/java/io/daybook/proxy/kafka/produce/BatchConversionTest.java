@@ -113,6 +113,9 @@ class BatchConversionTest {
         assertThatThrownBy(() -> convert(batch(type, large, large, large, large, large)))
                 .isInstanceOf(StreamException.TooLarge.class)
                 .hasMessageContaining("batch.size");
+        assertThatThrownBy(() -> convert(batch(type, new SimpleRecord(new byte[200_000]))))
+                .isInstanceOf(StreamException.TooLarge.class)
+                .hasMessageContaining("send smaller records");
         assertThatThrownBy(() -> convert(batch(type, new SimpleRecord(new byte[40_000]))))
                 .isInstanceOf(StreamException.TooLarge.class)
                 .hasMessageContaining("max.message.bytes");

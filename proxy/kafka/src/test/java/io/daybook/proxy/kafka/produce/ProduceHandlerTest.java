@@ -12,6 +12,7 @@ import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.client.Namespaces;
 import io.daybook.proxy.kafka.KafkaProxies;
+import io.daybook.proxy.peer.ProxyCalls;
 import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StreamConfig;
@@ -213,6 +214,20 @@ final class ProduceHandlerTest {
         for (String suffix : List.of("-txids", "-fenced", "-sealed")) {
             MemoryRecords records = MemoryRecords.withRecords(Compression.NONE, numbers(0, 1));
             assertFails(client.call(request(topic + suffix, 0, records)), Errors.INVALID_RECORD);
+        }
+    }
+
+    @Test
+    void makesClientsRefreshTheirMetadataWhileDraining() throws IOException {
+        try (KafkaProxies proxies = new KafkaProxies()) {
+            ProxyProcess proxy = proxies.start(KafkaProxies.CONFIG);
+            try (Daybook daybook = connect(proxies.namespace());
+                    ProduceClient toDraining = new ProduceClient(proxy)) {
+                daybook.create(topic);
+                new ProxyCalls().drain(proxy.url(), false).join();
+
+                assertFails(toDraining.call(plain(0, 1)), Errors.NOT_LEADER_OR_FOLLOWER);
+            }
         }
     }
 

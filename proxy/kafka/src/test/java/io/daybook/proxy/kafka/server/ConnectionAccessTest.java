@@ -46,6 +46,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 final class ConnectionAccessTest {
@@ -119,6 +121,37 @@ final class ConnectionAccessTest {
             assertMayDescribeOnly(settings, "a");
         } finally {
             System.clearProperty(ALLOWED_URLS);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"PLAIN", "OAUTHBEARER"})
+    void acceptsBareTokenAfterHandshakeVersionZero(String mechanism) throws IOException {
+        String format = mechanism.equals("PLAIN") ? "\0\0%s" : "n,,\1auth=Bearer %s\1\1";
+        try (RawClient client = new RawClient(null)) {
+            client.call(RawRequests.handshakeForBareToken(mechanism), ApiKeys.SASL_HANDSHAKE, 0);
+            client.send(RawRequests.bareToken(format.formatted(token("alice", HOUR))));
+
+            assertThat(client.input.readInt()).isZero();
+            assertThat(client.mayDescribe("a")).isTrue();
+            assertThat(client.mayDescribe("other")).isFalse();
+        }
+    }
+
+    @Test
+    void closesWithoutResponseUnlessBareTokenIsValid() throws IOException {
+        List<byte[]> refused = List.of(
+                RawRequests.bareToken("\0user\0wrong-token"),
+                RawRequests.bareToken("x"),
+                RawRequests.bareToken(""),
+                RawRequests.metadata(0),
+                RawRequests.ints(KafkaConnection.UNAUTHENTICATED_BYTES_MAX + 1));
+        for (byte[] input : refused) {
+            try (RawClient client = new RawClient(null)) {
+                client.call(RawRequests.handshakeForBareToken("PLAIN"), ApiKeys.SASL_HANDSHAKE, 0);
+                client.send(input);
+                client.awaitClose();
+            }
         }
     }
 

@@ -77,7 +77,7 @@ final class KafkaConnectionTest {
                 arguments(ints(-1), "malformed", "-1 is not the size"),
                 arguments(ints(0), "malformed", "0 is not the size"),
                 arguments(ints(0x16030102), "malformed", "the client uses TLS"),
-                arguments(ints(ServiceLimits.REQUEST_BYTES_MAX + 1), "oversized", "the limit is 8388608"),
+                arguments(ints(ServiceLimits.REQUEST_BYTES_MAX + 1), "oversized", "the limit is 8388608; lower the client's max.request.size"),
                 arguments(frame(3, 1, ints(Integer.MAX_VALUE)), "malformed", "Metadata version 1"),
                 arguments(frame(3, 1, ints(1, 0x7fff0000)), "malformed", "Metadata version 1"),
                 arguments(frame(36, 1, ints(Integer.MAX_VALUE)), "malformed", "SaslAuthenticate version 1"),
@@ -86,7 +86,7 @@ final class KafkaConnectionTest {
                 arguments(frame(26, 1, ints()), "unsupported", "'c' requested EndTxn version 1"),
                 arguments(frame(3, 10, ints()), "unsupported", "Metadata version 10"),
                 arguments(frame(0, 2, ints()), "unsupported", "Produce version 2"),
-                arguments(frame(17, 0, ints()), "unsupported", "SaslHandshake version 0"));
+                arguments(frame(17, 2, ints()), "unsupported", "SaslHandshake version 2"));
     }
 
     @ParameterizedTest(name = "{2}")
@@ -99,7 +99,7 @@ final class KafkaConnectionTest {
 
         assertThat(correlationIds()).containsExactly(1);
         assertThat(channel.isOpen()).isFalse();
-        assertThat(port.log).singleElement().asString().contains(message).hasLineCount(1);
+        assertThat(port.log).singleElement().asString().contains(message).doesNotContain("denied").hasLineCount(1);
         assertThat(port.metric("daybook.proxy.kafka.disconnects", "reason", reason))
                 .isOne();
         send(other, metadata(1));
@@ -361,6 +361,7 @@ final class KafkaConnectionTest {
                 assertThat(client.isOpen()).isFalse();
             }
             assertThat(secured.calls).isEmpty();
+            assertThat(secured.log).filteredOn(line -> line.startsWith("denied ")).hasSize(3);
             assertThat(Stream.generate(secured::connect).limit(100).filter(EmbeddedChannel::isOpen))
                     .hasSize(63);
 

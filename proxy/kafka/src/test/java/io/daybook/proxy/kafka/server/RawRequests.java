@@ -68,6 +68,15 @@ final class RawRequests {
         return frame(new SaslHandshakeRequestData().setMechanism(mechanism), 1, 0);
     }
 
+    static byte[] handshakeForBareToken(String mechanism) {
+        return frame(new SaslHandshakeRequestData().setMechanism(mechanism), 0, 0);
+    }
+
+    static byte[] bareToken(String message) {
+        byte[] bytes = message.getBytes(UTF_8);
+        return ByteBuffer.allocate(4 + bytes.length).putInt(bytes.length).put(bytes).array();
+    }
+
     static byte[] authenticate(String message) {
         return frame(new SaslAuthenticateRequestData().setAuthBytes(message.getBytes(UTF_8)), 2, 0);
     }
