@@ -39,7 +39,8 @@ public final class RateLimitedLog {
         long suppressedBefore = tryAcquire(nowNanos);
         if (suppressedBefore >= 0) {
             lines.accept("%s%s: %s"
-                    .formatted(event, suppressedBefore == 0 ? "" : " suppressed=" + suppressedBefore, sanitize(detail)));
+                    .formatted(
+                            event, suppressedBefore == 0 ? "" : " suppressed=" + suppressedBefore, sanitize(detail)));
         }
     }
 

@@ -20,12 +20,15 @@ import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
  * <p>Thread safety: thread-safe. The log's loop writes, and {@link OffsetCursors} reads.
  */
 final class CommittedOffsets {
+    /** A group's first offset for a partition of the topic with {@code topicId}, or the removal of its offset. */
+    record Change(TopicPartition partition, Uuid topicId, String group, boolean removed) {}
+
     private record Committed(Uuid topicId, long offset) {}
 
     private final Map<TopicPartition, Map<String, Committed>> partitions = new HashMap<>();
 
-    /** Applies a record of any type. Returns its partition if the record adds or removes the offset of a group. */
-    synchronized Optional<TopicPartition> apply(GroupRecord stored) {
+    /** Applies a record of any type. Returns a change if the record adds or removes the offset of a group. */
+    synchronized Optional<Change> apply(GroupRecord stored) {
         if (ByteBuffer.wrap(stored.key()).getShort() != CoordinatorRecordType.OFFSET_COMMIT.id()) {
             return Optional.empty();
         }
@@ -33,18 +36,17 @@ final class CommittedOffsets {
         OffsetCommitKey key = (OffsetCommitKey) record.key();
         TopicPartition partition = new TopicPartition(key.topic(), key.partition());
         Map<String, Committed> groups = partitions.computeIfAbsent(partition, absent -> new HashMap<>());
-        boolean addedOrRemoved;
         if (record.value() == null) {
-            addedOrRemoved = groups.remove(key.group()) != null;
+            Committed removed = groups.remove(key.group());
             if (groups.isEmpty()) {
                 partitions.remove(partition);
             }
-        } else {
-            OffsetCommitValue value = (OffsetCommitValue) record.value().message();
-            Committed previous = groups.put(key.group(), new Committed(value.topicId(), value.offset()));
-            addedOrRemoved = previous == null || !previous.topicId().equals(value.topicId());
+            return Optional.ofNullable(removed).map(last -> new Change(partition, last.topicId(), key.group(), true));
         }
-        return addedOrRemoved ? Optional.of(partition) : Optional.empty();
+        OffsetCommitValue value = (OffsetCommitValue) record.value().message();
+        Committed previous = groups.put(key.group(), new Committed(value.topicId(), value.offset()));
+        boolean added = previous == null || !previous.topicId().equals(value.topicId());
+        return added ? Optional.of(new Change(partition, value.topicId(), key.group(), false)) : Optional.empty();
     }
 
     /** Returns the offsets of a partition by group, without those of an earlier topic with the same name. */

@@ -87,7 +87,7 @@ final class CoordinatorElections implements GroupLogs.Listener, AutoCloseable {
     @Override
     public void onAcquired(GroupLog log) {
         transition(log, coordinator -> {
-            shards.put(log.index(), new GroupShard(log, cursors::copySoon));
+            shards.put(log.index(), new GroupShard(log, cursors::onChange));
             coordinator.onElection(log.index(), log.epoch());
             return CompletableFuture.completedFuture(null);
         });

@@ -31,7 +31,7 @@ final class GroupShard {
     private static final GroupCoordinatorRecordSerde SERDE = new GroupCoordinatorRecordSerde();
 
     private final GroupLog log;
-    private final Consumer<TopicPartition> onOffsetAddedOrRemoved;
+    private final Consumer<CommittedOffsets.Change> onOffsetAddedOrRemoved;
     private final CommittedOffsets offsets = new CommittedOffsets();
     private final TopicPartition partition;
     private volatile long nextOffset;
@@ -42,10 +42,10 @@ final class GroupShard {
     /**
      * Creates a shard that is not loaded yet.
      *
-     * @param onOffsetAddedOrRemoved receives a partition, on any thread, after a group's first commit for it and after
-     *     the deletion of a group's offset
+     * @param onOffsetAddedOrRemoved is called, on any thread, after a group's first commit for a partition and after
+     *     the deletion or expiry of a group's offset
      */
-    GroupShard(GroupLog log, Consumer<TopicPartition> onOffsetAddedOrRemoved) {
+    GroupShard(GroupLog log, Consumer<CommittedOffsets.Change> onOffsetAddedOrRemoved) {
         this.log = log;
         this.onOffsetAddedOrRemoved = onOffsetAddedOrRemoved;
         this.partition = new TopicPartition(Topic.GROUP_METADATA_TOPIC_NAME, log.index());

@@ -4,6 +4,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.namespace.summary.GroupOffset;
 import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.kafka.api.TopicCatalog;
+import io.daybook.proxy.kafka.group.CommittedOffsets.Change;
 import io.daybook.proxy.service.Caller;
 import io.daybook.proxy.service.CursorOperations;
 import io.daybook.proxy.service.StreamRef;
@@ -12,10 +13,12 @@ import io.daybook.stream.StreamException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
@@ -29,8 +32,11 @@ import org.slf4j.event.Level;
 /**
  * Copies committed offsets to cursors named {@code kafka/GROUP}, on the streams whose retention waits for cursors.
  *
- * <p>Each copy compares the cursors of a partition with the offsets of the shards that this proxy coordinates. Nothing
- * is remembered between copies, so the next coordinator completes what a crashed one has left undone.
+ * <p>Each copy compares the cursors of a partition with the offsets of the shards that this proxy coordinates. The
+ * next coordinator therefore copies the offsets that a crashed one has not.
+ *
+ * <p>A name does not prove that a cursor is a copy, because users can create such cursors too. A cursor is deleted only
+ * if this proxy has applied the removal of the group's offset, so a crash can leave a copy behind.
  *
  * <p>Thread safety: thread-safe. The state belongs to the executor.
  */
@@ -48,6 +54,9 @@ final class OffsetCursors {
     /** The partitions to copy, one at a time, to limit the load on the metadata store. */
     private final Set<TopicPartition> due = new LinkedHashSet<>();
 
+    /** The removed offsets whose copies have yet to be deleted. */
+    private final Map<TopicPartition, Set<Change>> removals = new HashMap<>();
+
     private boolean copying;
 
     /** Creates an instance for a live view of this proxy's shards. */
@@ -63,16 +72,29 @@ final class OffsetCursors {
         executor.repeat(COPY_INTERVAL, this::copyAll);
     }
 
-    /** Copies the offsets of a partition without waiting for the interval. */
-    void copySoon(TopicPartition partition) {
+    /** Applies a change to the cursors without waiting for the interval. */
+    void onChange(Change change) {
+        if (change.removed()) {
+            deleteAtNextCopy(change);
+        }
+        copySoon(change.partition());
+    }
+
+    private void deleteAtNextCopy(Change removal) {
+        executor.execute(() -> removals.computeIfAbsent(removal.partition(), absent -> new HashSet<>())
+                .add(removal));
+    }
+
+    private void copySoon(TopicPartition partition) {
         executor.execute(() -> {
             due.add(partition);
             copyNext();
         });
     }
 
-    /** Copies the offsets of all partitions. */
-    void copyAll() {
+    /** Copies the offsets of all partitions, and retries the deletions that have failed. */
+    private void copyAll() {
+        List.copyOf(removals.keySet()).forEach(this::copySoon);
         if (shards.stream().noneMatch(GroupShard::isActive)) {
             return;
         }
@@ -81,7 +103,7 @@ final class OffsetCursors {
                         .filter(OffsetCursors::waitsForCursors)
                         .forEach(topic -> topic.partitions()
                                 .forEach(partition -> copySoon(new TopicPartition(topic.name(), partition.index())))))
-                .exceptionally(failure -> report("all topics", failure));
+                .exceptionally(failure -> report("all topics", failure, Set.of()));
     }
 
     private void copyNext() {
@@ -91,9 +113,10 @@ final class OffsetCursors {
         copying = true;
         TopicPartition next = due.iterator().next();
         due.remove(next);
+        Set<Change> removed = Objects.requireNonNullElse(removals.remove(next), Set.of());
         catalog.topic(next.topic())
-                .thenCompose(topic -> copy(topic, next.partition()))
-                .exceptionally(failure -> report("partition " + next, failure))
+                .thenCompose(topic -> copy(topic, next.partition(), removed))
+                .exceptionally(failure -> report("partition " + next, failure, removed))
                 .thenRunAsync(
                         () -> {
                             copying = false;
@@ -102,16 +125,17 @@ final class OffsetCursors {
                         executor);
     }
 
-    private CompletableFuture<Void> copy(Topic topic, int index) {
+    private CompletableFuture<Void> copy(Topic topic, int index, Set<Change> removed) {
         Topic.Partition partition = topic.partition(index);
         if (partition == null || !waitsForCursors(topic)) {
             return CompletableFuture.completedFuture(null);
         }
         return cursors.list(COORDINATOR, partition.stream())
-                .thenComposeAsync(existing -> reconcile(topic, partition, existing), executor);
+                .thenComposeAsync(existing -> reconcile(topic, partition, existing, removed), executor);
     }
 
-    private CompletableFuture<Void> reconcile(Topic topic, Topic.Partition partition, List<CursorInfo> existing) {
+    private CompletableFuture<Void> reconcile(
+            Topic topic, Topic.Partition partition, List<CursorInfo> existing, Set<Change> removed) {
         Set<Integer> coordinated = new HashSet<>();
         Map<String, Long> offsets = new TreeMap<>();
         for (GroupShard shard : shards) {
@@ -127,11 +151,13 @@ final class OffsetCursors {
                 continue;
             }
             String group = cursor.name().substring(PREFIX.length());
+            Change removal = new Change(new TopicPartition(topic.name(), partition.index()), topic.id(), group, true);
             if (offsets.containsKey(group)) {
                 offsets.remove(group, cursor.offset());
-            } else if (coordinated.contains(GroupShard.indexOf(group))
+            } else if (removed.contains(removal)
+                    && coordinated.contains(GroupShard.indexOf(group))
                     && cursor.holder().isEmpty()) {
-                changes.add(delete(stream, group));
+                changes.add(delete(stream, removal));
             }
         }
         offsets.forEach((group, offset) -> changes.add(move(stream, group, Math.max(0, offset))));
@@ -142,16 +168,17 @@ final class OffsetCursors {
         return cursors.commit(COORDINATOR, stream, PREFIX + group, offset, true, false)
                 .thenRun(() -> LOG.debug(
                         "copied a Kafka group's offset: stream={} group={} offset={}", stream.name(), group, offset))
-                .exceptionally(failure -> report(describe(stream, group), failure));
+                .exceptionally(failure -> report(describe(stream, group), failure, Set.of()));
     }
 
-    private CompletableFuture<Void> delete(StreamRef stream, String group) {
+    private CompletableFuture<Void> delete(StreamRef stream, Change removal) {
+        String group = removal.group();
         return cursors.delete(COORDINATOR, stream, PREFIX + group, OptionalLong.empty())
                 .thenRun(() -> LOG.info(
-                        "deleted the cursor of a Kafka group that has no offset: stream={} group={}",
+                        "deleted the cursor of a Kafka group whose offset was removed: stream={} group={}",
                         stream.name(),
                         group))
-                .exceptionally(failure -> report(describe(stream, group), failure));
+                .exceptionally(failure -> report(describe(stream, group), failure, Set.of(removal)));
     }
 
     private static boolean waitsForCursors(Topic topic) {
@@ -162,12 +189,16 @@ final class OffsetCursors {
         return "group '%s' on stream %s".formatted(group.replaceAll("\\p{Cntrl}", "?"), stream.name());
     }
 
-    private static @Nullable Void report(String subject, Throwable failure) {
+    /** Logs a failure, and keeps the removals that it has affected for a retry. */
+    private @Nullable Void report(String subject, Throwable failure, Set<Change> unapplied) {
         Throwable cause = Futures.cause(failure);
         // The cursors of a deleted topic are deleted with it, and the next coordinator follows a proxy that stops.
         boolean expected = cause instanceof StreamException.NotFound
                 || cause instanceof StreamException.Deleted
                 || cause instanceof StreamException.Closed;
+        if (!expected) {
+            unapplied.forEach(this::deleteAtNextCopy);
+        }
         LOG.atLevel(expected ? Level.DEBUG : Level.WARN)
                 .log(
                         "cannot copy the Kafka offsets of {} to cursors; retrying in a minute: {}",

@@ -59,7 +59,8 @@ final class PendingProduce {
     private record Append(
             Topic topic, Session session, CompletableFuture<AppendResult> stored, PartitionProduceResponse result) {}
 
-    PendingProduce(KafkaRequest request, TopicCatalog topics, StreamService service, UnknownProducerLog unknownProducers) {
+    PendingProduce(
+            KafkaRequest request, TopicCatalog topics, StreamService service, UnknownProducerLog unknownProducers) {
         this.request = request;
         this.produce = request.message(ProduceRequest.class);
         this.topics = topics;

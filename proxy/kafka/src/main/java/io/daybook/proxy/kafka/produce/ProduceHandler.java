@@ -27,8 +27,7 @@ final class ProduceHandler implements ApiHandler {
     @Override
     public CompletableFuture<@Nullable ProduceResponse> handle(KafkaRequest request) {
         Pipeline pipeline = request.connection().attachment(Pipeline.class, Pipeline::new);
-        PendingProduce produce =
-                new PendingProduce(request, topics, service, unknownProducers);
+        PendingProduce produce = new PendingProduce(request, topics, service, unknownProducers);
         CompletableFuture<?> lookups = produce.lookUpTopics();
         pipeline.waiting.add(new Waiting(produce, lookups));
         pipeline.startReady();

@@ -39,7 +39,9 @@ final class AnnouncedApis {
      */
     boolean serves(ApiKeys key, short version) {
         ApiVersion range = versions.get(key);
-        return range != null && version >= Math.max(range.minVersion(), key.oldestVersion()) && version <= range.maxVersion();
+        return range != null
+                && version >= Math.max(range.minVersion(), key.oldestVersion())
+                && version <= range.maxVersion();
     }
 
     ApiHandler handler(ApiKeys key) {

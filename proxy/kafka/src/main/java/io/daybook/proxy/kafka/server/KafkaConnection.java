@@ -243,7 +243,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             }
             incompleteSinceNanos = null;
             long startNanos = now();
-            ParsedRequest request = bareToken ? ParsedRequest.ofBareToken(frame) : ParsedRequest.parse(frame, resources.apis());
+            ParsedRequest request =
+                    bareToken ? ParsedRequest.ofBareToken(frame) : ParsedRequest.parse(frame, resources.apis());
             var response = dispatch(request);
             next = null;
             bytesInFlight += frame.bytes().capacity();

@@ -54,7 +54,8 @@ record ParsedRequest(RequestHeader header, AbstractRequest body) {
     /** Returns the SaslAuthenticate request that is equivalent to a frame with only a token. */
     static ParsedRequest ofBareToken(Frame frame) {
         short version = 0;
-        SaslAuthenticateRequestData token = new SaslAuthenticateRequestData().setAuthBytes(Utils.toArray(frame.bytes()));
+        SaslAuthenticateRequestData token =
+                new SaslAuthenticateRequestData().setAuthBytes(Utils.toArray(frame.bytes()));
         return new ParsedRequest(
                 new RequestHeader(ApiKeys.SASL_AUTHENTICATE, version, "", 0),
                 new SaslAuthenticateRequest(token, version));

@@ -211,7 +211,17 @@ final class TopicAdminApisTest {
 
     @Test
     void describesIgnoredConfigsWithWhatIsTrue() throws Exception {
-        create(1, Map.of("cleanup.policy", "compact", "compression.type", "zstd", "message.format.version", "2.8-IV1", "min.compaction.lag.ms", "0"))
+        create(
+                        1,
+                        Map.of(
+                                "cleanup.policy",
+                                "compact",
+                                "compression.type",
+                                "zstd",
+                                "message.format.version",
+                                "2.8-IV1",
+                                "min.compaction.lag.ms",
+                                "0"))
                 .get();
 
         Config config = config();

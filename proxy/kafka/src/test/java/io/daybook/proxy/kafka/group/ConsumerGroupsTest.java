@@ -9,12 +9,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.proxy.kafka.KafkaProxies;
+import io.daybook.stream.CursorInfo;
+import io.daybook.stream.CursorOptions;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.GroupListing;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -156,6 +159,38 @@ final class ConsumerGroupsTest {
 
         CLIENTS.admin.deleteConsumerGroups(List.of(group)).all().get();
         eventually().until(() -> CLIENTS.daybook.cursors(kept).isEmpty());
+    }
+
+    @Test
+    void keepsACursorThatOnlyHasTheNameOfACopy() throws Exception {
+        String kept = uniqueName();
+        CLIENTS.daybook.create(
+                kept,
+                StreamConfig.DEFAULT.withRetention(
+                        Retention.of(Duration.ofDays(1)).withUnread(DataSize.bytes(0))));
+        CLIENTS.append(kept, "a");
+        // The name belongs to the shard of the group, which is certain to be active.
+        String own = "kafka/"
+                + Stream.generate(KafkaProxies::uniqueName)
+                        .filter(name -> GroupShard.indexOf(name) == GroupShard.indexOf(group))
+                        .findFirst()
+                        .orElseThrow();
+        CLIENTS.daybook.openCursor(kept, own, CursorOptions.DEFAULT).release().get();
+
+        CLIENTS.commit(group, new TopicPartition(kept, 0), 1);
+        eventually()
+                .untilAsserted(() -> assertThat(CLIENTS.daybook.cursors(kept))
+                        .extracting(CursorInfo::name)
+                        .containsExactlyInAnyOrder(own, "kafka/" + group));
+
+        CLIENTS.admin
+                .deleteConsumerGroupOffsets(group, Set.of(new TopicPartition(kept, 0)))
+                .all()
+                .get();
+        eventually()
+                .untilAsserted(() -> assertThat(CLIENTS.daybook.cursors(kept))
+                        .extracting(CursorInfo::name)
+                        .containsExactly(own));
     }
 
     @Test

@@ -77,7 +77,10 @@ final class KafkaConnectionTest {
                 arguments(ints(-1), "malformed", "-1 is not the size"),
                 arguments(ints(0), "malformed", "0 is not the size"),
                 arguments(ints(0x16030102), "malformed", "the client uses TLS"),
-                arguments(ints(ServiceLimits.REQUEST_BYTES_MAX + 1), "oversized", "the limit is 8388608; lower the client's max.request.size"),
+                arguments(
+                        ints(ServiceLimits.REQUEST_BYTES_MAX + 1),
+                        "oversized",
+                        "the limit is 8388608; lower the client's max.request.size"),
                 arguments(frame(3, 1, ints(Integer.MAX_VALUE)), "malformed", "Metadata version 1"),
                 arguments(frame(3, 1, ints(1, 0x7fff0000)), "malformed", "Metadata version 1"),
                 arguments(frame(36, 1, ints(Integer.MAX_VALUE)), "malformed", "SaslAuthenticate version 1"),
@@ -99,7 +102,12 @@ final class KafkaConnectionTest {
 
         assertThat(correlationIds()).containsExactly(1);
         assertThat(channel.isOpen()).isFalse();
-        assertThat(port.log).singleElement().asString().contains(message).doesNotContain("denied").hasLineCount(1);
+        assertThat(port.log)
+                .singleElement()
+                .asString()
+                .contains(message)
+                .doesNotContain("denied")
+                .hasLineCount(1);
         assertThat(port.metric("daybook.proxy.kafka.disconnects", "reason", reason))
                 .isOne();
         send(other, metadata(1));
@@ -361,7 +369,9 @@ final class KafkaConnectionTest {
                 assertThat(client.isOpen()).isFalse();
             }
             assertThat(secured.calls).isEmpty();
-            assertThat(secured.log).filteredOn(line -> line.startsWith("denied ")).hasSize(3);
+            assertThat(secured.log)
+                    .filteredOn(line -> line.startsWith("denied "))
+                    .hasSize(3);
             assertThat(Stream.generate(secured::connect).limit(100).filter(EmbeddedChannel::isOpen))
                     .hasSize(63);
 

@@ -74,7 +74,10 @@ final class RawRequests {
 
     static byte[] bareToken(String message) {
         byte[] bytes = message.getBytes(UTF_8);
-        return ByteBuffer.allocate(4 + bytes.length).putInt(bytes.length).put(bytes).array();
+        return ByteBuffer.allocate(4 + bytes.length)
+                .putInt(bytes.length)
+                .put(bytes)
+                .array();
     }
 
     static byte[] authenticate(String message) {
