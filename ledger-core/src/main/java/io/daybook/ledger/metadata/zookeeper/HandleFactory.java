@@ -157,7 +157,7 @@ final class HandleFactory implements ZookeeperFactory {
         }
         ZxidClient stuck = client();
         boolean suspended = stuck != null && session.id() != 0 && stuck.getSessionId() == session.id();
-        long seenZxid = stuck != null && suspended ? stuck.lastZxid() : 0;
+        long seenZxid = spare.zxidSeenBefore;
         // Creating the spare's session advances the zxid, so the spare normally sees a higher zxid than the suspended
         // handle, and is discarded. If its zxid is not higher, the servers have lost transactions.
         if (!succeeded || suspended && spare.client.lastZxid() > seenZxid) {
@@ -180,6 +180,11 @@ final class HandleFactory implements ZookeeperFactory {
     /** A ZooKeeper client, together with the watcher that receives its connection events. */
     private final class Handle {
         private final ZxidClient client;
+        /**
+         * The last zxid that Curator's handle had seen when this one was opened. Its current zxid is no reference, because
+         * it may have reconnected since, and seen the creation of this handle's session.
+         */
+        private final long zxidSeenBefore;
         /** Curator's watcher, or null while this is a spare. */
         private @Nullable Watcher curator;
         /** Whether the SASL login that the settings require has failed. */
@@ -187,6 +192,8 @@ final class HandleFactory implements ZookeeperFactory {
 
         /** Fails if the process has no file descriptor left, or the SASL password cannot be read. */
         Handle(List<InetSocketAddress> addresses) throws IOException {
+            ZxidClient previous = client();
+            zxidSeenBefore = previous == null ? 0 : previous.lastZxid();
             client = new ZxidClient(
                     uri.connectString(),
                     timeoutMillis,
