@@ -149,7 +149,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
                         MetaException.class,
                         failure -> assertThat(failure.kind()).isEqualTo(Kind.UNAVAILABLE))
                 .hasMessageContaining(silent.toString())
- .hasMessageContaining("check that one is running there");
+                .hasMessageContaining("check that one is running there");
     }
 
     @Test
