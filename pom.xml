@@ -67,6 +67,7 @@
     <dropwizard.metrics.version>4.1.12.1</dropwizard.metrics.version>
     <snappy.version>1.1.10.8</snappy.version>
     <kafka.version>4.3.1</kafka.version>
+    <yammer.metrics.version>2.2.0</yammer.metrics.version>
     <jctools.version>4.0.7</jctools.version>
     <micrometer.version>1.17.2</micrometer.version>
     <nimbus.version>10.11.1</nimbus.version>
@@ -442,6 +443,11 @@
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-storage</artifactId>
         <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.yammer.metrics</groupId>
+        <artifactId>metrics-core</artifactId>
+        <version>${yammer.metrics.version}</version>
       </dependency>
       <dependency>
         <groupId>org.xerial.snappy</groupId>

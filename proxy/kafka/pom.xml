@@ -43,6 +43,10 @@
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-storage</artifactId>
     </dependency>
+    <dependency><!-- the coordinator's constructor takes a registry of this library -->
+      <groupId>com.yammer.metrics</groupId>
+      <artifactId>metrics-core</artifactId>
+    </dependency>
     <dependency>
       <groupId>org.xerial.snappy</groupId>
       <artifactId>snappy-java</artifactId>
