@@ -142,6 +142,7 @@ final class ConfigBuildersTest {
                                 mib(2),
                                 mib(3),
                                 Retention.of(mib(4)),
+                                true,
                                 true)),
                 pair(
                         NamespaceConfig.DEFAULT,
