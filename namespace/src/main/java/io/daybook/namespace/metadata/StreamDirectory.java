@@ -269,16 +269,18 @@ public final class StreamDirectory {
     }
 
     private Promise<@Nullable StreamId> readName(StreamName name) {
-        return store.getLinearizable(layout.name(name), loop).thenApply(node -> {
-            try {
-                return node == null
-                        ? null
-                        : new StreamId(NameRecord.parseFrom(node.data()).getStreamId());
-            } catch (InvalidProtocolBufferException | IllegalArgumentException malformed) {
-                throw new StreamException.Corrupt(
-                        "the node of the name '%s' cannot be read".formatted(name), malformed);
-            }
-        });
+        return store.getLinearizable(layout.name(name), loop).thenApply(node -> parseNameNode(node, name.value()));
+    }
+
+    /** Returns the id of the stream that the node of {@code name} refers to, or null if the node does not exist. */
+    static @Nullable StreamId parseNameNode(MetaStore.@Nullable Node node, String name) {
+        try {
+            return node == null
+                    ? null
+                    : new StreamId(NameRecord.parseFrom(node.data()).getStreamId());
+        } catch (InvalidProtocolBufferException | IllegalArgumentException malformed) {
+            throw new StreamException.Corrupt("the node of the name '%s' cannot be read".formatted(name), malformed);
+        }
     }
 
     private Promise<Versioned<StreamMetadata>> readLive(StreamId id) {

@@ -1,6 +1,5 @@
 package io.daybook.namespace.metadata;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -10,7 +9,6 @@ import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Op;
 import io.daybook.namespace.StreamName;
 import io.daybook.stream.StreamConfig;
-import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.StreamMetadata;
@@ -89,16 +87,8 @@ public final class SystemDirectory {
     }
 
     private Promise<@Nullable StreamId> read(String name) {
-        return store.getLinearizable(layout.systemName(name), loop).thenApply(node -> {
-            try {
-                return node == null
-                        ? null
-                        : new StreamId(NameRecord.parseFrom(node.data()).getStreamId());
-            } catch (InvalidProtocolBufferException | IllegalArgumentException malformed) {
-                throw new StreamException.Corrupt(
-                        "the node of the name '%s' cannot be read".formatted(name), malformed);
-            }
-        });
+        return store.getLinearizable(layout.systemName(name), loop)
+                .thenApply(node -> StreamDirectory.parseNameNode(node, name));
     }
 
     private Promise<StreamId> create(String name, StreamConfig config) {
