@@ -149,7 +149,7 @@ final class GroupRun {
         guard(failure, () -> histories.forEach(history -> history.check(state, null)));
     }
 
-    /** Runs the checks of a result. A future would swallow their failures, so the simulator is told directly. */
+    /** Runs the checks of a result. A future would swallow their failures, so they fail the run directly. */
     private void guard(@Nullable Throwable failure, Runnable checks) {
         if (failure == null) {
             try {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface KafkaPort extends AutoCloseable {
 
-    /** Returns the address that clients are told to connect to. */
+    /** Returns the address that the port advertises to clients. */
     HostPort address();
 
     /** Starts serving requests. */

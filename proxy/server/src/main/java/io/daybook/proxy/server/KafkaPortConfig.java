@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The settings of a proxy's port for Kafka clients, from the section {@code proxy.kafka}.
  *
  * @param port the port to listen on, 0 for a free port, or -1 if the port is off
- * @param advertised the address that clients are told to connect to, or null for the proxy's advertised host and the
+ * @param advertised the address that the port advertises to clients, or null for the proxy's advertised host and the
  *     bound port
  * @param autoCreate whether a request for the metadata of a missing topic may create the topic
  */
