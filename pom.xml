@@ -18,19 +18,16 @@
 
   <modules>
     <module>bom</module>
-    <module>ledger-core/base</module>
-    <module>ledger-core/sim</module>
+    <module>base</module>
+    <module>simulator</module>
     <module>ledger-core</module>
     <module>micrometer</module>
+    <module>zookeeper</module>
     <module>bookie</module>
     <module>stream-api</module>
     <module>namespace</module>
     <module>admin</module>
     <module>testkit</module>
-    <module>proxy/protocol</module>
-    <module>proxy/client</module>
-    <module>proxy/server</module>
-    <module>proxy/kafka</module>
     <module>proxy</module>
     <module>simulation</module>
     <module>benchmarks</module>
@@ -39,6 +36,7 @@
     <module>cli</module>
     <module>dist</module>
     <module>shaded</module>
+    <module>system-tests</module>
   </modules>
 
   <properties>
@@ -92,7 +90,6 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <jqwik.version>1.9.3</jqwik.version>
-    <jazzer.version>0.30.0</jazzer.version>
     <archunit.version>1.5.0</archunit.version>
     <selenium.version>4.53.0</selenium.version>
     <jmh.version>1.37</jmh.version>
@@ -101,7 +98,7 @@
 
     <!-- Checks -->
     <errorprone.version>2.42.0</errorprone.version><!-- 2.43 and later need JDK 21 -->
-    <!-- The advisory checks never fail a build and double the compile time, so they run only with -Dlong -->
+    <!-- The advisory checks never fail a build and double the compile time, so they run only with -Dadvice -->
     <errorprone.warnings>-XepDisableAllWarnings</errorprone.warnings>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir.version>2.103.0</palantir.version>
@@ -128,17 +125,19 @@
     <spotless.plugin.version>3.11.0</spotless.plugin.version>
     <surefire.plugin.version>3.6.1</surefire.plugin.version>
 
-    <!-- Tests with these tags run only with -Dlong; see docs/testing.md -->
-    <tests.excluded>long,external,benchmark</tests.excluded>
+    <!-- A tag moves a test from the default run to a suite, which -Dsuite=NAME runs; see docs/testing.md -->
+    <tests.excluded>process,interop,kafka,deploy,soak,benchmark</tests.excluded>
+    <tests.reports>${project.build.directory}/surefire-reports</tests.reports>
     <!-- One more than the cores that the time budget assumes, because many tests wait for a timeout or a disk -->
     <tests.processes>3</tests.processes>
-    <!-- Tests provoke thousands of logged errors. These go to target/surefire-reports. -->
+    <!-- Tests provoke thousands of logged errors. These go to the reports. -->
     <tests.quiet>true</tests.quiet>
     <!-- In test JVMs that live for a minute or two, the optimizing JIT compiler costs more CPU time than it saves -->
     <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</tests.jit>
-    <!-- Netty only logs leaks; tests assert on them with SimWorld.heldBytes. Tracking every buffer is left to -Dlong. -->
+    <!-- Netty only logs leaks; tests assert on them with SimWorld.heldBytes. Tracking every buffer is left to the soak suite. -->
     <tests.leakDetection>simple</tests.leakDetection>
     <argLine /><!-- more options for test JVMs, such as a coverage agent -->
+    <!-- Most modules lack the test that -Dtest names. The profile check-test-names verifies that one has it. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
   </properties>
 
@@ -156,6 +155,12 @@
       </dependency>
       <dependency>
         <groupId>io.daybook</groupId>
+        <artifactId>daybook-sim</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
         <artifactId>daybook-simulation</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -163,6 +168,12 @@
         <groupId>io.daybook</groupId>
         <artifactId>daybook-cli</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-cli</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>io.daybook</groupId>
@@ -174,6 +185,11 @@
         <artifactId>daybook-ledger-core</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.daybook</groupId>
+        <artifactId>daybook-zookeeper</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.daybook</groupId>
@@ -204,7 +220,7 @@
       </dependency>
       <dependency>
         <groupId>io.daybook</groupId>
-        <artifactId>daybook-proxy</artifactId>
+        <artifactId>daybook-proxy-server</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
       </dependency>
@@ -714,6 +730,7 @@
             <!-- The same order on every file system, with the slow packages (sim, process) first -->
             <runOrder>reversealphabetical</runOrder>
             <excludedGroups>${tests.excluded}</excludedGroups>
+            <reportsDirectory>${tests.reports}</reportsDirectory>
             <redirectTestOutputToFile>${tests.quiet}</redirectTestOutputToFile>
             <trimStackTrace>false</trimStackTrace>
             <argLine>@{argLine} ${tests.jit} -Xmx1g -XX:MaxDirectMemorySize=1g -XX:+UseSerialGC -Dfile.encoding=UTF-8 --add-opens=java.base/java.nio=ALL-UNNAMED</argLine>
@@ -810,7 +827,7 @@
         </property>
       </activation>
       <modules>
-        <module>proxy/consumer</module>
+        <module>shaded/consumer</module>
       </modules>
       <build>
         <plugins>
@@ -871,17 +888,64 @@
       </properties>
     </profile>
     <profile>
-      <!-- -Dlong: runs the tests of all tags -->
-      <id>long</id>
+      <!-- -Dadvice: also prints Error Prone's advisory warnings -->
+      <id>advice</id>
       <activation>
         <property>
-          <name>long</name>
+          <name>advice</name>
         </property>
       </activation>
       <properties>
         <errorprone.warnings>-Xep:InvalidBlockTag:OFF</errorprone.warnings><!-- it does not know @hidden -->
+      </properties>
+    </profile>
+    <profile>
+      <!-- -Dsuite=NAME: runs the tests with that tag -->
+      <id>suite</id>
+      <activation>
+        <property>
+          <name>suite</name>
+        </property>
+      </activation>
+      <properties>
+        <groups>${suite}</groups>
         <tests.excluded />
-        <!-- The benchmarks need the optimizing compiler and the whole machine, and print their figures -->
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>known-suite</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireProperty>
+                      <property>suite</property>
+                      <regex>process|interop|kafka|deploy|soak|benchmark</regex>
+                    </requireProperty>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Searches run one at a time, so that their shares add up to the duration, and print their seeds -->
+      <id>soak</id>
+      <activation>
+        <property>
+          <name>suite</name>
+          <value>soak</value>
+        </property>
+      </activation>
+      <properties>
         <tests.jit />
         <tests.processes>1</tests.processes>
         <tests.quiet>false</tests.quiet>
@@ -889,21 +953,82 @@
       </properties>
     </profile>
     <profile>
-      <!-- -Dlong: decoders are fuzzed with Jazzer, which is coverage-guided and runs in separate processes -->
-      <id>fuzz</id>
+      <!-- Benchmarks need the optimizing compiler and the whole machine, and print their figures -->
+      <id>benchmark</id>
+      <activation>
+        <property>
+          <name>suite</name>
+          <value>benchmark</value>
+        </property>
+      </activation>
+      <properties>
+        <tests.jit />
+        <tests.processes>1</tests.processes>
+        <tests.quiet>false</tests.quiet>
+      </properties>
+    </profile>
+    <profile>
+      <!-- -Dlong: runs the tests of all suites in one build -->
+      <id>long</id>
       <activation>
         <property>
           <name>long</name>
         </property>
       </activation>
-      <dependencies>
-        <dependency>
-          <groupId>com.code-intelligence</groupId>
-          <artifactId>jazzer</artifactId>
-          <version>${jazzer.version}</version>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
+      <properties>
+        <tests.excluded />
+        <tests.jit />
+        <tests.processes>1</tests.processes>
+        <tests.quiet>false</tests.quiet>
+      </properties>
+    </profile>
+    <profile>
+      <!-- -Dtest=NAME: runs the named tests, whichever suite they belong to -->
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <tests.excluded />
+      </properties>
+    </profile>
+    <profile>
+      <!-- -Dtest=NAME: fails if no module of the build has that test -->
+      <id>check-test-names</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <version>${exec.plugin.version}</version>
+            <executions>
+              <execution>
+                <id>check-test-names</id>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <phase>validate</phase>
+                <configuration>
+                  <executable>sh</executable>
+                  <arguments>
+                    <argument>${maven.multiModuleProjectDirectory}/dist/find-tests.sh</argument>
+                    <argument>${maven.multiModuleProjectDirectory}</argument>
+                    <argument>${test}</argument>
+                    <argument>POMs: ${session.projects}</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- -Dpackages (`./daybook package`): attaches sources and Javadoc to the artifacts -->

@@ -39,7 +39,7 @@
       <artifactId>jackson-core</artifactId>
     </dependency>
     <!-- The libraries of Armeria, up to the test dependencies. Our BOM imports do not reach applications, which would
-         get Armeria's older versions beside ours. proxy/consumer checks the result. -->
+         get Armeria's older versions beside ours. shaded/consumer checks the result. -->
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-annotations</artifactId>
@@ -170,6 +170,12 @@
       <artifactId>netty-tcnative-boringssl-static</artifactId>
       <classifier>windows-x86_64</classifier>
       <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
+      <artifactId>daybook-sim</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>

@@ -1,7 +1,7 @@
 # Sourced by ./daybook in the source tree. Rebuilds the program if it is out of date and sets $jars to its directory.
 # Also implements the commands that need the sources:
 #
-#   ./daybook test [--all]       the tests; --all adds the long, external and benchmark tests
+#   ./daybook test …             the tests; see test.sh
 #   ./daybook package            archive, Debian package, Maven repository and Javadoc
 #   ./daybook bench micro …      the JMH microbenchmarks; takes JMH options, such as -prof gc, and a class name
 #
@@ -121,41 +121,6 @@ archive_classes() {
     create_archive || say "cannot create the class archive, so commands start more slowly; see $archive.log"
 }
 
-# Prints the slowest classes, the failed and skipped tests and the totals, from Surefire's reports.
-summary() {
-    find "$root"/*/target/surefire-reports "$root"/*/*/target/surefire-reports -name 'TEST-*.xml' -exec cat {} + 2>/dev/null | LC_ALL=C awk -f "$root/dist/test-summary.awk"
-}
-
-run_tests() {
-    long=
-    for option in "$@"; do
-        case $option in
-            --all) long=-Dlong ;;
-            -h | --help)
-                echo "Usage: daybook test [--all]"
-                echo "Builds everything with all checks and runs the tests. --all adds those tagged long, external or benchmark."
-                exit 0
-                ;;
-            *)
-                say "unknown option $option for test; the only option is --all."
-                exit 2
-                ;;
-        esac
-    done
-    find_maven
-    rm -rf "$root"/*/target/surefire-reports "$root"/*/*/target/surefire-reports # reports of tests that no longer exist would be counted
-    # Independent modules build in parallel, except with --all, whose benchmarks need the whole machine.
-    # shellcheck disable=SC2086
-    (cd "$root" && mvn -B ${long:--T2} ${DAYBOOK_MAVEN_OPTS:-} verify)
-    code=$?
-    echo
-    [ -n "$long" ] || echo "Not run without --all: the tests tagged long, external or benchmark."
-    summary
-    # A compiler error or a crashed test JVM is in no report.
-    [ "$code" -eq 0 ] || say "the build failed, so later tests did not run; see Maven's errors above the summary."
-    exit $code
-}
-
 # The microbenchmarks and JMH are not part of the program, so they are built separately.
 run_micro() {
     find_maven
@@ -206,6 +171,7 @@ make_packages() {
 
 if [ "${1:-}" = test ]; then
     shift
+    . "$root/dist/test.sh"
     run_tests "$@"
 fi
 

@@ -10,7 +10,7 @@
 
   <artifactId>daybook-dist</artifactId>
   <name>Daybook</name>
-  <description>Packages the program, and holds the tests that cover the whole product</description>
+  <description>Packages the program</description>
 
   <properties><!-- not a library, so it is not published -->
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -42,50 +42,6 @@
     <dependency>
       <groupId>io.daybook</groupId>
       <artifactId>daybook-simulation</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.daybook</groupId>
-      <artifactId>daybook-ledger-core</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.daybook</groupId>
-      <artifactId>daybook-bookie</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.daybook</groupId>
-      <artifactId>daybook-namespace</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.daybook</groupId>
-      <artifactId>daybook-proxy</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency><!-- so that ArchitectureTest sees it -->
-      <groupId>io.daybook</groupId>
-      <artifactId>daybook-testkit</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.seleniumhq.selenium</groupId>
-      <artifactId>selenium-chrome-driver</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.seleniumhq.selenium</groupId>
-      <artifactId>selenium-support</artifactId>
-      <scope>test</scope>
     </dependency>
   </dependencies>
 
@@ -173,23 +129,23 @@
                     <sourceFileInclude>micrometer/src/main/java/io/daybook/micrometer/*.java</sourceFileInclude>
                     <sourceFileInclude>admin/src/main/java/io/daybook/admin/AdminServer.java</sourceFileInclude>
                     <sourceFileInclude>admin/src/main/java/io/daybook/admin/AdminToken.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/config/ConfigProblems.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/config/DataSize.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/error/Advice.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/error/DaybookException.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/metrics/Counter.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/metrics/Distribution.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/metrics/Gauge.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/metrics/LastMinute.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/metrics/Metrics.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/metrics/Timer.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/seam/HostPort.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/seam/MetaException.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/seam/TransportException.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/tls/TlsConfig.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/tls/TlsException.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/tls/TlsMode.java</sourceFileInclude>
-                    <sourceFileInclude>ledger-core/base/src/main/java/io/daybook/base/tls/TlsSettings.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/config/ConfigProblems.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/config/DataSize.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/error/Advice.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/error/DaybookException.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/metrics/Counter.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/metrics/Distribution.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/metrics/Gauge.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/metrics/LastMinute.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/metrics/Metrics.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/metrics/Timer.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/seam/HostPort.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/seam/MetaException.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/seam/TransportException.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/tls/TlsConfig.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/tls/TlsException.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/tls/TlsMode.java</sourceFileInclude>
+                    <sourceFileInclude>base/src/main/java/io/daybook/base/tls/TlsSettings.java</sourceFileInclude>
                     <sourceFileInclude>bookie/src/main/java/io/daybook/bookie/BookieException.java</sourceFileInclude>
                     <sourceFileInclude>bookie/src/main/java/io/daybook/bookie/access/AuthProvider.java</sourceFileInclude>
                     <sourceFileInclude>bookie/src/main/java/io/daybook/bookie/embedded/EmbeddedBookies.java</sourceFileInclude>

@@ -1,4 +1,5 @@
-# Summarizes Surefire's XML reports, given on standard input, for `./daybook test`.
+# Summarizes Surefire's XML reports, given on standard input, for `./daybook test`. Exits with 1 if a test failed, if
+# none ran, or if one of the comma-separated `names` selected none.
 
 function attribute(name,    text) {
     if (!match($0, " " name "=\"[^\"]*\"")) return ""
@@ -16,7 +17,7 @@ function attribute(name,    text) {
 
 /<testcase / {
     test = attribute("classname") "." attribute("name")
-    tests++
+    ran[tests++] = test
     counted = 0
     # If two engines run a class, its report has the time of only one of them.
     sum += attribute("time")
@@ -36,7 +37,20 @@ function attribute(name,    text) {
     notes = notes "Failed: " test "\n"
 }
 
+# Returns whether a test ran that matches CLASS[#METHOD].
+function selected(name,    i) {
+    sub(/\.java/, "", name); sub(/[[(].*/, "", name); gsub(/\*\*\//, "", name)
+    gsub(/[?$\/]/, ".", name); gsub(/\*/, ".*", name); gsub(/\+/, "|", name)
+    if (sub(/#/, ".*[.](", name)) name = name ")"
+    for (i in ran) if (("." ran[i]) ~ ("[.]" name)) return 1
+    return 0
+}
+
 END {
+    for (n = split(names, wanted, / *, */); n > 0; n--) {
+        if (wanted[n] !~ /^[!%]/ && !selected(wanted[n])) missing = missing "No test ran for " wanted[n] "; check its name and its suite.\n"
+    }
+    if (!tests && missing == "") missing = "No test ran.\n"
     if (tests) print "Slowest test classes:"
     for (rank = 0; rank < 20; rank++) {
         slowest = ""
@@ -45,5 +59,6 @@ END {
         printf "%8.1f s  %s\n", seconds[slowest], slowest
         delete seconds[slowest]
     }
-    printf "%sTests: %d passed, %d failed, %d skipped\n", notes, tests - failed - skipped, failed, skipped
+    printf "%sTests: %d passed, %d failed, %d skipped\n", notes missing, tests - failed - skipped, failed, skipped
+    exit (failed || missing != "")
 }

@@ -8,72 +8,16 @@
     <version>0.1.0-SNAPSHOT</version>
   </parent>
 
-  <artifactId>daybook-proxy</artifactId>
-  <name>Daybook proxy</name>
-  <description>The proxy server together with its Java client. This module has the tests of both.</description>
+  <artifactId>daybook-proxy-parent</artifactId>
+  <packaging>pom</packaging>
+  <name>Daybook proxy modules</name>
+  <description>The proxy's protocol, client, server and Kafka port</description>
 
-  <dependencies>
-    <dependency>
-      <groupId>io.daybook</groupId>
-      <artifactId>daybook-proxy-server</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.daybook</groupId>
-      <artifactId>daybook-proxy-client-unshaded</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.daybook</groupId>
-      <artifactId>daybook-bookie</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.daybook</groupId>
-      <artifactId>daybook-ledger-core</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.daybook</groupId>
-      <artifactId>daybook-namespace</artifactId>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.netty</groupId>
-      <artifactId>netty-pkitesting</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-simple</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.daybook</groupId>
-      <artifactId>daybook-sim</artifactId>
-      <scope>test</scope>
-    </dependency>
-  </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>tests</id>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
+  <modules>
+    <module>protocol</module>
+    <module>client</module>
+    <module>server</module>
+    <module>kafka</module>
+    <module>all</module>
+  </modules>
 </project>

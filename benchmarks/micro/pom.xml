@@ -45,7 +45,7 @@
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
-      <artifactId>daybook-ledger-core</artifactId>
+      <artifactId>daybook-sim</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

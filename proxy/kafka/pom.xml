@@ -4,9 +4,8 @@
 
   <parent>
     <groupId>io.daybook</groupId>
-    <artifactId>daybook-parent</artifactId>
+    <artifactId>daybook-proxy-parent</artifactId>
     <version>0.1.0-SNAPSHOT</version>
-    <relativePath>../../pom.xml</relativePath>
   </parent>
 
   <artifactId>daybook-proxy-kafka</artifactId>
@@ -54,6 +53,12 @@
     <dependency>
       <groupId>io.daybook</groupId>
       <artifactId>daybook-bookie</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
+      <artifactId>daybook-sim</artifactId>
+      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>

@@ -4,9 +4,8 @@
 
   <parent>
     <groupId>io.daybook</groupId>
-    <artifactId>daybook-parent</artifactId>
+    <artifactId>daybook-proxy-parent</artifactId>
     <version>0.1.0-SNAPSHOT</version>
-    <relativePath>../../pom.xml</relativePath>
   </parent>
 
   <artifactId>daybook-proxy-protocol</artifactId>
@@ -39,6 +38,22 @@
       <groupId>com.linecorp.armeria</groupId>
       <artifactId>armeria-grpc</artifactId>
       <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
+      <artifactId>daybook-sim</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
+      <artifactId>daybook-sim</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-simple</artifactId>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 

@@ -54,6 +54,7 @@
         <configuration>
           <artifactSet>
             <includes>
+              <include>io.daybook:daybook-zookeeper</include>
               <include>io.daybook:daybook-bookie</include>
               <include>io.daybook:daybook-testkit</include>
             </includes>

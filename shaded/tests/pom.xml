@@ -59,6 +59,12 @@
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
+      <artifactId>daybook-sim</artifactId>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.daybook</groupId>
       <artifactId>daybook-ledger-core</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
@@ -71,7 +77,7 @@
     </dependency>
     <dependency>
       <groupId>io.daybook</groupId>
-      <artifactId>daybook-proxy</artifactId>
+      <artifactId>daybook-proxy-server</artifactId>
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests each rule of {@link BookieRelay} in both directions and with both wire protocol versions. */
 @Timeout(120)
-@Tag("long")
+@Tag("process")
 final class BookieRelayTest {
 
     static Stream<Arguments> directionsAndVersions() {

@@ -62,7 +62,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(120)
 // Initialized in @BeforeAll.
 @SuppressWarnings("NullAway.Init")
-@Tag("long")
+@Tag("process")
 final class NetworkRegressionTest {
     private static final int BOOKIES = 4;
     private static final int PAYLOAD = 256;

@@ -92,7 +92,7 @@ public final class Main extends CommandGroup {
     }
 
     /** Returns the model of all commands, with their converters and exception handlers. */
-    static CommandLine commandLine() {
+    public static CommandLine commandLine() {
         return commandLine(List.of());
     }
 

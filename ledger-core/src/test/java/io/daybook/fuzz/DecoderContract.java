@@ -3,6 +3,7 @@ package io.daybook.fuzz;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import io.daybook.suite.Soak;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -33,14 +34,13 @@ public abstract class DecoderContract {
 
     /** Runs Jazzer on each target in a separate process, with 64 MiB of heap available to the decoder. */
     @TestFactory
-    @Tag("long")
-    Stream<DynamicTest> acceptsOrRejectsCoverageGuidedInputs() {
-        GuidedRuns runs = new GuidedRuns(targets, chosen().toList(), Integer.getInteger("fuzz.seconds", 120));
-        return chosen().map(target -> dynamicTest(target.name(), () -> {
-            assumeTrue(
-                    GuidedRuns.isJazzerAvailable(), "Jazzer is not on the class path; enable the Maven profile fuzz");
-            runs.await(target);
-        }));
+    @Tag("soak")
+    Stream<DynamicTest> acceptsOrRejectsCoverageGuidedInputs() throws Exception {
+        List<Target> chosen = chosen().toList();
+        long share =
+                Soak.share(5).toSeconds() * GuidedRuns.PARALLELISM / Math.max(GuidedRuns.PARALLELISM, chosen.size());
+        GuidedRuns runs = new GuidedRuns(targets, chosen, Integer.getInteger("fuzz.seconds", (int) Math.max(1, share)));
+        return chosen.stream().map(target -> dynamicTest(target.name(), () -> runs.await(target)));
     }
 
     private Stream<Target> chosen() {

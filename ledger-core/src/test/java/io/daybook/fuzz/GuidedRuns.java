@@ -1,5 +1,8 @@
 package io.daybook.fuzz;
 
+import io.daybook.suite.Programs;
+import io.daybook.suite.Soak;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -17,8 +20,9 @@ import java.util.concurrent.CompletableFuture;
  */
 final class GuidedRuns {
     private static final String ENGINE = "com.code_intelligence.jazzer.Jazzer";
-    private static final int PARALLELISM = 2;
+    static final int PARALLELISM = 2;
 
+    private final String jazzer;
     private final String provider;
     private final int seconds;
     private final Path directory = Path.of("target", "fuzz").toAbsolutePath();
@@ -26,16 +30,12 @@ final class GuidedRuns {
     private final Iterator<Target> waiting;
     private boolean started;
 
-    GuidedRuns(Targets targets, List<Target> chosen, int seconds) {
+    GuidedRuns(Targets targets, List<Target> chosen, int seconds) throws IOException, InterruptedException {
+        this.jazzer = Programs.classPath("com.code-intelligence:jazzer:0.30.0");
         this.provider = targets.getClass().getName();
         this.seconds = seconds;
         this.waiting = chosen.iterator();
         chosen.forEach(target -> exits.put(target.name(), new CompletableFuture<>()));
-    }
-
-    /** Returns whether Jazzer is on the class path. */
-    static boolean isJazzerAvailable() {
-        return GuidedRuns.class.getResource("/" + ENGINE.replace('.', '/') + ".class") != null;
     }
 
     /** Waits for the run of {@code target}, and fails with Jazzer's report if the run found a defect. */
@@ -54,7 +54,7 @@ final class GuidedRuns {
         }
         lines.stream()
                 .filter(line -> line.startsWith("Done "))
-                .forEach(line -> System.out.println(target.name() + ": " + line));
+                .forEach(line -> System.out.println("Soak: decoder " + target.name() + ": " + line));
     }
 
     private synchronized void next() {
@@ -93,7 +93,9 @@ final class GuidedRuns {
                 "-Dio.netty.tryReflectionSetAccessible=true",
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=off",
                 "-cp",
-                System.getProperty("surefire.test.class.path", System.getProperty("java.class.path")),
+                System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"))
+                        + File.pathSeparator
+                        + jazzer,
                 ENGINE,
                 "--target_class=" + GuidedFuzz.class.getName(),
                 "--target_args=" + provider + " " + target.name(),
@@ -102,6 +104,8 @@ final class GuidedRuns {
                 "--reproducer_path=" + directory,
                 "-artifact_prefix=" + directory.resolve(target.name()) + ".",
                 "-max_total_time=" + seconds,
+                // The seed has 32 bits, and 0 would select a random one.
+                "-seed=" + (1 + Soak.seed() % Integer.MAX_VALUE),
                 "-max_len=65536",
                 "-rss_limit_mb=0",
                 "-timeout=10",

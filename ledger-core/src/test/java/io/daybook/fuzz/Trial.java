@@ -26,7 +26,7 @@ final class Trial {
         return sealed == null ? rejection : runOnce(target, sealed, origin + ", with corrected checksums");
     }
 
-    /** Like {@link #run}, and also fails if the input needs more than 100 ms of CPU time. Only long runs use it. */
+    /** Like {@link #run}, and also fails if the input needs more than 100 ms of CPU time. Only soak tests use it. */
     static void runTimed(Target target, byte[] input, String origin) {
         timed(target, input, origin);
         byte[] sealed = target.seal(input);

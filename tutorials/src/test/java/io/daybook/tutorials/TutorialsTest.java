@@ -66,7 +66,7 @@ class TutorialsTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("process")
     void anotherProcessFollowsTheStream() throws Exception {
         assertThat(run(TailFromElsewhere::main))
                 .endsWith(IntStream.rangeClosed(1, 5)
@@ -75,7 +75,7 @@ class TutorialsTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("process")
     void aStoreSurvivesKill() throws Exception {
         assertThat(run(SurviveKill::main))
                 .singleElement()
@@ -162,7 +162,7 @@ class TutorialsTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("process")
     void aMachineStartsFromItsSnapshot() throws Exception {
         assertThat(run(Snapshots::main))
                 .containsExactly(

@@ -1,5 +1,6 @@
 package io.daybook.benchmarks.compare;
 
+import io.daybook.base.file.Directories;
 import io.daybook.base.time.Clock;
 import io.daybook.benchmarks.child.Child;
 import io.daybook.benchmarks.child.Children;
@@ -9,7 +10,6 @@ import io.daybook.benchmarks.load.VerificationException;
 import io.daybook.benchmarks.peer.PeerClient;
 import io.daybook.benchmarks.peer.PeerResult;
 import io.daybook.benchmarks.peer.PeerTask;
-import io.daybook.bookie.disk.Directories;
 import io.daybook.ledger.Replication;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.daybook.benchmarks.compare;
 
+import io.daybook.base.file.Directories;
 import io.daybook.benchmarks.compare.StockRelease.Product;
-import io.daybook.bookie.disk.Directories;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

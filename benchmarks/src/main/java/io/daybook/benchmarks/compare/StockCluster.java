@@ -1,11 +1,11 @@
 package io.daybook.benchmarks.compare;
 
+import io.daybook.base.file.Directories;
 import io.daybook.benchmarks.child.Child;
 import io.daybook.benchmarks.child.Children;
 import io.daybook.benchmarks.child.ExitWithParent;
 import io.daybook.benchmarks.child.JavaCommand;
 import io.daybook.benchmarks.load.Servers;
-import io.daybook.bookie.disk.Directories;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

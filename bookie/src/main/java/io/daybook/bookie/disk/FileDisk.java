@@ -8,6 +8,7 @@ import com.sun.nio.file.ExtendedOpenOption;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.file.Directories;
 import io.daybook.base.seam.Disk;
 import io.daybook.base.seam.DiskFile;
 import io.daybook.base.seam.DiskFullException;
@@ -24,7 +25,6 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -127,7 +127,7 @@ public final class FileDisk implements Disk {
     @Override
     public Promise<Void> createDirectories(Path directory, Loop caller) {
         return run(caller, workerFor(directory, caller), () -> {
-            Directories.create(directory, ownerOnlyDirectory(directory));
+            Directories.create(directory, Directories.ownerOnlyDirectory(directory));
             return null;
         });
     }
@@ -209,7 +209,8 @@ public final class FileDisk implements Disk {
 
     private static DiskFile openNow(
             Path file, Access access, Set<? extends OpenOption> options, Loop owner, Loop worker) throws IOException {
-        FileAttribute<?>[] attributes = options.contains(CREATE_NEW) ? ownerOnlyFile(file) : new FileAttribute<?>[0];
+        FileAttribute<?>[] attributes =
+                options.contains(CREATE_NEW) ? Directories.ownerOnlyFile(file) : new FileAttribute<?>[0];
         if (access == Access.DIRECT || access == Access.READ_DIRECT) {
             var direct = new LinkedHashSet<OpenOption>(options);
             direct.add(ExtendedOpenOption.DIRECT);
@@ -283,22 +284,5 @@ public final class FileDisk implements Disk {
             return;
         }
         promise.complete(value);
-    }
-
-    /** Returns the attributes for mode 0600, or none if the file system has no POSIX permissions. */
-    static FileAttribute<?>[] ownerOnlyFile(Path file) {
-        return permissions(file, "rw-------");
-    }
-
-    /** Returns the attributes for mode 0700, or none if the file system has no POSIX permissions. */
-    static FileAttribute<?>[] ownerOnlyDirectory(Path directory) {
-        return permissions(directory, "rwx------");
-    }
-
-    private static FileAttribute<?>[] permissions(Path path, String mode) {
-        if (!path.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            return new FileAttribute<?>[0];
-        }
-        return new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))};
     }
 }

@@ -1,6 +1,7 @@
 package io.daybook.bookie.disk;
 
 import io.daybook.base.Internal;
+import io.daybook.base.file.DirectoryLock;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.InvalidPathException;
@@ -96,7 +97,7 @@ public record Layout(Path journal, Path data, List<Path> moreData, List<Path> mo
 
     /** Returns the file that a process locks while it uses {@code directory}. */
     public static Path lock(Path directory) {
-        return directory.resolve("LOCK");
+        return DirectoryLock.fileOf(directory);
     }
 
     /** Returns the cookie file of {@code directory}, which has Apache BookKeeper's format. */

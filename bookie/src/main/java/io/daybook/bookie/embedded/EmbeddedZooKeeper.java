@@ -1,13 +1,15 @@
 package io.daybook.bookie.embedded;
 
+import io.daybook.base.exec.Futures;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.JvmHost;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsContexts;
 import io.daybook.bookie.BookieException;
-import io.daybook.bookie.zookeeper.StandaloneServer;
 import io.daybook.ledger.metadata.LedgerTree;
 import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.zookeeper.MetadataServerException;
+import io.daybook.zookeeper.StandaloneServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -40,7 +42,16 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
     private EmbeddedZooKeeper(StandaloneServer server, @Nullable TlsContexts tls) {
         this.server = server;
         this.address = new HostPort(LOOPBACK, server.port());
-        this.ended = tls == null ? server.ended() : server.ended().whenComplete((done, failure) -> tls.close());
+        this.ended = server.ended().handle((done, failure) -> {
+            if (tls != null) {
+                tls.close();
+            }
+            if (failure != null) {
+                Throwable cause = Futures.cause(failure);
+                throw new BookieException.Stopped(String.valueOf(cause.getMessage()), cause.getCause());
+            }
+            return done;
+        });
     }
 
     /**
@@ -87,8 +98,13 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
 
     private static EmbeddedZooKeeper start(Path directory, int port, @Nullable TlsContexts tls, long files) {
         checkFree("ZooKeeper", port);
-        return new EmbeddedZooKeeper(
-                StandaloneServer.start(directory, new HostPort(LOOPBACK, port), tls, false, files), tls);
+        try {
+            return new EmbeddedZooKeeper(
+                    StandaloneServer.start(directory, new HostPort(LOOPBACK, port), tls, false, files), tls);
+        } catch (MetadataServerException.Refused refused) {
+            // The API of an embedded cluster has one family of exceptions for all of its servers.
+            throw new BookieException.Refused(String.valueOf(refused.getMessage()), refused.getCause());
+        }
     }
 
     /** Returns the address that the server listens on. */

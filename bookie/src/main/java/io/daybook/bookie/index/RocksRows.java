@@ -2,9 +2,9 @@ package io.daybook.bookie.index;
 
 import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
+import io.daybook.base.file.Directories;
 import io.daybook.base.seam.DiskFullException;
 import io.daybook.bookie.BookieException;
-import io.daybook.bookie.disk.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileVisitResult;

@@ -3,7 +3,7 @@ package io.daybook.bookie.journal;
 import io.daybook.base.config.ConfigSection;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
-import io.daybook.bookie.disk.Directories;
+import io.daybook.base.file.Directories;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

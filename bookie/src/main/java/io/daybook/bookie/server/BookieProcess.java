@@ -8,6 +8,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.exec.ThreadLoop;
+import io.daybook.base.file.DirectoryLock;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.Host;
@@ -20,7 +21,6 @@ import io.daybook.base.tls.PeerName;
 import io.daybook.base.tls.TlsCredentials;
 import io.daybook.base.tls.TlsException;
 import io.daybook.bookie.BookieException;
-import io.daybook.bookie.disk.DirectoryLock;
 import io.daybook.bookie.disk.FileDisk;
 import io.daybook.bookie.index.EntryIndex;
 import io.daybook.bookie.repair.AutoRecovery;
@@ -242,7 +242,7 @@ public final class BookieProcess {
                 opened,
                 entropy,
                 host,
-                layout -> DirectoryLock.acquire(layout)::close,
+                layout -> DirectoryLock.acquire(layout.all(), "bookie", BookieException.Refused::new)::close,
                 directory -> EntryIndex.rocks(directory, config.storage().indexCache(), fileBudget.index()),
                 Buffers.POOL,
                 metrics);

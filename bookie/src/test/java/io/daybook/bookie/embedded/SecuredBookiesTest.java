@@ -214,7 +214,7 @@ final class SecuredBookiesTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("process")
     @Timeout(1_200)
     void failsNoAppendDuringHundredCertificateRotations() throws Exception {
         rotate(100, 10);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs BookKeeper's tools for reformatting and removing cluster metadata against a Daybook cluster. */
 @Timeout(180)
-@Tag("long")
+@Tag("interop")
 final class StockAdminTest {
     @TempDir
     Path directory;

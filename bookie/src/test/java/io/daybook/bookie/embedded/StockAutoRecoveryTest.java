@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Runs BookKeeper's auto-recovery and Daybook's on one Daybook cluster. Each repairs the ledgers that the other marks.
  */
-@Tag("long")
+@Tag("interop")
 @Timeout(180)
 final class StockAutoRecoveryTest {
     private static final int ENTRIES = 20;

@@ -126,7 +126,7 @@ final class StockBookiesTest {
     }
 
     @ParameterizedTest
-    @Tag("long")
+    @Tag("interop")
     @CsvSource({"V2, CRC32", "V2, DUMMY", "V2, HMAC", "V3, CRC32", "V3, CRC32C", "V3, DUMMY"})
     void allClientOperationsWorkWithTheOtherDigests(ClientConfig.Wire wire, DigestType digest) throws Exception {
         work(wire, digest, 10_000);
@@ -167,7 +167,7 @@ final class StockBookiesTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("interop")
     void replacesStoppedStockBookie() throws Exception {
         try (Session session = Session.open(ClientConfig.Wire.V2)) {
             LedgerWriter writer =
@@ -199,7 +199,7 @@ final class StockBookiesTest {
      */
     @ParameterizedTest
     @CsvSource({"V2", "V3"})
-    @Tag("long")
+    @Tag("interop")
     void survivesEnsembleChangeWithDeferredSync(ClientConfig.Wire wire) throws Exception {
         try (Session session = Session.open(wire)) {
             LedgerOptions options =
@@ -242,7 +242,7 @@ final class StockBookiesTest {
 
     @ParameterizedTest
     @CsvSource({"V2, false", "V3, true"})
-    @Tag("long")
+    @Tag("interop")
     void readsCallerAssignedEntryIdsInOrder(ClientConfig.Wire wire, boolean deferred) throws Exception {
         try (Session session = Session.open(wire)) {
             LedgerOptions options = options(new Replication(3, 3, 2), DigestType.CRC32)

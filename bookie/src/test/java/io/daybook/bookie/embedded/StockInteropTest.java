@@ -46,7 +46,7 @@ final class StockInteropTest {
     }
 
     @ParameterizedTest
-    @Tag("long")
+    @Tag("interop")
     @CsvSource({"v3, CRC32", "v3, DUMMY", "v3, MAC", "v2, MAC", "v2, CRC32C", "v2, DUMMY"})
     void allStockClientOperationsWorkWithTheOtherDigests(String wire, String digest) throws IOException {
         work(wire, digest);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests StartTLS between Daybook and BookKeeper 4.17.3, in both directions. */
 @Timeout(120)
-@Tag("long")
+@Tag("interop")
 final class StockTlsTest {
     @TempDir
     static Path directory;

@@ -6,6 +6,7 @@ import io.daybook.bookie.entrylog.EntryIds;
 import io.daybook.bookie.entrylog.EntryRun;
 import io.daybook.bookie.entrylog.FileContents;
 import io.daybook.bookie.entrylog.LedgerNote;
+import io.daybook.suite.Soak;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -174,9 +175,12 @@ abstract class EntryIndexContract {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void agreesWithAMapForManyMoreSeeds() {
-        agreesWithAMap(12, 200);
+        Soak.repeat(getClass().getSimpleName(), 1, seed -> {
+            index.clear();
+            agreesWithAMap(new Random(seed));
+        });
     }
 
     private void agreesWithAMap(int firstSeed, int endSeed) {

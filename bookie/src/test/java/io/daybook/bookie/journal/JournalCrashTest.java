@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.bookie.DurableLog.Kind;
 import io.daybook.sim.SimDisk.CrashOutcome;
+import io.daybook.suite.Soak;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -62,15 +63,15 @@ class JournalCrashTest {
         }
     }
 
-    @Tag("long")
+    @Tag("soak")
     @Test
     void losesNothingAcknowledgedInALongSearch() {
-        for (int seed = 1; seed <= 20; seed++) {
+        Soak.repeat("JournalCrashTest", 3, seed -> {
             for (int step = 1; step <= STEPS; step += 2) {
                 for (CrashOutcome outcome : CrashOutcome.values()) {
-                    crashTwice(seed * 1_000L, step, (step * 37 + seed) % STEPS + 1, outcome);
+                    crashTwice(seed * 1_000L, step, Math.floorMod(step * 37L + seed, STEPS) + 1, outcome);
                 }
             }
-        }
+        });
     }
 }

@@ -86,7 +86,7 @@ class JournalReplayTest {
         flipEveryBit(31);
     }
 
-    @Tag("long")
+    @Tag("soak")
     @Test
     void toleratesOrReportsEveryBitFlip() {
         flipEveryBit(1);

@@ -92,7 +92,7 @@ final class BulkCrashTest {
         assertThat(crashWhileWriting(7, step -> step)).isGreaterThan(30);
     }
 
-    @Tag("long")
+    @Tag("soak")
     @ParameterizedTest
     @EnumSource
     void survivesCrashAtEveryStep(CrashOutcome outcome) {
@@ -121,7 +121,7 @@ final class BulkCrashTest {
         }
     }
 
-    @Tag("long")
+    @Tag("soak")
     @Test
     void survivesSecondCrashAtEveryStepOfRecovery() {
         assertThat(crashTwice(15, 1)).isGreaterThan(500);
@@ -157,7 +157,7 @@ final class BulkCrashTest {
         return crashes;
     }
 
-    @Tag("long")
+    @Tag("process")
     @ParameterizedTest
     @ValueSource(strings = {"BULK_ACKS_BEFORE_SYNC", "ADOPTED_TAIL_NOT_SYNCED"})
     void findsPlantedBug(String bug) {
@@ -179,7 +179,7 @@ final class BulkCrashTest {
         flipBits(997, 101);
     }
 
-    @Tag("long")
+    @Tag("soak")
     @Test
     void neverServesAnyFlippedBitOrReportsItAsAbsence() {
         // Every field of the journal's headers has at least four bytes.

@@ -30,6 +30,7 @@ import io.daybook.ledger.protocol.WireV3;
 import io.daybook.sim.SimLoop;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
+import io.daybook.suite.Soak;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
@@ -61,16 +62,14 @@ final class IllegalOrderTest {
     }
 
     @Test
-    @org.junit.jupiter.api.Tag("long")
+    @org.junit.jupiter.api.Tag("soak")
     void respondsOrDisconnectsAndKeepsServingInLongRuns() {
-        for (int seed = 0; seed < 5_000; seed++) {
-            new Sequence(seed).run();
-        }
+        Soak.repeat("IllegalOrderTest", 2, seed -> new Sequence(seed).run());
     }
 
     /** One run with a bookie, two random clients and one correct client. */
     private static final class Sequence {
-        private final int seed;
+        private final long seed;
         private final Random random;
         private final SimWorld world;
         private final Loops loops;
@@ -79,7 +78,7 @@ final class IllegalOrderTest {
         private final EntryDigest digest = EntryDigest.of(DigestType.CRC32C, PASSWORD);
         private long txn;
 
-        Sequence(int seed) {
+        Sequence(long seed) {
             this.seed = seed;
             this.random = new Random(seed);
             this.world = new SimWorld(seed);

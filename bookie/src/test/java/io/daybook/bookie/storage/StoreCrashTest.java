@@ -172,7 +172,7 @@ final class StoreCrashTest {
         flipBits(at -> at + 8 + at * 5 % 89);
     }
 
-    @Tag("long")
+    @Tag("soak")
     @Test
     void noFlippedBitIsServedInALongSearch() {
         flipBits(at -> at + 1);

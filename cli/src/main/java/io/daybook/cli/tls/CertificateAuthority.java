@@ -1,12 +1,12 @@
 package io.daybook.cli.tls;
 
 import io.daybook.base.error.FileReason;
+import io.daybook.base.file.Directories;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.base.time.SystemClock;
 import io.daybook.base.tls.PeerName;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsCredentials;
-import io.daybook.bookie.disk.Directories;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.netty.util.NetUtil;

@@ -49,7 +49,7 @@ final class ModelReductionTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void reductionsPreserveThePossibleOutcomesOfLargerModels() {
         for (ModelShape shape : List.of(crashedWriter(THREE, 1, 0), crashedWriter(TWO, 1, 1), CLOSING, CHANGING)) {
             assertThat(outcomes(shape, ALL)).as("%s", shape).isEqualTo(outcomes(shape, NONE));
@@ -62,7 +62,7 @@ final class ModelReductionTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void mergesExactlyThePermutedStatesOfLargerModels() {
         assertClassesAreRenamings(crashedWriter(TWO, 2, 0));
         assertClassesAreRenamings(crashedWriter(TWO, 1, 1));
@@ -70,7 +70,7 @@ final class ModelReductionTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void mergesExactlyThePermutedStatesOfThreeBookiesAndTwoRecoverers() {
         assertClassesAreRenamings(crashedWriter(THREE, 2, 0));
     }

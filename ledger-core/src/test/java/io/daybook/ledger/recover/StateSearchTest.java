@@ -31,7 +31,7 @@ final class StateSearchTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void holdsInvariantsWithTwoEntriesAndEnsembleChange() {
         assertThat(search(TWO_ENTRIES)).isNull();
     }
@@ -47,19 +47,19 @@ final class StateSearchTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void holdsInvariantsWithCrashedWriterThreeBookiesAndTwoRecoverers() {
         assertThat(search(crashedWriter(THREE, 2, 0))).isNull();
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void holdsInvariantsWithCrashedWriterTwoRecoverersAndSecondCrash() {
         assertThat(search(crashedWriter(THREE, 2, 1))).isNull();
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void holdsInvariantsWithLiveWriterAndTwoRecoverers() {
         assertThat(search(new ModelShape(THREE, 3, 1, false, false, 2, 1, 0, true, 0)))
                 .isNull();
@@ -112,7 +112,7 @@ final class StateSearchTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void findsPlantedBugThatKeepsAcksOfReplacedBookie() {
         assertFound("KEEPS_ACKS", TwoEntries.class, "(I");
     }

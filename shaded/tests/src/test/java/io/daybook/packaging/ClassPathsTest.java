@@ -63,7 +63,7 @@ class ClassPathsTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("interop")
     void theProxyClientWorksBesideEitherDirectClientInAnyOrder() throws Exception {
         List<Path> plain = new ArrayList<>(Jars.plainClient());
         plain.addAll(Jars.netty42());

@@ -22,13 +22,13 @@ class ClusterSimulationTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void noInvariantBreaksInManyMoreSchedules() {
         assertPasses(FIRST_SEED + RUNS, 1_500);
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void rechecksLedgerAfterBookieDidNotRespond() {
         assertPasses(9_000_156, 1);
     }

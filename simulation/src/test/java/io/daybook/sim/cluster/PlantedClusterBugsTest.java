@@ -26,7 +26,7 @@ class PlantedClusterBugsTest {
 
     @ParameterizedTest
     @MethodSource("bugs")
-    @Tag("long")
+    @Tag("soak")
     void eachBugIsFound(PlantedBug bug) {
         Scenario planted = SimRunner.scenario(bug.toString());
 

@@ -44,7 +44,7 @@ final class LedgerSimulationTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void noInvariantBreaksInManyMoreSchedules() {
         assertPasses(new LedgerScenario(), FIRST_SEED + 5_000, 45_000);
     }
@@ -55,7 +55,7 @@ final class LedgerSimulationTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void noInvariantBreaksInManyMoreSchedulesOnDisks() {
         assertPasses(new StorageScenario(), FIRST_SEED + 250, 2_000);
     }
@@ -111,7 +111,7 @@ final class LedgerSimulationTest {
     }
 
     /** These bugs need bulk files, so this test also fails if the scenario no longer reaches them. */
-    @Tag("long")
+    @Tag("soak")
     @ParameterizedTest
     @ValueSource(strings = {"BULK_ACKS_BEFORE_SYNC", "BULK_FILE_RECYCLED", "ADOPTED_TAIL_NOT_SYNCED"})
     void findsAPlantedBugInBulkFiles(String bug) {

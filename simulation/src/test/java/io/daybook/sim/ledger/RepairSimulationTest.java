@@ -39,7 +39,7 @@ final class RepairSimulationTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void noInvariantBreaksInFiveThousandSchedules() {
         assertPasses(FIRST_SEED + RUNS, LONG_RUNS);
     }

@@ -46,7 +46,7 @@ final class RepeatedRunsTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void hashesAreTheSameInTheInterpreter() throws Exception {
         assertSameInAnotherJvm("-Xint");
     }

@@ -23,7 +23,7 @@ class GroupSimulationTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void keepsAllInvariantsInManyMoreSchedules() {
         assertInvariantsHold(1 + RUNS, 3_000);
     }

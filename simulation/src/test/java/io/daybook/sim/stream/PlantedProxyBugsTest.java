@@ -22,7 +22,7 @@ class PlantedProxyBugsTest {
     private static final int RUNS = 2_000;
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void findsAllPlantedBugs() {
         for (PlantedBug bug : bugs()) {
             Scenario planted = SimRunner.scenario(bug.toString());

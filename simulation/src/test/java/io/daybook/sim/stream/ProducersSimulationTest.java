@@ -22,7 +22,7 @@ class ProducersSimulationTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void keepsAllInvariantsInManyMoreSchedules() {
         assertInvariantsHold(1 + RUNS, 2_000);
     }

@@ -20,7 +20,7 @@ class ProxySimulationTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void noInvariantBreaksInManyMoreSchedules() {
         assertInvariantsHold(FIRST_SEED + RUNS, 44_000);
     }

@@ -20,7 +20,7 @@ class StreamSimulationTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("soak")
     void noInvariantBreaksInManyMoreSchedules() {
         assertInvariantsHold(FIRST_SEED + RUNS, 54_000);
     }

@@ -124,7 +124,7 @@ final class TopicAdminApisTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("kafka")
     void fitsTheLargestTopicIntoTheTransactionsOfZooKeeper() throws Exception {
         String name = topic + "x".repeat(249 - topic.length());
         create(new NewTopic(name, 500, (short) 1)).get();

@@ -301,7 +301,7 @@ class ReadApisTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("kafka")
     void refusesAnOffsetThatADirectWriterDoesNotReach() throws IOException {
         append(create(direct, topic), 1);
         assertThat(error(client.fetch(topic, 2))).isEqualTo(Errors.NONE);
@@ -311,7 +311,7 @@ class ReadApisTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("kafka")
     void asksTheOwningProxyForTheTail() throws IOException {
         try (KafkaProxies proxies = new KafkaProxies();
                 Namespace namespace = Namespaces.connect(SharedCluster.uri().toString(), proxies.namespace())
@@ -379,7 +379,7 @@ class ReadApisTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("kafka")
     void servesManyPartitionsAndConsumersWithLittleMemory() throws Exception {
         int recordsPerTopic = 600;
         List<String> topics = IntStream.range(0, 40).mapToObj(i -> topic + i).toList();

@@ -206,7 +206,7 @@ final class GroupAccessTest {
 
     /** The assignment follows with the second heartbeat, after five seconds. */
     @Test
-    @Tag("long")
+    @Tag("kafka")
     void resolvesAPatternToTheTopicsThatTheMemberMayDescribe() throws Exception {
         try (var consumer = PROXIES.consumer(as("alice", GroupClients.consumerSettings(group, "consumer")))) {
             consumer.subscribe(new SubscriptionPattern("open.*"));

@@ -219,7 +219,7 @@ final class ConnectionAccessTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("kafka")
     void closesConnectionWhoseTokenExpiresUnlessItWasRenewed() throws IOException {
         try (RawClient renewed = RawClient.of("alice", SHORT_LIFE);
                 RawClient expiring = RawClient.of("alice", SHORT_LIFE)) {
@@ -230,7 +230,7 @@ final class ConnectionAccessTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("kafka")
     void letsStockClientAuthenticateAgain() {
         Map<String, Object> settings = oauthBearer(ShortTokens.class.getName());
         settings.put("sasl.login.refresh.window.factor", "0.5");

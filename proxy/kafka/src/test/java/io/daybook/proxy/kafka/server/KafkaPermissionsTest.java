@@ -57,7 +57,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Checks the table of permissions in docs/proxy-access.md with stock clients. Each operation must succeed with only its
  * permissions, and must fail with all permissions but one of them.
  */
-@Tag("long")
+@Tag("kafka")
 @Timeout(60)
 final class KafkaPermissionsTest {
     private static final Duration POLL = Duration.ofMillis(100);

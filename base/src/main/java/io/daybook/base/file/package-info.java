@@ -1,0 +1,5 @@
+/** Creates and locks the data directories of servers. */
+@NullMarked
+package io.daybook.base.file;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,153 @@
+# Sourced by build.sh. Implements `./daybook test`, which docs/testing.md describes.
+# shellcheck shell=sh disable=SC2154
+
+all_suites="default process interop kafka deploy soak benchmark"
+
+test_usage() {
+    cat <<'USAGE'
+Usage: daybook test [--suite NAME]... [--all] [--duration TIME] [--seed N] [CLASS[#METHOD]]...
+Builds everything and runs tests. Without arguments, runs the static checks and the default tests.
+
+  --suite NAME      Run this suite instead. May be repeated.
+                      default    unit tests, contract tests and simulations
+                      process    servers as processes, kills, ensembles and real timeouts
+                      interop    BookKeeper, earlier releases, browsers, shells, HTTP and gRPC tools
+                      kafka      Kafka's clients and tools, permissions and failover
+                      deploy     packages, the Helm chart, Compose and a cluster of several hosts
+                      soak       searches with fresh seeds, planted bugs, fuzzing and kills
+                      benchmark  limits on time, memory and disk traffic; needs an idle machine
+  --all             Run every suite, even if an earlier one fails.
+  --duration TIME   The time that the searches of the soak suite share, such as 90s, 30m or 8h. Default: 10m.
+  --seed N          The first seed. Default: 1, but a fresh one for soak tests.
+  CLASS[#METHOD]    Run only these tests, without the static checks. * matches any text. They may belong to any
+                    suite, unless --suite is given.
+USAGE
+}
+
+bad_usage() {
+    say "$*"
+    exit 2
+}
+
+add_suite() {
+    for known in $all_suites; do
+        [ "$known" = "$1" ] || continue
+        case " $suites " in *" $1 "*) ;; *) suites="$suites $1" ;; esac
+        return
+    done
+    bad_usage "unknown suite '$1'; use one of: $all_suites."
+}
+
+parse_duration() {
+    printf '%s\n' "$1" | grep -Eqx '[1-9][0-9]{0,5}[smh]' ||
+        bad_usage "invalid duration '$1'; use a positive number and a unit, such as 90s, 30m or 8h."
+    case $1 in
+        *s) seconds=${1%s} ;;
+        *m) seconds=$((${1%m} * 60)) ;;
+        *h) seconds=$((${1%h} * 3600)) ;;
+    esac
+}
+
+parse_seed() {
+    # Java would read a number with a leading zero as octal.
+    printf '%s\n' "$1" | grep -Eqx '0|[1-9][0-9]{0,17}' ||
+        bad_usage "invalid seed '$1'; use a number of up to 18 digits, without a sign or leading zeros."
+    seed=$1
+}
+
+parse_test_options() {
+    suites='' seconds='' seed='' names=''
+    while [ $# -gt 0 ]; do
+        option=$1
+        shift
+        case $option in
+            --suite | --duration | --seed)
+                [ $# -gt 0 ] || bad_usage "$option needs a value; see daybook test --help."
+                option=$option=$1
+                shift
+                ;;
+        esac
+        case $option in
+            --suite=*) add_suite "${option#*=}" ;;
+            --duration=*) parse_duration "${option#*=}" ;;
+            --seed=*) parse_seed "${option#*=}" ;;
+            --all) for each in $all_suites; do add_suite "$each"; done ;;
+            -h | --help) test_usage && exit 0 ;;
+            -* | "") bad_usage "unknown option '$option' for test; see daybook test --help." ;;
+            *) names=${names:+$names,}$option ;;
+        esac
+    done
+    case "$suites " in
+        *" soak "*) ;;
+        *) [ -z "$seconds" ] || bad_usage "--duration applies only to the soak suite; add --suite soak." ;;
+    esac
+    if [ -n "$names" ]; then
+        case $suites in " "*" "*) bad_usage "test names can be combined with only one suite; omit the suites to use all of them." ;; esac
+        modules=$(sh "$root/dist/find-tests.sh" "$root" "$names") || exit 2
+        suites=${suites:-selected}
+    fi
+    suites=${suites:-default}
+}
+
+# Runs the suite $1. Writes its log, its reports and its summary to $results/$1.
+run_suite() {
+    suite=$1
+    out=$results/$suite
+    rm -rf "$out"
+    mkdir -p "$out/reports" || fail "cannot create $out; run the tests as the owner of the checkout."
+    # Maven continues after a failed test, so that one run shows all failures. The reports decide the result.
+    set -- -B --no-transfer-progress --fail-at-end -Dmaven.test.failure.ignore "-Dtests.reports=$out/reports"
+    [ -z "$names" ] || set -- "$@" -Dquick -pl "$modules" -am "-Dtest=$names"
+    first_seed=$seed
+    settings=
+    case $suite in
+        default) set -- "$@" -T2 ${names:+-P!named-tests} verify ;;
+        selected) set -- "$@" -T2 package ;;
+        # These two suites need the whole machine for one test at a time.
+        soak)
+            first_seed=${seed:-$(date +%s)000000}
+            settings=" --duration ${seconds:-600}s"
+            set -- "$@" -Dsuite=soak "-Ddaybook.soak.seconds=${seconds:-600}" package
+            ;;
+        benchmark) set -- "$@" -Dsuite=benchmark package ;;
+        *) set -- "$@" -T2 "-Dsuite=$suite" package ;;
+    esac
+    settings=$settings${first_seed:+ --seed $first_seed}
+    echo "Running the $suite tests${settings:+ with$settings}"
+    started=$(date +%s)
+    # shellcheck disable=SC2086 # the options are split into words on purpose
+    (cd "$root" && mvn ${first_seed:+"-Ddaybook.seed=$first_seed"} ${DAYBOOK_MAVEN_OPTS:-} "$@" 2>&1 && : >"$out/built") | tee "$out/maven.log"
+    elapsed=$(($(date +%s) - started))
+
+    verdict=passed
+    {
+        printf '\nThe %s tests%s (reports are in %s)\n' "$suite" "${settings:+, with$settings}" "$out/reports"
+        grep '^Soak: ' "$out/maven.log"
+        # A compiler error or a crashed test JVM is in no report.
+        if [ ! -f "$out/built" ] || grep -q 'The forked VM terminated\|There was an error in the forked process' "$out/maven.log"; then
+            echo "The build failed, so some tests did not run; see the errors in $out/maven.log"
+            verdict=FAILED
+        fi
+        find "$out/reports" -name 'TEST-*.xml' -exec cat {} + |
+            LC_ALL=C awk -v "names=$names" -f "$root/dist/test-summary.awk" || verdict=FAILED
+    } >"$out/summary"
+    verdicts=$verdicts$(printf '\n%-10s %s in %d:%02d' "$suite" $verdict $((elapsed / 60)) $((elapsed % 60)))
+    [ $verdict = passed ]
+}
+
+run_tests() {
+    parse_test_options "$@"
+    find_maven
+    trap 'exit 130' INT
+    results=$root/target/tests
+    verdicts=
+    code=0
+    for suite in $suites; do
+        run_suite "$suite" || code=1
+    done
+    for suite in $suites; do
+        cat "$results/$suite/summary"
+    done
+    printf '%s\n' "$verdicts"
+    exit $code
+}

@@ -1,0 +1,104 @@
+package io.daybook.process;
+
+import static io.daybook.process.RenderedChart.CERT_MANAGER;
+import static io.daybook.process.RenderedChart.EXTERNAL;
+import static io.daybook.process.RenderedChart.PLAINTEXT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Checks how the Helm chart applies and rejects values. */
+@Tag("deploy")
+class ChartValuesTest {
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "image=daybook:1 | tls.certManager.enabled=true",
+                "tls.secrets.bookie=b | in tls.secrets.zookeeper, tls.secrets.proxy,",
+                "tls.certManager.enabled=true,credentials.secret=c | set tokens.secret",
+                "tls.certManager.enabled=true,tokens.secret=t | set credentials.secret",
+                CERT_MANAGER + "," + PLAINTEXT + " | remove one of them",
+                PLAINTEXT + ",bookie.settings.unsafe-plaintext=false | needs TLS",
+                PLAINTEXT + ",proxy.settings.admin.port=9090 | need the default ports",
+                PLAINTEXT + ",proxy.settings.kafka.port=9093 | use the value proxy.kafka",
+                PLAINTEXT + ",bookie.settings.id=b1 | for each pod",
+                PLAINTEXT + ",externalZooKeeper.tlsSecret=s | applies only if",
+                PLAINTEXT + ",zookeeper.replicas=2 | replicas",
+                PLAINTEXT + ",janitor.replicas=0 | replicas",
+                PLAINTEXT + ",bookie.replica=4 | replica"
+            })
+    void rejectsMissingAndContradictoryValues(String values, String message) throws Exception {
+        assertThat(RenderedChart.template(values).failed()).contains(message);
+    }
+
+    @Test
+    void rendersNoPlaintextFloatingTagOrSubPath() throws Exception {
+        assertThat(RenderedChart.of(CERT_MANAGER, "backup.claim=backups").toString())
+                .doesNotContainIgnoringCase("plaintext")
+                .doesNotContain(":latest", "subPath", "\"HTTP\"");
+    }
+
+    @Test
+    void appliesPodOptionsToEveryPod() throws Exception {
+        RenderedChart chart = RenderedChart.of(CERT_MANAGER, "backup.claim=backups,imagePullSecrets[0].name=registry");
+
+        assertThat(chart.all("StatefulSet", "Deployment", "CronJob")).hasSize(6).allSatisfy(workload -> {
+            JsonNode pod = workload.findValue("template").get("spec");
+            assertThat(pod.at("/imagePullSecrets/0/name").asText()).isEqualTo("registry");
+            assertThat(pod.get("enableServiceLinks")).hasToString("false");
+        });
+    }
+
+    @Test
+    void opensTheKafkaPortUnlessItIsTurnedOff() throws Exception {
+        RenderedChart chart = RenderedChart.of(CERT_MANAGER);
+
+        assertThat(chart.named("try-proxy", "Service").toString()).contains("9092");
+        assertThat(chart.named("try-proxy", "StatefulSet").toString()).contains("9092");
+        assertThat(chart.all("ConfigMap").toString()).contains("port: 9092");
+        assertThat(RenderedChart.of(CERT_MANAGER, "proxy.kafka=false").toString())
+                .doesNotContain("port: 9092", ":9092");
+    }
+
+    @Test
+    void runsAJanitorWithoutProxies() throws Exception {
+        assertThat(RenderedChart.of(PLAINTEXT, EXTERNAL, "proxy.replicas=0").all("StatefulSet", "Deployment"))
+                .extracting(RenderedChart::nameOf)
+                .containsExactlyInAnyOrder("try-bookie", "try-janitor", "try-tools");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "bookie.settings.gc.wait=1min, try-bookie",
+        "proxy.settings.caller-rate=1MiB, try-proxy",
+        "zookeeper.settings.admin.names=a, try-zookeeper",
+        "janitor.settings.admin.names=a, try-janitor"
+    })
+    void restartsOnlyThePodsWhoseSettingsChange(String value, String workload) throws Exception {
+        List<JsonNode> before = RenderedChart.of(CERT_MANAGER).all("StatefulSet", "Deployment");
+
+        assertThat(RenderedChart.of(CERT_MANAGER, value).all("StatefulSet", "Deployment"))
+                .filteredOn(each -> !before.contains(each))
+                .extracting(RenderedChart::nameOf)
+                .containsExactly(workload);
+    }
+
+    @Test
+    void passesClientSettingsToProxiesJanitorsAndCommands() throws Exception {
+        RenderedChart chart = RenderedChart.of(CERT_MANAGER, "client.settings.placement.policy=zone-aware");
+
+        JsonNode files = chart.named("try-settings", "ConfigMap").get("data");
+        assertThat(List.of(
+                        files.get("proxy.yaml").asText(),
+                        files.get("janitor.yaml").asText()))
+                .allSatisfy(file -> assertThat(file).contains("policy: zone-aware"));
+        assertThat(chart.named("try-tools", "Deployment").toString())
+                .contains("\"DAYBOOK_CLIENT_PLACEMENT_POLICY\",\"value\":\"zone-aware\"");
+    }
+}

@@ -1,0 +1,50 @@
+package io.daybook.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.suite.Programs;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Builds an earlier commit of this repository, once, for tests that run its servers. */
+final class EarlierRelease {
+    private EarlierRelease() {}
+
+    /**
+     * Returns the directory with the jars of {@code commit}. The property {@code daybook.earlier} names a directory
+     * that has them already. Skips the test without Git, Maven or the commit.
+     */
+    static Path jars(String commit) throws IOException, InterruptedException {
+        String given = System.getProperty("daybook.earlier");
+        if (given != null) {
+            return Path.of(given);
+        }
+        Path tree = Path.of(System.getProperty("java.io.tmpdir"), "release-" + commit)
+                .toAbsolutePath();
+        Path built = tree.resolve("built");
+        if (!Files.exists(built)) {
+            Programs.require(
+                    Programs.installed("git") != null && Programs.installed("mvn") != null, "git and mvn are needed");
+            Files.createDirectories(tree);
+            String archive = tree.resolve("source.tar").toString();
+            Programs.require(
+                    run(new File(".."), "git", "archive", "-o", archive, commit) == 0, "the history lacks " + commit);
+            assertThat(run(tree.toFile(), "tar", "-xf", archive)).isZero();
+            assertThat(run(tree.toFile(), "mvn", "-B", "-q", "-Dquick", "-DskipTests", "-pl", "dist", "-am", "package"))
+                    .isZero();
+            Files.createFile(built);
+        }
+        return tree.resolve("dist/target/quick/stage/lib");
+    }
+
+    private static int run(File directory, String... command) throws IOException, InterruptedException {
+        return new ProcessBuilder(command)
+                .directory(directory)
+                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start()
+                .waitFor();
+    }
+}

@@ -1,0 +1,143 @@
+package io.daybook.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.daybook.process.LauncherTest.ScriptResult;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the launcher script as it is installed from a package: next to the jars, and without a source tree. */
+class PackagedTest {
+    // Tests run in their module's directory.
+    private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+
+    @TempDir
+    private Path directory;
+
+    @BeforeEach
+    void unpack() throws IOException {
+        Path home = directory.resolve("opt/daybook 1.0");
+        Files.createDirectories(home.resolve("bin"));
+        Files.createDirectories(home.resolve("lib"));
+        Files.copy(ROOT.resolve("daybook"), home.resolve("bin/daybook"));
+        LauncherTest.copyJvmOptions(home.resolve("conf"));
+        LauncherTest.program(home.resolve("lib/daybook-tests.jar"));
+    }
+
+    @Test
+    void startsThroughASymlinkDisablesAttachAndRejectsSourceTreeCommands() throws Exception {
+        ScriptResult ran = LauncherTest.run(directory, """
+                mkdir bin && ln -s '../opt/daybook 1.0/bin/daybook' bin/daybook
+                export DAYBOOK_JAVA_OPTS="$DAYBOOK_JAVA_OPTS -XX:+PrintFlagsFinal"
+                PATH=$PWD/bin:$PATH && cd / && exec daybook test
+                """);
+
+        assertThat(ran.code()).isEqualTo(2);
+        assertThat(ran.errors()).contains("need the source tree").hasLineCount(1);
+        assertThat(ran.output()).containsPattern("DisableAttachMechanism += true");
+    }
+
+    /** Runs the commands of docs/install.md, but on free ports, and waits for each server's ready line. */
+    @Test
+    @Tag("deploy")
+    void installGuideProducesWorkingCluster() throws Exception {
+        // Build from a copy of the tree, because other tests are using the classes in the original.
+        ScriptResult built = LauncherTest.run(
+                directory,
+                "mkdir tree && tar -C '%s' --exclude=target --exclude=.git -c . | tar -x -C tree && exec tree/daybook package"
+                        .formatted(ROOT.toRealPath()));
+        assertThat(built.code()).as(built.errors()).isZero();
+        Matcher manual = Pattern.compile("## From the archive\n.*?\n((?: {4}[^\n]*\n)+)", Pattern.DOTALL)
+                .matcher(Files.readString(ROOT.resolve("docs/install.md")));
+        assertThat(manual.find()).isTrue();
+        String commands = manual.group(1)
+                .replaceAll("(?m)^ {4}(.*) &$", "start $1")
+                .replace("318", Integer.toString(freePort() / 10))
+                .replace("2181", Integer.toString(freePort()));
+
+        ScriptResult ran =
+                LauncherTest.run(directory, """
+                export DAYBOOK_JAVA_OPTS="$DAYBOOK_JAVA_OPTS -XX:MaxDirectMemorySize=300m"
+                servers=
+                start() {
+                    "$@" >ready 2>>servers.log & servers="$servers $!"
+                    until grep -q ^ready ready || ! kill -0 $!; do sleep 0.1; done
+                }
+                trap 'kill $servers; wait' EXIT
+                mkdir empty && tar xzf '%s'/daybook-*.tar.gz -C empty && cd empty/daybook-*
+                """.formatted(built.output().strip()) + commands + """
+                admin=$(bin/daybook bookie list -o json | sed -n 's/.*"admin":"\\([^"]*\\)".*/\\1/p' | head -n 1)
+                curl --fail --silent "http://$admin/console/"
+                """);
+
+        assertThat(ran.code()).as(ran.errors()).isZero();
+        assertThat(ran.output().lines().filter(line -> line.matches("\\d+")))
+                .as(ran.errors())
+                .hasSize(1000)
+                .endsWith("1000");
+        assertThat(ran.output()).contains("<title>");
+
+        ScriptResult protos =
+                LauncherTest.run(directory, """
+                dpkg-deb -x '%s'/daybook_*.deb installed &&
+                cmp tree/proxy/protocol/src/main/protobuf/daybook.proto empty/daybook-*/proto/daybook.proto &&
+                cmp tree/proxy/protocol/src/main/protobuf/daybook.proto installed/usr/share/daybook/proto/daybook.proto &&
+                empty/daybook-*/bin/daybook completion bash | cmp - empty/daybook-*/completions/daybook.bash &&
+                cmp empty/daybook-*/completions/daybook.bash installed/usr/share/bash-completion/completions/daybook
+                """.formatted(built.output().strip()));
+        assertThat(protos.code()).as(protos.errors()).isZero();
+    }
+
+    @Test
+    void theArchiveIsBuiltWithTheProtoFile() throws IOException {
+        Matcher source = Pattern.compile("<source>\\$\\{project.basedir}/(.*/daybook.proto)</source>")
+                .matcher(Files.readString(Path.of("../dist/src/packages/archive.xml")));
+
+        assertThat(source.find()).isTrue();
+        assertThat(Path.of(source.group(1))).content().contains("package daybook.v1;");
+    }
+
+    @Test
+    void theJavadocSiteCoversExactlyTheApi() throws IOException {
+        List<String> sources = Pattern.compile("<sourceFileInclude>.*/src/main/java/(.*)\\.java<")
+                .matcher(Files.readString(Path.of("../dist/pom.xml")))
+                .results()
+                .map(match -> match.group(1).replace('/', '.'))
+                .toList();
+        List<String> api =
+                Files.readAllLines(Path.of("src/test/resources/io/daybook/compatibility/promises.txt")).stream()
+                        .filter(line -> line.startsWith("io.daybook.") && !line.contains("$"))
+                        .map(type -> {
+                            String wholePackage = type.replaceFirst("\\w+$", "*");
+                            return sources.contains(wholePackage) ? wholePackage : type;
+                        })
+                        .distinct()
+                        .toList();
+
+        assertThat(sources).as("the sourceFileIncludes in dist/pom.xml").containsExactlyInAnyOrderElementsOf(api);
+    }
+
+    private static int freePort() throws IOException {
+        try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return probe.getLocalPort();
+        }
+    }
+
+    @Test
+    void reportsAMissingLibDirectory() throws Exception {
+        ScriptResult ran = LauncherTest.run(directory, "rm -r opt/*/lib && exec opt/*/bin/daybook --version");
+
+        assertThat(ran.errors()).contains("/lib is missing").hasLineCount(1);
+        assertThat(ran.code()).isEqualTo(1);
+    }
+}
