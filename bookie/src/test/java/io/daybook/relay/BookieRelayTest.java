@@ -48,7 +48,7 @@ final class BookieRelayTest {
     }
 
     @ParameterizedTest
-    @MethodSource("lines")
+    @MethodSource("directionsAndVersions")
     void heldFramesWaitWhileOthersPass(Direction direction, boolean v3) throws Exception {
         try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             HoldRule held = ends.relay.hold(entryOne(direction));
@@ -64,7 +64,7 @@ final class BookieRelayTest {
     }
 
     @ParameterizedTest
-    @MethodSource("lines")
+    @MethodSource("directionsAndVersions")
     void releasesOldestHeldFrameAndDropsTheRest(Direction direction, boolean v3) throws Exception {
         try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             HoldRule held = ends.relay.hold(Match.inDirection(direction).of(Operation.ADD));
@@ -80,7 +80,7 @@ final class BookieRelayTest {
     }
 
     @ParameterizedTest
-    @MethodSource("lines")
+    @MethodSource("directionsAndVersions")
     void droppedFramesNeverArrive(Direction direction, boolean v3) throws Exception {
         try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             Rule rule = ends.relay.drop(entryOne(direction));
@@ -95,7 +95,7 @@ final class BookieRelayTest {
     }
 
     @ParameterizedTest
-    @MethodSource("lines")
+    @MethodSource("directionsAndVersions")
     void lossIsTheSameForTheSameSeed(Direction direction, boolean v3) throws Exception {
         List<String> first = survivors(direction, v3);
         assertThat(first).hasSizeBetween(10, 90);
@@ -115,7 +115,7 @@ final class BookieRelayTest {
     }
 
     @ParameterizedTest
-    @MethodSource("lines")
+    @MethodSource("directionsAndVersions")
     void delayedFramesAreOvertaken(Direction direction, boolean v3) throws Exception {
         try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             ends.relay.delay(entryOne(direction), Duration.ofMillis(100));
@@ -126,7 +126,7 @@ final class BookieRelayTest {
     }
 
     @ParameterizedTest
-    @MethodSource("lines")
+    @MethodSource("directionsAndVersions")
     void duplicatedFramesArriveTwice(Direction direction, boolean v3) throws Exception {
         try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             ends.relay.duplicate(entryOne(direction));
@@ -137,7 +137,7 @@ final class BookieRelayTest {
     }
 
     @ParameterizedTest
-    @MethodSource("lines")
+    @MethodSource("directionsAndVersions")
     void truncatingAFrameClosesItsConnection(Direction direction, boolean v3) throws Exception {
         try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             ends.relay.truncate(entryOne(direction), 9);
@@ -151,7 +151,7 @@ final class BookieRelayTest {
     }
 
     @ParameterizedTest
-    @MethodSource("lines")
+    @MethodSource("directionsAndVersions")
     void closesBothSidesOnReset(Direction direction, boolean v3) throws Exception {
         try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             ends.relay.reset(entryOne(direction));
@@ -166,7 +166,7 @@ final class BookieRelayTest {
     }
 
     @ParameterizedTest
-    @MethodSource("lines")
+    @MethodSource("directionsAndVersions")
     void changedFramesArriveAsChanged(Direction direction, boolean v3) throws Exception {
         try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             ends.relay.change(entryOne(direction), frame -> {
@@ -191,7 +191,7 @@ final class BookieRelayTest {
     }
 
     @ParameterizedTest
-    @MethodSource("lines")
+    @MethodSource("directionsAndVersions")
     void discardsFramesInSilencedDirection(Direction direction, boolean v3) throws Exception {
         try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             addThree(ends);
@@ -210,7 +210,7 @@ final class BookieRelayTest {
     }
 
     @ParameterizedTest
-    @MethodSource("lines")
+    @MethodSource("directionsAndVersions")
     void appliesBackPressureOnSlowLink(Direction direction, boolean v3) throws Exception {
         try (RelayFixture ends = RelayFixture.withRelay(v3)) {
             ends.relay.speed(direction, new LinkSpeed(1 << 20, Duration.ofMillis(50)));
