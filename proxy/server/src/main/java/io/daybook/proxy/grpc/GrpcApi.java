@@ -6,6 +6,7 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.grpc.GrpcJsonMarshaller;
 import com.linecorp.armeria.common.grpc.protocol.GrpcHeaderNames;
 import com.linecorp.armeria.common.grpc.protocol.StatusMessageEscaper;
 import com.linecorp.armeria.server.HttpService;
@@ -89,6 +90,8 @@ public final class GrpcApi {
                 .addService(ProtoReflectionServiceV1.newInstance())
                 .addService(LegacyReflection.delegatingTo(this::method))
                 .exceptionHandler((context, status, cause, trailers) -> Deadlines.statusIfExpired(context, cause))
+                // The default marshaller for JSON generates a class per message type, which slows the start down.
+                .jsonMarshallerFactory(descriptor -> GrpcJsonMarshaller.ofGson())
                 .maxRequestMessageLength(ServiceLimits.REQUEST_BYTES_MAX)
                 .build();
     }

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import com.linecorp.armeria.client.BlockingWebClient;
 import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.common.grpc.GrpcJsonMarshaller;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.proxy.RunningProxies;
 import io.daybook.proxy.proto.AdminGrpc;
@@ -55,11 +58,14 @@ import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -189,6 +195,37 @@ class GrpcApiTest {
     }
 
     // ---- configuration
+
+    @Test
+    void servesMessagesAsJsonAndIgnoresUnknownFields() throws IOException {
+        byte[] request = "{\"stream\": \"as-json\", \"unknown\": 1}".getBytes(StandardCharsets.UTF_8);
+        byte[] frame = ByteBuffer.allocate(5 + request.length)
+                .put((byte) 0)
+                .putInt(request.length)
+                .put(request)
+                .array();
+        var method = AdminGrpc.getCreateMethod();
+
+        AggregatedHttpResponse response = BlockingWebClient.of(url)
+                .prepare()
+                .post("/" + method.getFullMethodName())
+                .content(MediaType.parse("application/grpc+json"), frame)
+                .execute();
+
+        assertThat(response.trailers().get("grpc-status")).isEqualTo("0");
+        byte[] json = Arrays.copyOfRange(
+                response.content().array(), 5, response.content().length());
+        // Armeria's default marshaller reads the response, and would have written the same text.
+        GrpcJsonMarshaller reference = GrpcJsonMarshaller.of(AdminGrpc.getServiceDescriptor());
+        var expected = new ByteArrayOutputStream();
+        reference.serializeMessage(
+                method.getResponseMarshaller(),
+                reference.deserializeMessage(method.getResponseMarshaller(), new ByteArrayInputStream(json)),
+                expected);
+        assertThat(new String(json, StandardCharsets.UTF_8))
+                .contains("as-json")
+                .isEqualTo(expected.toString(StandardCharsets.UTF_8));
+    }
 
     @Test
     void keepsUnsetFieldsAndAppliesExplicitZeros() {
