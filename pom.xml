@@ -134,6 +134,8 @@
     <tests.quiet>true</tests.quiet>
     <!-- In test JVMs that live for a minute or two, the optimizing JIT compiler costs more CPU time than it saves -->
     <tests.jit>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</tests.jit>
+    <!-- Huge pages save CPU time in virtual machines. Only JVMs for Linux know the option. -->
+    <tests.pages>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</tests.pages>
     <!-- Netty only logs leaks; tests assert on them with SimWorld.heldBytes. Tracking every buffer is left to the soak suite. -->
     <tests.leakDetection>simple</tests.leakDetection>
     <argLine /><!-- more options for test JVMs, such as a coverage agent -->
@@ -733,7 +735,7 @@
             <reportsDirectory>${tests.reports}</reportsDirectory>
             <redirectTestOutputToFile>${tests.quiet}</redirectTestOutputToFile>
             <trimStackTrace>false</trimStackTrace>
-            <argLine>@{argLine} ${tests.jit} -Xmx1g -XX:MaxDirectMemorySize=1g -XX:+UseSerialGC -Dfile.encoding=UTF-8 --add-opens=java.base/java.nio=ALL-UNNAMED</argLine>
+            <argLine>@{argLine} ${tests.jit} ${tests.pages} -XX:MetaspaceSize=128m -Xmx1g -XX:MaxDirectMemorySize=1g -XX:+UseSerialGC -Dfile.encoding=UTF-8 --add-opens=java.base/java.nio=ALL-UNNAMED</argLine>
             <systemPropertyVariables>
               <io.netty.leakDetection.level>${tests.leakDetection}</io.netty.leakDetection.level>
               <!-- Report where a leaked buffer was allocated, without recording a stack trace for each access -->

@@ -89,6 +89,11 @@ parse_test_options() {
     suites=${suites:-default}
 }
 
+maven() {
+    # shellcheck disable=SC2086 # the options are split into words on purpose
+    (cd "$root" && mvn ${DAYBOOK_MAVEN_OPTS:-} "$@")
+}
+
 # Runs the suite $1. Writes its log, its reports and its summary to $results/$1.
 run_suite() {
     suite=$1
@@ -101,7 +106,7 @@ run_suite() {
     first_seed=$seed
     settings=
     case $suite in
-        default) set -- "$@" -T2 ${names:+-P!named-tests} verify ;;
+        default) set -- "$@" -T2 ${names:+-P!named-tests} package ;;
         selected) set -- "$@" -T2 package ;;
         # These two suites need the whole machine for one test at a time.
         soak)
@@ -115,14 +120,22 @@ run_suite() {
     settings=$settings${first_seed:+ --seed $first_seed}
     echo "Running the $suite tests${settings:+ with$settings}"
     started=$(date +%s)
-    # shellcheck disable=SC2086 # the options are split into words on purpose
-    (cd "$root" && mvn ${first_seed:+"-Ddaybook.seed=$first_seed"} ${DAYBOOK_MAVEN_OPTS:-} "$@" 2>&1 && : >"$out/built") | tee "$out/maven.log"
+    {
+        # The first modules build one after another, which leaves a processor free for the formatter.
+        { [ "$suite$names" != default ] || maven -B -q --fail-at-end spotless:check; } &
+        maven ${first_seed:+"-Ddaybook.seed=$first_seed"} "$@" && : >"$out/built"
+        wait $! || : >"$out/misformatted"
+    } 2>&1 | tee "$out/maven.log"
     elapsed=$(($(date +%s) - started))
 
     verdict=passed
     {
         printf '\nThe %s tests%s (reports are in %s)\n' "$suite" "${settings:+, with$settings}" "$out/reports"
         grep '^Soak: ' "$out/maven.log"
+        if [ -f "$out/misformatted" ]; then
+            echo "The check of the format failed; run mvn spotless:apply, or see the errors in $out/maven.log"
+            verdict=FAILED
+        fi
         # A compiler error or a crashed test JVM is in no report.
         if [ ! -f "$out/built" ] || grep -q 'The forked VM terminated\|There was an error in the forked process' "$out/maven.log"; then
             echo "The build failed, so some tests did not run; see the errors in $out/maven.log"

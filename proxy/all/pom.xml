@@ -12,6 +12,10 @@
   <name>Daybook proxy</name>
   <description>The proxy server together with its Java client. This module has their contract tests.</description>
 
+  <properties>
+    <tests.processes>2</tests.processes><!-- each JVM has to load and start a whole cluster -->
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.daybook</groupId>

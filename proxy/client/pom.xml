@@ -12,6 +12,10 @@
   <name>Daybook proxy client, unshaded</name>
   <description>The Java client for proxies with its libraries as dependencies. Applications use daybook-proxy-client.</description>
 
+  <properties>
+    <tests.processes>1</tests.processes><!-- too few tests to benefit from more JVMs -->
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.daybook</groupId>

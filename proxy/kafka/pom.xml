@@ -12,6 +12,10 @@
   <name>Daybook proxy, Kafka port</name>
   <description>Serves streams to Kafka clients</description>
 
+  <properties>
+    <tests.processes>2</tests.processes><!-- each JVM has to load and start a whole cluster -->
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.daybook</groupId>

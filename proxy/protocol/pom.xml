@@ -12,6 +12,10 @@
   <name>Daybook proxy protocol</name>
   <description>The gRPC protocol between clients and proxies</description>
 
+  <properties>
+    <tests.processes>1</tests.processes><!-- too few tests to benefit from more JVMs -->
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.daybook</groupId>

@@ -1,9 +1,13 @@
 package io.daybook.process;
 
+import io.daybook.cli.WarmupWithProxy;
+import java.io.File;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -29,15 +33,13 @@ final class ClassArchive {
      */
     static synchronized List<String> java() throws IOException {
         if (java.isEmpty()) {
-            java = System.getProperty("suite") == null
-                    ? List.of(JAVA, "-cp", CLASS_PATH)
-                    : createArchive(Files.createTempDirectory("classes"));
+            java = System.getProperty("suite") == null ? List.of(JAVA, "-cp", CLASS_PATH) : withArchive();
         }
         return java;
     }
 
-    /** Creates the archive. It can hold only classes from jars, and those jars must come first on the class path. */
-    private static List<String> createArchive(Path directory) throws IOException {
+    /** An archive can hold only classes from jars, and those jars must come first on the class path. */
+    private static List<String> withArchive() throws IOException {
         String[] entries = CLASS_PATH.split(":");
         List<String> path = new ArrayList<>(
                 Stream.of(entries).filter(entry -> entry.endsWith(".jar")).toList());
@@ -45,12 +47,24 @@ final class ClassArchive {
         Stream.of(entries).filter(entry -> !entry.endsWith(".jar")).forEach(path::add);
         String all = String.join(":", path);
 
+        // The test JVMs of one build share the archive, which fits only this JVM and these versions of the jars.
+        Path directory = Files.createDirectories(Path.of(System.getProperty("java.io.tmpdir"), "class-archive"));
+        String version = JAVA
+                + path.stream()
+                        .map(entry -> entry + new File(entry).lastModified())
+                        .toList();
+        Path archived = directory.resolve("version.txt");
         Path used = directory.resolve("used.txt");
-        Path archive = directory.resolve("classes.jsa");
-        archive.toFile().deleteOnExit();
-        String archiveOption = "-XX:SharedArchiveFile=" + archive;
-        run(directory, "-XX:DumpLoadedClassList=" + used, "-cp", all, "io.daybook.cli.ClassArchiveWarmup");
-        run(directory, "-Xshare:dump", "-XX:SharedClassListFile=" + used, archiveOption, "-cp", jars);
+        String archiveOption = "-XX:SharedArchiveFile=" + directory.resolve("classes.jsa");
+        try (FileChannel lock =
+                FileChannel.open(directory.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            lock.lock();
+            if (!Files.exists(archived) || !Files.readString(archived).equals(version)) {
+                run(directory, "-XX:DumpLoadedClassList=" + used, "-cp", all, WarmupWithProxy.class.getName());
+                run(directory, "-Xshare:dump", "-XX:SharedClassListFile=" + used, archiveOption, "-cp", jars);
+                Files.writeString(archived, version);
+            }
+        }
         return List.of(JAVA, archiveOption, "-Xlog:cds*=off", "-cp", all);
     }
 

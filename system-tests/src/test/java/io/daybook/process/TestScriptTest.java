@@ -112,6 +112,15 @@ final class TestScriptTest {
         assertThat(oneSuite.code()).isEqualTo(1);
     }
 
+    @Test
+    @Tag("process")
+    void failsTheDefaultRunIfASourceIsNotFormatted() throws Exception {
+        ScriptResult ran = LauncherTest.run(checkout, "DAYBOOK_MAVEN_OPTS= ./daybook test");
+
+        assertThat(ran.output()).contains("The check of the format failed", "Tests: 1 passed, 0 failed");
+        assertThat(ran.code()).isEqualTo(1);
+    }
+
     @ParameterizedTest
     @Tag("process")
     @CsvSource({
