@@ -103,8 +103,7 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
         }
         ByteBuf plainBytes = plainBytes(body);
         try {
-            RecordCursor cursor =
-                    RecordCursor.of(body, plainBytes.array(), plainBytes.arrayOffset() + plainBytes.readerIndex());
+            RecordCursor cursor = RecordCursor.of(body, plainBytes.nioBuffer());
             RecordSummary summary = new RecordSummary();
             while (cursor.next()) {
                 summary.add(cursor.contentBytes(), cursor.eventTime(), cursor.hasNullableHeaderValues());

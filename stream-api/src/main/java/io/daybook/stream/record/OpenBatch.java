@@ -110,72 +110,17 @@ public final class OpenBatch {
         if (count == 0) {
             firstTxid = record.txid();
         }
-        long txidDelta = record.txid() - firstTxid;
         if (applicationTxids) {
             Check.state(record.txid() >= lastTxid || count == 0, "txid %s after %s", record.txid(), lastTxid);
         }
-        int attrs = attributes(record);
         if (eventTimes != null) {
             eventTimes.add(record.eventTime());
-        } else if (!RecordFormat.validAttributes(attrs, false)) {
+        } else if (RecordFormat.needsEventTimes(record)) {
             throw new IllegalArgumentException("a batch of format version 1 has no event times or null header values");
         }
-        write(record, attrs, txidDelta);
+        RecordEncoder.write(bytes, record, applicationTxids ? record.txid() - firstTxid : RecordEncoder.NO_TXID_DELTA);
         lastTxid = record.txid();
         count++;
-    }
-
-    private static int attributes(LogRecord record) {
-        int attrs = (record.key() == null ? 0 : RecordFormat.ATTR_KEY)
-                | (record.value() == null ? RecordFormat.ATTR_TOMBSTONE : 0)
-                | (record.eventTime() == LogRecord.NO_EVENT_TIME ? 0 : RecordFormat.ATTR_EVENT_TIME);
-        if (!record.headers().isEmpty()) {
-            attrs |= RecordFormat.ATTR_HEADERS
-                    | (record.hasNullHeaderValue() ? RecordFormat.ATTR_NULL_HEADER_VALUES : 0);
-        }
-        return attrs;
-    }
-
-    private void write(LogRecord record, int attrs, long txidDelta) {
-        byte[] key = record.key();
-        byte[] value = record.value();
-        Uvarint.write(bytes, bodySize(record, attrs, txidDelta));
-        bytes.writeByte(attrs);
-        if (applicationTxids) {
-            Uvarint.write(bytes, txidDelta);
-        }
-        if ((attrs & RecordFormat.ATTR_EVENT_TIME) != 0) {
-            Uvarint.write(bytes, record.eventTime());
-        }
-        if (key != null) {
-            Uvarint.write(bytes, key.length);
-            bytes.writeBytes(key);
-        }
-        if ((attrs & RecordFormat.ATTR_HEADERS) != 0) {
-            HeaderFields.write(bytes, record.headers(), (attrs & RecordFormat.ATTR_NULL_HEADER_VALUES) != 0);
-        }
-        if (value != null) {
-            bytes.writeBytes(value);
-        }
-    }
-
-    private int bodySize(LogRecord record, int attrs, long txidDelta) {
-        byte[] key = record.key();
-        byte[] value = record.value();
-        int size = 1 + (value == null ? 0 : value.length);
-        if (applicationTxids) {
-            size += Uvarint.size(txidDelta);
-        }
-        if ((attrs & RecordFormat.ATTR_EVENT_TIME) != 0) {
-            size += Uvarint.size(record.eventTime());
-        }
-        if (key != null) {
-            size += Uvarint.size(key.length) + key.length;
-        }
-        if ((attrs & RecordFormat.ATTR_HEADERS) != 0) {
-            size += HeaderFields.size(record.headers(), (attrs & RecordFormat.ATTR_NULL_HEADER_VALUES) != 0);
-        }
-        return size;
     }
 
     /**

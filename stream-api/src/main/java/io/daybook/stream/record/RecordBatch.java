@@ -1,16 +1,13 @@
 package io.daybook.stream.record;
 
 import io.daybook.stream.Codec;
-import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
-import io.daybook.stream.RecordHeader;
 import io.daybook.stream.StoredBatch;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An encoded batch of records, stored as one ledger entry. Owns its buffer until {@link #close()}. Not thread-safe.
@@ -109,34 +106,12 @@ public final class RecordBatch implements AutoCloseable {
         try {
             int skip = (int) Math.max(0, Math.min(header.recordCount(), fromOffset - header.baseOffset()));
             List<ReadRecord> records = new ArrayList<>(header.recordCount() - skip);
-            long txid = header.firstTxid();
-            for (int i = 0; i < header.recordCount(); i++) {
-                int end = Uvarint.readLength(body);
-                end += body.readerIndex();
-                RecordFormat.corruptUnless(body.readerIndex() < end, "an empty record");
-                int attrs = body.readUnsignedByte();
-                RecordFormat.corruptUnless(
-                        RecordFormat.validAttributes(attrs, header.eventTimes()), "a record with attributes %s", attrs);
-                if (header.hasTxids()) {
-                    long next = header.firstTxid() + Uvarint.read(body);
-                    RecordFormat.corruptUnless(
-                            next >= txid && next <= header.lastTxid(), "transaction ids that decrease");
-                    txid = next;
-                }
-                LogRecord content = (attrs & RecordFormat.ATTR_EVENT_TIME) == 0
-                        ? content(body, end, attrs)
-                        : timedContent(body, end, attrs);
+            RecordCursor cursor = RecordCursor.of(header, body.nioBuffer());
+            for (int i = 0; cursor.next(); i++) {
                 if (i >= skip) {
-                    records.add(new ReadRecord(
-                            header.baseOffset() + i,
-                            header.timestamp(),
-                            txid,
-                            header.hasTxids() ? content.withTxid(txid) : content));
+                    records.add(cursor.toRecord());
                 }
             }
-            RecordFormat.corruptUnless(!body.isReadable(), "a batch with bytes after its last record");
-            RecordFormat.corruptUnless(
-                    !header.hasTxids() || txid == header.lastTxid(), "a batch that does not end at its last txid");
             return records;
         } finally {
             body.release();
@@ -177,62 +152,5 @@ public final class RecordBatch implements AutoCloseable {
                 header.bodyLength(),
                 header.bodyLengthUncompressed(),
                 ByteBufAllocator.DEFAULT);
-    }
-
-    private LogRecord timedContent(ByteBuf body, int end, int attrs) {
-        long eventTime = Uvarint.read(body);
-        RecordFormat.corruptUnless(
-                eventTime >= 0 && eventTime <= header.maxEventTime(),
-                "an event time above the largest one of its batch");
-        return content(body, end, attrs).withEventTime(eventTime);
-    }
-
-    private static LogRecord content(ByteBuf body, int end, int attrs) {
-        byte @Nullable [] key = (attrs & RecordFormat.ATTR_KEY) == 0 ? null : field(body, end);
-        List<RecordHeader> headers = List.of();
-        if ((attrs & RecordFormat.ATTR_HEADERS) != 0) {
-            // Each header takes at least two bytes, which bounds the count.
-            int count = Uvarint.readLength(body);
-            RecordFormat.corruptUnless(count >= 1 && count <= (end - body.readerIndex()) / 2, "%s headers", count);
-            headers = new ArrayList<>(count);
-            for (int i = 0; i < count; i++) {
-                byte[] name = field(body, end);
-                headers.add(
-                        (attrs & RecordFormat.ATTR_NULL_HEADER_VALUES) == 0
-                                ? new RecordHeader(name, field(body, end))
-                                : nullableHeader(name, body, end));
-            }
-        }
-        int rest = end - body.readerIndex();
-        RecordFormat.corruptUnless(rest >= 0, "a record that reaches past its end");
-        byte @Nullable [] value = null;
-        if ((attrs & RecordFormat.ATTR_TOMBSTONE) == 0) {
-            value = new byte[rest];
-            body.readBytes(value);
-        } else {
-            RecordFormat.corruptUnless(rest == 0, "a tombstone with a value");
-        }
-        return LogRecord.read(key, headers, value);
-    }
-
-    private static RecordHeader nullableHeader(byte[] name, ByteBuf body, int end) {
-        long lengthPlusOne = Uvarint.read(body);
-        return lengthPlusOne == 0
-                ? RecordHeader.withoutValue(name)
-                : new RecordHeader(name, field(body, end, lengthPlusOne - 1));
-    }
-
-    private static byte[] field(ByteBuf body, int end) {
-        return field(body, end, Uvarint.readLength(body));
-    }
-
-    private static byte[] field(ByteBuf body, int end, long length) {
-        RecordFormat.corruptUnless(
-                length >= 0 && length <= end - body.readerIndex(),
-                "a field of %s bytes that reaches past its record",
-                length);
-        byte[] field = new byte[(int) length];
-        body.readBytes(field);
-        return field;
     }
 }

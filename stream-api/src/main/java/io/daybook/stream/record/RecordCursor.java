@@ -2,21 +2,25 @@ package io.daybook.stream.record;
 
 import io.daybook.stream.Codec;
 import io.daybook.stream.LogRecord;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.RecordHeader;
 import io.daybook.stream.StoredBatch;
 import io.daybook.stream.StreamException;
 import io.netty.buffer.Unpooled;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over encoded records in place, without creating an object for each record. The fields of the current record
- * are ranges of {@link #bytes}, and a length of -1 stands for null. The cursor validates each record by the same rules
- * as {@link RecordBatch#records}. Not thread-safe.
+ * Decodes and validates records in place, without creating an object for each record. Each field of the current record
+ * has an index and a length, with which {@link #copy} reads it. A length of -1 stands for null. Not thread-safe.
  */
 public final class RecordCursor {
     // Null for the body of an append request, which has no batch yet.
     private final @Nullable BatchHeader header;
-    private final byte[] bytes;
+    private final ByteBuffer bytes;
     private final int end;
     private final int count;
     private final boolean eventTimes;
@@ -45,18 +49,11 @@ public final class RecordCursor {
     private int headerValueIndex;
     private int headerValueLength;
 
-    private RecordCursor(
-            @Nullable BatchHeader header,
-            byte[] bytes,
-            int from,
-            int length,
-            int count,
-            long firstTxid,
-            long lastTxid) {
+    private RecordCursor(@Nullable BatchHeader header, ByteBuffer bytes, int count, long firstTxid, long lastTxid) {
         this.header = header;
         this.bytes = bytes;
-        this.recordEnd = from;
-        this.end = from + length;
+        this.recordEnd = bytes.position();
+        this.end = bytes.limit();
         this.count = count;
         this.eventTimes = header == null || header.eventTimes();
         this.maxEventTime = header == null ? Long.MAX_VALUE : header.maxEventTime();
@@ -86,14 +83,19 @@ public final class RecordCursor {
             Compression.decompress(header.codec(), batch.bytes(), from, plain, 0, length);
             from = 0;
         }
+        return of(header, ByteBuffer.wrap(plain, from, length));
+    }
+
+    /** Returns a cursor over the decompressed body of a batch. Borrows {@code plain} for the life of the cursor. */
+    static RecordCursor of(BatchHeader header, ByteBuffer plain) {
         long firstTxid = header.hasTxids() ? header.firstTxid() : LogRecord.NO_TXID;
         long lastTxid = header.hasTxids() ? header.lastTxid() : LogRecord.NO_TXID;
-        return new RecordCursor(header, plain, from, length, header.recordCount(), firstTxid, lastTxid);
+        return new RecordCursor(header, plain, header.recordCount(), firstTxid, lastTxid);
     }
 
     /** Returns a cursor over the decompressed form of {@code body}. It throws Invalid where others throw Corrupt. */
-    static RecordCursor of(EncodedBody body, byte[] plain, int from) {
-        return new RecordCursor(null, plain, from, body.plainLength(), body.count(), body.firstTxid(), body.lastTxid());
+    static RecordCursor of(EncodedBody body, ByteBuffer plain) {
+        return new RecordCursor(null, plain, body.count(), body.firstTxid(), body.lastTxid());
     }
 
     /**
@@ -113,7 +115,7 @@ public final class RecordCursor {
             throw malformedRecord("is empty");
         }
         recordEnd = index + length;
-        attrs = bytes[index++] & 0xFF;
+        attrs = bytes.get(index++) & 0xFF;
         if (!RecordFormat.validAttributes(attrs, eventTimes)) {
             throw malformedRecord("has unknown attributes");
         }
@@ -198,9 +200,43 @@ public final class RecordCursor {
         return Objects.requireNonNull(header, "the records are not in a batch");
     }
 
-    /** Returns the array that holds the fields of all records. It must not be modified. */
-    public byte[] bytes() {
-        return bytes;
+    /** Copies the field at {@code fieldIndex}, which must not be null, into {@code to} from index {@code at} on. */
+    public void copy(int fieldIndex, int length, byte[] to, int at) {
+        bytes.get(fieldIndex, to, at, length);
+    }
+
+    /** Returns a copy of the current record. */
+    ReadRecord toRecord() {
+        LogRecord content = LogRecord.read(
+                keyLength < 0 ? null : field(keyIndex, keyLength),
+                headerCount == 0 ? List.of() : headers(),
+                valueLength < 0 ? null : field(valueIndex, valueLength));
+        if (eventTime != LogRecord.NO_EVENT_TIME) {
+            content = content.withEventTime(eventTime);
+        }
+        BatchHeader batch = header();
+        return batch.hasTxids()
+                ? new ReadRecord(offset(), batch.timestamp(), txid, content.withTxid(txid))
+                : new ReadRecord(offset(), batch.timestamp(), batch.firstTxid(), content);
+    }
+
+    private List<RecordHeader> headers() {
+        List<RecordHeader> headers = new ArrayList<>(headerCount);
+        rewindHeaders();
+        while (nextHeader()) {
+            byte[] name = field(headerNameIndex, headerNameLength);
+            headers.add(
+                    headerValueLength < 0
+                            ? RecordHeader.withoutValue(name)
+                            : new RecordHeader(name, field(headerValueIndex, headerValueLength)));
+        }
+        return headers;
+    }
+
+    private byte[] field(int fieldIndex, int length) {
+        byte[] field = new byte[length];
+        copy(fieldIndex, length, field, 0);
+        return field;
     }
 
     public long offset() {
@@ -287,7 +323,7 @@ public final class RecordCursor {
     private long number() {
         long number = 0;
         for (int shift = 0; index < end; shift += 7) {
-            int b = bytes[index++];
+            int b = bytes.get(index++);
             if (shift == 63 && (b & 0xFE) != 0 || b == 0 && shift > 0) {
                 throw malformedRecord("has a number that is too long");
             }
@@ -304,7 +340,9 @@ public final class RecordCursor {
     }
 
     private StreamException malformed(String message) {
-        return header == null ? new StreamException.Invalid(message) : new StreamException.Corrupt(message, null);
+        return header == null
+                ? new StreamException.Invalid(message)
+                : new StreamException.Corrupt("cannot use a batch: " + message, null);
     }
 
     private String source() {

@@ -13,10 +13,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds {@link EncodedRecords} from keys and values in buffers, without creating an object for each record. The records
- * have no transaction ids. An encoder holds only heap memory, so it can be abandoned at any point. Not thread-safe.
+ * Encodes records, as {@link RecordCursor} decodes them. {@link #write} appends a record to the buffer of a batch.
+ *
+ * <p>An instance builds {@link EncodedRecords} from keys and values in buffers, without creating an object for each
+ * record. Those records have no transaction ids. An instance holds only heap memory, so it can be abandoned at any
+ * point. Not thread-safe.
  */
 public final class RecordEncoder {
+    /** The txid delta of a record in a batch without application-assigned txids. */
+    static final long NO_TXID_DELTA = -1;
+
     private final ByteBuf bytes;
     private final RecordSummary summary = new RecordSummary();
     private int count;
@@ -46,42 +52,29 @@ public final class RecordEncoder {
         if (eventTime < LogRecord.NO_EVENT_TIME) {
             throw new StreamException.Invalid("record %d has the negative event time %d".formatted(count, eventTime));
         }
-        boolean timed = eventTime != LogRecord.NO_EVENT_TIME;
+        int attrs = attributes(eventTime, key != null, headers, value != null);
         int keyLength = key == null ? 0 : key.remaining();
-        long content = (long) keyLength + (value == null ? 0 : value.remaining());
-        long size = 1 + content + (timed ? Uvarint.size(eventTime) : 0) + (key == null ? 0 : Uvarint.size(keyLength));
-        boolean nullValues = false;
+        int valueLength = value == null ? 0 : value.remaining();
+        long size = recordSize(attrs, NO_TXID_DELTA, eventTime, keyLength, headers, valueLength);
+        long content = (long) keyLength + valueLength;
         for (int i = 0; i < headers.size(); i++) {
             RecordHeader header = headers.get(i);
             content += header.name().length + (long) header.value().length;
-            nullValues |= !header.hasValue();
         }
-        size += headers.isEmpty() ? 0 : HeaderFields.size(headers, nullValues);
         if (size() + Uvarint.size(size) + Math.max(size, content) > RecordFormat.BODY_BYTES_MAX) {
             throw new StreamException.TooLarge(
                     "the records are over the limit of %d bytes for one batch; append fewer records at a time"
                             .formatted(RecordFormat.BODY_BYTES_MAX));
         }
-        Uvarint.write(bytes, size);
-        bytes.writeByte((key == null ? 0 : RecordFormat.ATTR_KEY)
-                | (headers.isEmpty() ? 0 : RecordFormat.ATTR_HEADERS)
-                | (value == null ? RecordFormat.ATTR_TOMBSTONE : 0)
-                | (timed ? RecordFormat.ATTR_EVENT_TIME : 0)
-                | (nullValues ? RecordFormat.ATTR_NULL_HEADER_VALUES : 0));
-        if (timed) {
-            Uvarint.write(bytes, eventTime);
-        }
+        writePrefix(bytes, size, attrs, NO_TXID_DELTA, eventTime, keyLength);
         if (key != null) {
-            Uvarint.write(bytes, keyLength);
             copy(key);
         }
-        if (!headers.isEmpty()) {
-            HeaderFields.write(bytes, headers, nullValues);
-        }
+        writeHeaders(bytes, attrs, headers);
         if (value != null) {
             copy(value);
         }
-        summary.add(content, eventTime, nullValues);
+        summary.add(content, eventTime, has(attrs, RecordFormat.ATTR_NULL_HEADER_VALUES));
         count++;
     }
 
@@ -118,5 +111,82 @@ public final class RecordEncoder {
         Codec used = compressed == null ? Codec.NONE : codec;
         return new EncodedRecords(
                 new EncodedBody(used, stored, crc, count, length, LogRecord.NO_TXID, LogRecord.NO_TXID), summary);
+    }
+
+    /**
+     * Appends a record to {@code to}, which is borrowed.
+     *
+     * @param txidDelta the record's txid minus the first txid of its batch, or {@link #NO_TXID_DELTA}
+     */
+    static void write(ByteBuf to, LogRecord record, long txidDelta) {
+        byte[] key = record.key();
+        byte[] value = record.value();
+        List<RecordHeader> headers = record.headers();
+        long eventTime = record.eventTime();
+        int attrs = attributes(eventTime, key != null, headers, value != null);
+        int keyLength = key == null ? 0 : key.length;
+        long size = recordSize(attrs, txidDelta, eventTime, keyLength, headers, value == null ? 0 : value.length);
+        writePrefix(to, size, attrs, txidDelta, eventTime, keyLength);
+        if (key != null) {
+            to.writeBytes(key);
+        }
+        writeHeaders(to, attrs, headers);
+        if (value != null) {
+            to.writeBytes(value);
+        }
+    }
+
+    private static int attributes(long eventTime, boolean hasKey, List<RecordHeader> headers, boolean hasValue) {
+        int attrs = (hasKey ? RecordFormat.ATTR_KEY : 0)
+                | (hasValue ? 0 : RecordFormat.ATTR_TOMBSTONE)
+                | (eventTime == LogRecord.NO_EVENT_TIME ? 0 : RecordFormat.ATTR_EVENT_TIME);
+        for (int i = 0; i < headers.size(); i++) {
+            attrs |= RecordFormat.ATTR_HEADERS | (headers.get(i).hasValue() ? 0 : RecordFormat.ATTR_NULL_HEADER_VALUES);
+        }
+        return attrs;
+    }
+
+    /** Returns the size of a record without its length field. */
+    private static long recordSize(
+            int attrs, long txidDelta, long eventTime, int keyLength, List<RecordHeader> headers, int valueLength) {
+        long size = 1L + keyLength + valueLength;
+        if (txidDelta != NO_TXID_DELTA) {
+            size += Uvarint.size(txidDelta);
+        }
+        if (has(attrs, RecordFormat.ATTR_EVENT_TIME)) {
+            size += Uvarint.size(eventTime);
+        }
+        if (has(attrs, RecordFormat.ATTR_KEY)) {
+            size += Uvarint.size(keyLength);
+        }
+        if (has(attrs, RecordFormat.ATTR_HEADERS)) {
+            size += HeaderFields.size(headers, has(attrs, RecordFormat.ATTR_NULL_HEADER_VALUES));
+        }
+        return size;
+    }
+
+    /** Writes all fields that precede the bytes of the key. */
+    private static void writePrefix(ByteBuf to, long size, int attrs, long txidDelta, long eventTime, int keyLength) {
+        Uvarint.write(to, size);
+        to.writeByte(attrs);
+        if (txidDelta != NO_TXID_DELTA) {
+            Uvarint.write(to, txidDelta);
+        }
+        if (has(attrs, RecordFormat.ATTR_EVENT_TIME)) {
+            Uvarint.write(to, eventTime);
+        }
+        if (has(attrs, RecordFormat.ATTR_KEY)) {
+            Uvarint.write(to, keyLength);
+        }
+    }
+
+    private static void writeHeaders(ByteBuf to, int attrs, List<RecordHeader> headers) {
+        if (has(attrs, RecordFormat.ATTR_HEADERS)) {
+            HeaderFields.write(to, headers, has(attrs, RecordFormat.ATTR_NULL_HEADER_VALUES));
+        }
+    }
+
+    private static boolean has(int attrs, int attribute) {
+        return (attrs & attribute) != 0;
     }
 }

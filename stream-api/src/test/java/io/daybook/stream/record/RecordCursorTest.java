@@ -14,7 +14,6 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -28,7 +27,7 @@ import net.jqwik.api.Provide;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Compares {@link RecordCursor} and {@link RecordEncoder}, which work on buffers, with the code that works on objects. */
+/** Tests {@link RecordCursor} and {@link RecordEncoder}, with records as buffers and as objects. */
 class RecordCursorTest {
     private static final long TIMESTAMP = 5_000;
     private static final long EARLIER_MAX_EVENT_TIME = 100;
@@ -41,8 +40,7 @@ class RecordCursorTest {
             .withHeader(RecordHeader.of("n", "v"));
 
     @Property(tries = 200)
-    void roundTripsRecordsThroughBothEncodersAndBothDecoders(
-            @ForAll("records") List<LogRecord> records, @ForAll Codec codec) {
+    void roundTripsRecordsAsBuffersAndAsObjects(@ForAll("records") List<LogRecord> records, @ForAll Codec codec) {
         EncodedRecords encoded = encode(records, codec);
         EncodedRecords checked = EncodedRecords.checked(encoded.body(), RecordFormat.BODY_BYTES_MAX);
         assertThat(checked.contentBytes())
@@ -108,7 +106,7 @@ class RecordCursorTest {
     }
 
     @Test
-    void rejectsExactlyTheBodiesThatTheObjectDecoderRejects() {
+    void rejectsExactlyTheBodiesThatTheReferenceDecoderRejects() {
         LogRecord plain = LogRecord.of("value").withHeader(RecordHeader.of("n", "v"));
         BatchStamp version1 = new BatchStamp(7, 2, 3, 0, false, TIMESTAMP, 0, 0);
         for (StoredBatch whole : List.of(
@@ -121,7 +119,8 @@ class RecordCursorTest {
                     StoredBatch changed = withByte(whole, headerLength, at, value);
                     assertThat(nullIfCorrupt(() -> iterate(changed)))
                             .as("%d at %d", value, at)
-                            .isEqualTo(nullIfCorrupt(() -> decode(changed)));
+                            .isEqualTo(nullIfCorrupt(() -> decode(changed)))
+                            .isEqualTo(nullIfCorrupt(() -> ReferenceDecoder.decode(changed)));
                 }
             }
         }
@@ -208,7 +207,12 @@ class RecordCursorTest {
     }
 
     private static byte @Nullable [] field(RecordCursor cursor, int index, int length) {
-        return length < 0 ? null : Arrays.copyOfRange(cursor.bytes(), index, index + length);
+        if (length < 0) {
+            return null;
+        }
+        byte[] field = new byte[length];
+        cursor.copy(index, length, field, 0);
+        return field;
     }
 
     private static LogRecord record(

@@ -133,28 +133,27 @@ final class KafkaBatchEncoder {
     }
 
     private int putRecord(int start, RecordCursor record, long timeDelta, int offsetDelta) {
-        byte[] source = record.bytes();
         // The attributes of a record are unused.
         bytes[start] = 0;
         int index = putVarlong(start + 1, timeDelta);
         index = putVarlong(index, offsetDelta);
-        index = putField(index, source, record.keyIndex(), record.keyLength());
-        index = putField(index, source, record.valueIndex(), record.valueLength());
+        index = putField(index, record, record.keyIndex(), record.keyLength());
+        index = putField(index, record, record.valueIndex(), record.valueLength());
         index = putVarlong(index, record.headerCount());
         while (record.nextHeader()) {
-            index = putField(index, source, record.headerNameIndex(), record.headerNameLength());
-            index = putField(index, source, record.headerValueIndex(), record.headerValueLength());
+            index = putField(index, record, record.headerNameIndex(), record.headerNameLength());
+            index = putField(index, record, record.headerValueIndex(), record.headerValueLength());
         }
         return index;
     }
 
     /** Writes a length and that many bytes. The length −1 stands for null in both formats. */
-    private int putField(int start, byte[] source, int from, int length) {
+    private int putField(int start, RecordCursor record, int from, int length) {
         int index = putVarlong(start, length);
         if (length <= 0) {
             return index;
         }
-        System.arraycopy(source, from, bytes, index, length);
+        record.copy(from, length, bytes, index);
         return index + length;
     }
 
