@@ -15,7 +15,6 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.CompressionType;
 import org.rocksdb.FlushOptions;
@@ -25,7 +24,6 @@ import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
@@ -163,7 +161,7 @@ final class RocksRows implements Rows {
     @Override
     public Cursor cursor() {
         checkOpen();
-        return new RocksCursor(db.newIterator(readOptions), List.of());
+        return new RocksCursor(db.newIterator(readOptions), List.of(), this::translateFailure);
     }
 
     @Override
@@ -173,7 +171,7 @@ final class RocksRows implements Rows {
         Slice upper = new Slice(to);
         ReadOptions bounded =
                 new ReadOptions(readOptions).setIterateLowerBound(lower).setIterateUpperBound(upper);
-        return new RocksCursor(db.newIterator(bounded), List.of(bounded, lower, upper));
+        return new RocksCursor(db.newIterator(bounded), List.of(bounded, lower, upper), this::translateFailure);
     }
 
     @Override
@@ -287,70 +285,6 @@ final class RocksRows implements Rows {
             });
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
-        }
-    }
-
-    private final class RocksCursor implements Cursor {
-        private final RocksIterator iterator;
-        // Native objects that the iterator uses. They must be closed after it.
-        private final List<AbstractNativeReference> borrowed;
-
-        RocksCursor(RocksIterator iterator, List<AbstractNativeReference> borrowed) {
-            this.iterator = iterator;
-            this.borrowed = borrowed;
-        }
-
-        @Override
-        public void seek(byte[] key) {
-            iterator.seek(key);
-        }
-
-        @Override
-        public void seekBack(byte[] key) {
-            iterator.seekForPrev(key);
-        }
-
-        @Override
-        public void next() {
-            iterator.next();
-        }
-
-        @Override
-        public void previous() {
-            iterator.prev();
-        }
-
-        /**
-         * Checks the iterator's status too, because an iterator becomes invalid both at the end and on corruption
-         * (R27).
-         */
-        @Override
-        public boolean valid() {
-            boolean valid = iterator.isValid();
-            if (!valid) {
-                try {
-                    iterator.status();
-                } catch (RocksDBException failure) {
-                    throw translateFailure(failure);
-                }
-            }
-            return valid;
-        }
-
-        @Override
-        public byte[] key() {
-            return iterator.key();
-        }
-
-        @Override
-        public byte[] value() {
-            return iterator.value();
-        }
-
-        @Override
-        public void close() {
-            iterator.close();
-            borrowed.forEach(AbstractNativeReference::close);
         }
     }
 }

@@ -13,7 +13,6 @@ import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.RocksIterator;
 
 /**
  * The index of a stopped bookie, opened read-only for offline tools. Even a damaged index is left unchanged. Not
@@ -120,7 +119,7 @@ public final class StoppedIndex implements AutoCloseable {
 
         @Override
         public Cursor cursor() {
-            return new ReadCursor(directory, db.newIterator(readOptions));
+            return new RocksCursor(db.newIterator(readOptions), List.of(), failure -> damaged(directory, failure));
         }
 
         @Override
@@ -143,57 +142,6 @@ public final class StoppedIndex implements AutoCloseable {
             db.close();
             readOptions.close();
             options.close();
-        }
-    }
-
-    private record ReadCursor(Path directory, RocksIterator iterator) implements Rows.Cursor {
-        @Override
-        public void seek(byte[] key) {
-            iterator.seek(key);
-        }
-
-        @Override
-        public void seekBack(byte[] key) {
-            iterator.seekForPrev(key);
-        }
-
-        @Override
-        public void next() {
-            iterator.next();
-        }
-
-        @Override
-        public void previous() {
-            iterator.prev();
-        }
-
-        @Override
-        public boolean valid() {
-            if (iterator.isValid()) {
-                return true;
-            }
-            try {
-                // An iterator also becomes invalid on corruption, which this call reports.
-                iterator.status();
-                return false;
-            } catch (RocksDBException failure) {
-                throw damaged(directory, failure);
-            }
-        }
-
-        @Override
-        public byte[] key() {
-            return iterator.key();
-        }
-
-        @Override
-        public byte[] value() {
-            return iterator.value();
-        }
-
-        @Override
-        public void close() {
-            iterator.close();
         }
     }
 }
