@@ -5,11 +5,11 @@ import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.ProcessRegistry;
+import io.daybook.namespace.ResolvingNamespace;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.SystemStreams;
 import io.daybook.namespace.Topics;
 import io.daybook.namespace.metadata.StreamDirectory;
-import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
@@ -29,7 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * {@link #open}, which a proxy calls for every request without a stream id: it runs on the loop that the name
  * hashes to.
  */
-final class StoredNamespace implements Namespace {
+final class StoredNamespace extends ResolvingNamespace {
     private static final Logger LOG = LoggerFactory.getLogger(StoredNamespace.class);
 
     private final NamespaceComponents components;
@@ -172,11 +171,6 @@ final class StoredNamespace implements Namespace {
     }
 
     @Override
-    public CompletableFuture<StreamInfo> delete(String name) {
-        return withStream(name, LogStream::delete);
-    }
-
-    @Override
     public CompletableFuture<StreamWriter> openWriter(String name, WriterOptions options) {
         Objects.requireNonNull(options, "options must not be null; use WriterOptions.DEFAULT");
         return withStream(name, (stream, call) -> stream.newWriter(options), StreamWriter::close);
@@ -195,35 +189,6 @@ final class StoredNamespace implements Namespace {
     }
 
     @Override
-    public CompletableFuture<Void> rename(String name, String next) {
-        Objects.requireNonNull(next, "the new name must not be null");
-        return withStream(name, stream -> stream.rename(next));
-    }
-
-    @Override
-    public CompletableFuture<StreamInfo> configure(String name, UnaryOperator<StreamConfig> change) {
-        Objects.requireNonNull(change, "change must not be null");
-        return withStream(name, stream -> stream.configure(change));
-    }
-
-    @Override
-    public CompletableFuture<StreamInfo> truncate(String name, StartPosition before) {
-        Objects.requireNonNull(before, "before must not be null; use a position such as StartPosition.tail()");
-        return withStream(name, stream -> stream.truncate(before));
-    }
-
-    @Override
-    public CompletableFuture<StreamInfo> seal(String name, WriterOptions options) {
-        Objects.requireNonNull(options, "options must not be null; use WriterOptions.DEFAULT");
-        return withStream(name, stream -> stream.seal(options));
-    }
-
-    @Override
-    public CompletableFuture<StreamInfo> forceClose(String name, long sequence) {
-        return withStream(name, stream -> stream.forceClose(sequence));
-    }
-
-    @Override
     public CompletableFuture<StreamCursor> openCursor(String name, String cursor, CursorOptions options) {
         Objects.requireNonNull(options, "options must not be null; use CursorOptions.DEFAULT");
         return withStream(
@@ -233,21 +198,12 @@ final class StoredNamespace implements Namespace {
     }
 
     @Override
-    public CompletableFuture<List<CursorInfo>> cursors(String name) {
-        return withStream(name, LogStream::cursors);
-    }
-
-    @Override
-    public CompletableFuture<Boolean> deleteCursor(String name, String cursor) {
-        return withStream(name, stream -> stream.deleteCursor(cursor));
-    }
-
-    @Override
     public void close() {
         lifecycle.close();
     }
 
-    private <T> CompletableFuture<T> withStream(String name, Function<LogStream, CompletableFuture<T>> operation) {
+    @Override
+    protected <T> CompletableFuture<T> withStream(String name, Function<LogStream, CompletableFuture<T>> operation) {
         return withStream(name, (stream, call) -> operation.apply(stream), unclaimed -> {});
     }
 

@@ -11,6 +11,7 @@ import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.namespace.LogWriter;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.ResolvingNamespace;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamReader;
@@ -123,7 +124,7 @@ class ContractCoverageTest {
                                     .getMethod(method.getName(), method.getParameterTypes())
                                     .getDeclaringClass())
                             .as(signature(method))
-                            .isEqualTo(implementation);
+                            .isIn(implementation, ResolvingNamespace.class);
                 }
             }
         }

@@ -8,6 +8,7 @@ import io.daybook.base.net.NettyVersion;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.time.SystemClock;
 import io.daybook.namespace.Namespace;
+import io.daybook.namespace.ResolvingNamespace;
 import io.daybook.namespace.StreamName;
 import io.daybook.proxy.proto.AdminGrpc.AdminStub;
 import io.daybook.proxy.proto.Config;
@@ -18,7 +19,6 @@ import io.daybook.proxy.proto.ListResponse;
 import io.daybook.proxy.proto.Stream;
 import io.daybook.proxy.proto.StreamRequest;
 import io.daybook.proxy.wire.Messages;
-import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
@@ -46,7 +46,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,7 +57,7 @@ import org.slf4j.LoggerFactory;
  * <p>Thread safety: all public methods may be called from any thread. The writers, readers, cursors and handles of a
  * stream run on that stream's loop. Calls by name start and complete on the main loop.
  */
-public final class ProxyNamespace implements Namespace {
+public final class ProxyNamespace extends ResolvingNamespace {
     /** The prefix of URIs that name proxies. */
     public static final String SCHEME = "daybook:";
 
@@ -207,7 +206,8 @@ public final class ProxyNamespace implements Namespace {
     }
 
     /** Resolves the name once, so that every retry of {@code operation} refers to the same stream. */
-    private <T> CompletableFuture<T> withStream(String name, Function<LogStream, CompletableFuture<T>> operation) {
+    @Override
+    protected <T> CompletableFuture<T> withStream(String name, Function<LogStream, CompletableFuture<T>> operation) {
         checkNotNull(name);
         return call(() -> lookUp(name, true).thenApply(this::handle).thenCompose(operation));
     }
@@ -303,41 +303,6 @@ public final class ProxyNamespace implements Namespace {
     }
 
     @Override
-    public CompletableFuture<StreamInfo> delete(String name) {
-        return withStream(name, LogStream::delete);
-    }
-
-    @Override
-    public CompletableFuture<Void> rename(String name, String next) {
-        Objects.requireNonNull(next, "the new name must not be null");
-        return withStream(name, stream -> stream.rename(next));
-    }
-
-    @Override
-    public CompletableFuture<StreamInfo> configure(String name, UnaryOperator<StreamConfig> change) {
-        Objects.requireNonNull(change, "change must not be null");
-        return withStream(name, stream -> stream.configure(change));
-    }
-
-    @Override
-    public CompletableFuture<StreamInfo> truncate(String name, StartPosition before) {
-        Objects.requireNonNull(before, "the position must not be null");
-        return withStream(name, stream -> stream.truncate(before));
-    }
-
-    /** Seals a stream. The options do not apply, because the proxy that owns the stream seals it. */
-    @Override
-    public CompletableFuture<StreamInfo> seal(String name, WriterOptions options) {
-        Objects.requireNonNull(options, "options must not be null");
-        return withStream(name, stream -> stream.seal(options));
-    }
-
-    @Override
-    public CompletableFuture<StreamInfo> forceClose(String name, long sequence) {
-        return withStream(name, stream -> stream.forceClose(sequence));
-    }
-
-    @Override
     public CompletableFuture<StreamConfig> defaults() {
         return call(() -> this.<Config>admin(
                         (admin, response) -> admin.defaults(DefaultsRequest.getDefaultInstance(), response))
@@ -349,16 +314,6 @@ public final class ProxyNamespace implements Namespace {
         Config request = Messages.of(Objects.requireNonNull(next, "the configuration must not be null"));
         return call(() -> this.<Config>admin((admin, response) -> admin.setDefaults(request, response))
                 .thenAccept(applied -> requireEventTimes(request, applied, "the defaults were set")));
-    }
-
-    @Override
-    public CompletableFuture<List<CursorInfo>> cursors(String name) {
-        return withStream(name, LogStream::cursors);
-    }
-
-    @Override
-    public CompletableFuture<Boolean> deleteCursor(String name, String cursor) {
-        return withStream(name, stream -> stream.deleteCursor(cursor));
     }
 
     @Override
