@@ -1,6 +1,8 @@
 package io.daybook.bookie.server;
 
+import io.daybook.base.audit.RateLimitedLog;
 import io.daybook.base.error.BrokenInvariantException;
+import io.daybook.base.error.DaybookException;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Loops;
@@ -20,9 +22,12 @@ import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Response;
 import io.daybook.ledger.protocol.Status;
 import io.netty.buffer.ByteBufAllocator;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Accepts connections, and routes each request to the loop that owns its ledger. This is the top of the bookie's
@@ -32,6 +37,11 @@ import org.jspecify.annotations.Nullable;
  * loop. Requests for one ledger on one connection start in the order of their arrival.
  */
 public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers {
+    /** The period of the rate limit for logging closed connections. A rejected client usually reconnects. */
+    static final Duration CLOSED_LOG_PERIOD = Duration.ofMinutes(1);
+
+    private static final Logger LOG = LoggerFactory.getLogger(RequestDispatcher.class);
+
     private final Loops loops;
     private final ServerLimits limits;
     private final SpaceSource space;
@@ -39,7 +49,7 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
     private final List<ServerLoop> serverLoops = new ArrayList<>();
     private final ReadHandler reads;
     private final ConnectionLimit connections;
-    private final ClosedConnectionLog closedConnections = new ClosedConnectionLog();
+    private final RateLimitedLog closedConnections = new RateLimitedLog(LOG::warn, CLOSED_LOG_PERIOD);
     private final @Nullable AccessControl access;
 
     /**
@@ -120,7 +130,7 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
 
     @Override
     public void onRefused(HostPort peer, TransportException cause) {
-        closedConnections.add(peer, cause, loops.all().get(0).clock().nanos());
+        logClosed(peer, cause, loops.all().get(0).clock().nanos());
     }
 
     /** Removes a closed connection. Called on the connection's loop. */
@@ -129,9 +139,14 @@ public final class RequestDispatcher implements Transport.Acceptor, LocalLedgers
         connections.leave();
     }
 
-    /** Returns the log for connections that the bookie closes. */
-    ClosedConnectionLog closedConnections() {
-        return closedConnections;
+    /** Logs that the bookie has closed a connection. May be called on any loop. */
+    void logClosed(HostPort peer, DaybookException cause, long nowNanos) {
+        closedConnections.log(suppressed -> closedLine(peer, cause, suppressed), nowNanos);
+    }
+
+    static String closedLine(HostPort peer, DaybookException cause, long suppressed) {
+        String others = suppressed == 0 ? "" : "; %d more since the last such line".formatted(suppressed);
+        return "closed the connection of a client: %s%s peer=%s".formatted(cause.getMessage(), others, peer);
     }
 
     /**

@@ -127,7 +127,7 @@ final class Session implements ConnHandler {
         try {
             request = decoder.decode(frame);
         } catch (MalformedFrameException malformed) {
-            dispatcher.closedConnections().add(conn.peer(), malformed, lastActivityNanos);
+            dispatcher.logClosed(conn.peer(), malformed, lastActivityNanos);
             conn.close();
             return;
         }
@@ -359,7 +359,7 @@ final class Session implements ConnHandler {
         dispatcher.onSessionClosed(this);
         if (cause instanceof DaybookException refused) {
             // Log only closes that this bookie has caused. Network errors are routine.
-            dispatcher.closedConnections().add(conn.peer(), refused, serverLoop.now());
+            dispatcher.logClosed(conn.peer(), refused, serverLoop.now());
         }
         if (hasPolled) {
             dispatcher.abandon(this);
@@ -373,7 +373,7 @@ final class Session implements ConnHandler {
 
     /** Closes the connection and logs the reason. */
     void close(String reason) {
-        dispatcher.closedConnections().add(conn.peer(), new TransportException(reason, null), serverLoop.now());
+        dispatcher.logClosed(conn.peer(), new TransportException(reason, null), serverLoop.now());
         conn.close();
     }
 }
