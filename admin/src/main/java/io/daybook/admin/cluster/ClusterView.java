@@ -5,6 +5,7 @@ import io.daybook.admin.cluster.ClusterState.CertificateExpiry;
 import io.daybook.admin.cluster.NamespaceSource.NamespaceState;
 import io.daybook.admin.cluster.NamespaceSource.RegisteredProxy;
 import io.daybook.base.exec.Async;
+import io.daybook.base.exec.CachedValue;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;

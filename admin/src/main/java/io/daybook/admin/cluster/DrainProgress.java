@@ -1,6 +1,7 @@
 package io.daybook.admin.cluster;
 
 import io.daybook.base.exec.Async;
+import io.daybook.base.exec.CachedValue;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.ledger.BookieId;

@@ -3,6 +3,7 @@ package io.daybook.admin.cluster;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.daybook.admin.cluster.ClusterResponses.MissingCopies;
 import io.daybook.base.exec.Async;
+import io.daybook.base.exec.CachedValue;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;

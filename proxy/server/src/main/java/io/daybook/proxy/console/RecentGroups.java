@@ -1,6 +1,7 @@
 package io.daybook.proxy.console;
 
 import io.daybook.base.exec.Async;
+import io.daybook.base.exec.CachedValue;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -19,30 +20,30 @@ final class RecentGroups {
 
     private final GroupSource source;
     private final Loop loop;
+    private final CachedValue<ConsumerGroups> recent;
 
     private ConsumerGroups groups = ConsumerGroups.EMPTY;
     private @Nullable String problem;
-    private @Nullable Promise<ConsumerGroups> lastRead;
-    private long readNanos;
 
     RecentGroups(GroupSource source, Loop loop) {
         this.source = source;
         this.loop = loop;
+        this.recent = new CachedValue<>(TTL, loop, this::read);
     }
 
     /** Completes with recent groups, or with the last known ones if they cannot be read. */
     Promise<ConsumerGroups> get() {
-        if (lastRead == null || (lastRead.isDone() && loop.clock().nanos() - readNanos >= TTL.toNanos())) {
-            // A read that has timed out still stores its result.
-            Promise<Void> read = loop.<ConsumerGroups>adopt(source.read()).thenAccept(result -> groups = result);
-            lastRead = Async.withTimeout(loop, READ_TIMEOUT, "reading the groups", read.copy())
-                    .handle((done, failure) -> {
-                        problem = failure == null ? null : describe(Futures.cause(failure));
-                        readNanos = loop.clock().nanos();
-                        return groups;
-                    });
-        }
-        return lastRead.copy();
+        return recent.get().copy();
+    }
+
+    private Promise<ConsumerGroups> read() {
+        // A read that has timed out still stores its result.
+        Promise<Void> read = loop.<ConsumerGroups>adopt(source.read()).thenAccept(result -> groups = result);
+        return Async.withTimeout(loop, READ_TIMEOUT, "reading the groups", read.copy())
+                .handle((done, failure) -> {
+                    problem = failure == null ? null : describe(Futures.cause(failure));
+                    return groups;
+                });
     }
 
     /** Returns why the last read failed, or null. */
