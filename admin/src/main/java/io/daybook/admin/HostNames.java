@@ -20,18 +20,18 @@ public final class HostNames {
     }
 
     /** Returns whether a request with the Host header {@code authority}, received at {@code local}, is accepted. */
-    public boolean accepts(String authority, InetAddress local) {
+    boolean accepts(String authority, InetAddress local) {
         String host = hostOf(authority);
         return names.contains(host) || host.equals(NetUtil.toAddressString(local));
     }
 
     /** Returns whether the page with the Origin header {@code origin} was loaded from {@code authority} itself. */
-    public static boolean isSameOrigin(String origin, String authority) {
+    static boolean isSameOrigin(String origin, String authority) {
         return origin.equalsIgnoreCase("http://" + authority) || origin.equalsIgnoreCase("https://" + authority);
     }
 
     /** Returns the normalized host of a Host header, without its port. */
-    public static String hostOf(String authority) {
+    static String hostOf(String authority) {
         int colon = authority.lastIndexOf(':');
         return normalize(colon < 0 || authority.endsWith("]") ? authority : authority.substring(0, colon));
     }

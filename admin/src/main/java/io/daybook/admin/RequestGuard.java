@@ -10,7 +10,6 @@ import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +27,7 @@ final class RequestGuard implements DecoratingHttpServiceFunction {
     private static final Set<HttpMethod> WRITE_METHODS =
             Set.of(HttpMethod.PUT, HttpMethod.POST, HttpMethod.DELETE, HttpMethod.PATCH);
 
-    private final HostNames names;
+    private final OriginFilter origins;
     private final List<String> protectedPrefixes;
     // Null until the server has loaded its token.
     private volatile @Nullable AdminToken token;
@@ -41,7 +40,9 @@ final class RequestGuard implements DecoratingHttpServiceFunction {
      */
     RequestGuard(List<String> additionalNames, List<String> protectedPrefixes) {
         this.protectedPrefixes = List.copyOf(protectedPrefixes);
-        this.names = new HostNames(additionalNames);
+        this.origins = new OriginFilter(new HostNames(additionalNames), List.of(),
+ host -> Problem.of(HttpStatus.MISDIRECTED_REQUEST, "this server does not accept the host name '%s'; use its address, or add the name to its admin.names setting".formatted(host)),
+ origin -> Problem.of(HttpStatus.FORBIDDEN, "cross-origin requests from %s are not allowed".formatted(origin)));
     }
 
     void accept(AdminToken adminToken) {
@@ -60,25 +61,17 @@ final class RequestGuard implements DecoratingHttpServiceFunction {
                         "content-security-policy",
                         "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'")
                 .set("referrer-policy", "no-referrer"));
-        HttpResponse rejection = check(context, request);
-        return rejection == null ? next.serve(context, request) : rejection;
-    }
-
-    private @Nullable HttpResponse check(ServiceRequestContext context, HttpRequest request) {
-        String authority = Objects.requireNonNullElse(request.authority(), "");
         if (request.headers().getAll(HttpHeaderNames.HOST).size() > 1) {
             return Problem.of(HttpStatus.BAD_REQUEST, "the request has several Host headers; send only one");
         }
-        if (!names.accepts(authority, context.localAddress().getAddress())) {
-            return Problem.of(
-                    HttpStatus.MISDIRECTED_REQUEST,
-                    "this server does not accept the host name '%s'; use its address, or add the name to its admin.names setting"
-                            .formatted(HostNames.hostOf(authority)));
-        }
-        String origin = request.headers().get(HttpHeaderNames.ORIGIN);
-        if (origin != null && !HostNames.isSameOrigin(origin, authority)) {
-            return Problem.of(HttpStatus.FORBIDDEN, "cross-origin requests from %s are not allowed".formatted(origin));
-        }
+        HttpService authorizing = (sameContext, accepted) -> {
+            HttpResponse rejection = check(sameContext, accepted);
+            return rejection == null ? next.serve(sameContext, accepted) : rejection;
+        };
+        return origins.serve(authorizing, context, request);
+    }
+
+    private @Nullable HttpResponse check(ServiceRequestContext context, HttpRequest request) {
         if (READ_METHODS.contains(request.method())
                 && protectedPrefixes.stream().noneMatch(context.path()::startsWith)) {
             return null;

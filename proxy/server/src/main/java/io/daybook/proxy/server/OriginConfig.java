@@ -1,6 +1,7 @@
 package io.daybook.proxy.server;
 
 import io.daybook.admin.HostNames;
+import io.daybook.admin.OriginFilter;
 import io.daybook.base.config.ConfigSection;
 import io.daybook.base.error.Check;
 import io.netty.util.NetUtil;
@@ -18,7 +19,7 @@ import java.util.regex.Pattern;
  * @param corsOrigins the origins of other sites whose pages may send requests, such as {@code https://app.example}
  */
 public record OriginConfig(List<String> hosts, List<String> corsOrigins) {
-    static final String ANY = "*";
+    static final String ANY = OriginFilter.ANY;
 
     private static final Pattern HOST = Pattern.compile("[a-z0-9_.-]+");
     private static final Pattern ORIGIN =

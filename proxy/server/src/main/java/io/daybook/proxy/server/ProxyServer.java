@@ -2,12 +2,15 @@ package io.daybook.proxy.server;
 
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServerPort;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.daybook.admin.HeaderTimeout;
+import io.daybook.admin.HostNames;
+import io.daybook.admin.OriginFilter;
 import io.daybook.admin.cluster.ClusterApi;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loops;
@@ -42,6 +45,8 @@ import io.daybook.stream.StreamException.Outcome;
 import io.netty.handler.ssl.ClientAuth;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.ServiceLoader;
 import java.util.concurrent.CompletableFuture;
@@ -124,7 +129,7 @@ public final class ProxyServer implements AutoCloseable {
                 // The last decorator runs first.
                 .decorator(new CredentialFilter(authenticator))
                 .decorator(EventSourceRetry::decorate)
-                .decorator(new OriginFilter(config))
+                .decorator(originFilter(config))
                 .decorator(this::measure);
         HeaderTimeout.install(builder, HEADER_TIMEOUT);
         InetSocketAddress bindAddress = new InetSocketAddress(bind.host(), bind.port());
@@ -319,5 +324,22 @@ public final class ProxyServer implements AutoCloseable {
             active.namespace().close();
         }
         links.close();
+    }
+
+    static OriginFilter originFilter(ProxyConfig config) {
+        List<String> names = new ArrayList<>(config.origins().hosts());
+        boolean anyHost = names.isEmpty() ? !config.bind().isLoopback() : names.contains(OriginConfig.ANY);
+        names.add(config.advertised());
+        return new OriginFilter(
+                anyHost ? null : new HostNames(names),
+                config.origins().corsOrigins(),
+                host -> forbidden("this proxy does not serve host '%s'; use its address, or set proxy.allowed-hosts"
+                        .formatted(host)),
+                origin -> forbidden("web pages from %s may not use this proxy; allow them in proxy.cors.origins"
+                        .formatted(origin)));
+    }
+
+    private static HttpResponse forbidden(String detail) {
+        return Problems.of(HttpStatus.FORBIDDEN, "DENIED", detail);
     }
 }

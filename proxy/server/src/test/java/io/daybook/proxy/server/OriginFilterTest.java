@@ -55,7 +55,7 @@ class OriginFilterTest {
         }
         HttpRequest request = HttpRequest.of(headers.build());
 
-        HttpResponse response = new OriginFilter(config)
+        HttpResponse response = ProxyServer.originFilter(config)
                 .serve((context, passed) -> HttpResponse.of(200), ServiceRequestContext.of(request), request);
 
         assertThat(response.aggregate().join().status().code()).isEqualTo(status);

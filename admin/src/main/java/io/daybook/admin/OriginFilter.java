@@ -1,4 +1,4 @@
-package io.daybook.proxy.server;
+package io.daybook.admin;
 
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpMethod;
@@ -11,11 +11,9 @@ import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
-import io.daybook.admin.HostNames;
-import io.daybook.proxy.http.Problems;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Requests from other origins are rejected. Omitting the CORS headers would not be enough: a browser sends a
  * plain-text POST without a preflight request, and such a POST would append records.
  */
-final class OriginFilter implements DecoratingHttpServiceFunction {
+public final class OriginFilter implements DecoratingHttpServiceFunction {
+    /** The entry of the allowed origins that matches every origin. */
+    public static final String ANY = "*";
+
     private static final String METHODS = "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS";
     private static final String PREFLIGHT_MAX_AGE_SECONDS = "600";
 
@@ -34,13 +35,26 @@ final class OriginFilter implements DecoratingHttpServiceFunction {
     private final @Nullable HostNames hosts;
 
     private final List<String> origins;
+    private final Function<String, HttpResponse> rejectHost;
+    private final Function<String, HttpResponse> rejectOrigin;
 
-    OriginFilter(ProxyConfig config) {
-        List<String> names = new ArrayList<>(config.origins().hosts());
-        boolean anyHost = names.isEmpty() ? !config.bind().isLoopback() : names.contains(OriginConfig.ANY);
-        names.add(config.advertised());
-        this.hosts = anyHost ? null : new HostNames(names);
-        this.origins = config.origins().corsOrigins();
+    /**
+     * Creates a filter.
+     *
+     * @param hosts the accepted hosts, or null to accept any
+     * @param origins the allowed origins besides the server's own
+     * @param rejectHost creates the response to a request for the given host
+     * @param rejectOrigin creates the response to a request from the given origin
+     */
+    public OriginFilter(
+            @Nullable HostNames hosts,
+            List<String> origins,
+            Function<String, HttpResponse> rejectHost,
+            Function<String, HttpResponse> rejectOrigin) {
+        this.hosts = hosts;
+        this.origins = List.copyOf(origins);
+        this.rejectHost = rejectHost;
+        this.rejectOrigin = rejectOrigin;
     }
 
     @Override
@@ -50,11 +64,9 @@ final class OriginFilter implements DecoratingHttpServiceFunction {
         boolean cors = origin != null && addCorsHeaders(context, origin);
         HttpResponse response;
         if (hosts != null && !hosts.accepts(authority, context.localAddress().getAddress())) {
-            response = forbidden("this proxy does not serve host '%s'; use its address, or set proxy.allowed-hosts"
-                    .formatted(HostNames.hostOf(authority)));
+            response = rejectHost.apply(HostNames.hostOf(authority));
         } else if (origin != null && !cors && !HostNames.isSameOrigin(origin, authority)) {
-            response = forbidden(
-                    "web pages from %s may not use this proxy; allow them in proxy.cors.origins".formatted(origin));
+            response = rejectOrigin.apply(origin);
         } else if (cors && isPreflight(request.headers())) {
             return preflight(request.headers());
         } else {
@@ -71,8 +83,8 @@ final class OriginFilter implements DecoratingHttpServiceFunction {
         if (origins.contains(origin)) {
             context.setAdditionalResponseHeader(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, origin);
             context.setAdditionalResponseHeader(HttpHeaderNames.ACCESS_CONTROL_ALLOW_CREDENTIALS, "true");
-        } else if (origins.contains(OriginConfig.ANY)) {
-            context.setAdditionalResponseHeader(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, OriginConfig.ANY);
+        } else if (origins.contains(ANY)) {
+            context.setAdditionalResponseHeader(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, ANY);
         } else {
             return false;
         }
@@ -117,9 +129,5 @@ final class OriginFilter implements DecoratingHttpServiceFunction {
             response.set("access-control-allow-private-network", "true");
         }
         return HttpResponse.of(response.build());
-    }
-
-    private static HttpResponse forbidden(String detail) {
-        return Problems.of(HttpStatus.FORBIDDEN, "DENIED", detail);
     }
 }
