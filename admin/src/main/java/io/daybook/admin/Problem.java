@@ -3,11 +3,14 @@ package io.daybook.admin;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.ContentTooLargeException;
 import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseCompleteException;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.common.ShuttingDownException;
 import com.linecorp.armeria.common.TimeoutException;
 import com.linecorp.armeria.common.util.Exceptions;
@@ -25,7 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates error responses in the format {@code application/problem+json}. Each has a status and one sentence that says
- * what failed and what to do.
+ * what failed and what to do. The proxy's HTTP API has its own fields and messages, and shares the headers and the
+ * classification of Armeria's exceptions.
  */
 public final class Problem {
     private static final Logger LOG = LoggerFactory.getLogger(Problem.class);
@@ -46,7 +50,7 @@ public final class Problem {
                 HttpStatus status,
                 @Nullable String description,
                 @Nullable Throwable cause) {
-            return AggregatedHttpResponse.of(status, TYPE, HttpData.wrap(bytes(status, sentence(status))));
+            return render(status, sentence(status));
         }
     };
 
@@ -54,7 +58,7 @@ public final class Problem {
 
     /** Returns an error response with the given detail message. */
     public static HttpResponse of(HttpStatus status, String sentence) {
-        return HttpResponse.of(status, TYPE, HttpData.wrap(bytes(status, sentence)));
+        return render(status, sentence).toHttpResponse();
     }
 
     /**
@@ -63,11 +67,9 @@ public final class Problem {
      */
     public static HttpResponse of(Throwable thrown) {
         Throwable failure = Futures.cause(thrown);
-        if (failure instanceof HttpStatusException known) {
-            return of(known.httpStatus(), sentence(known.httpStatus()));
-        }
-        if (failure instanceof ContentTooLargeException) {
-            return of(HttpStatus.REQUEST_ENTITY_TOO_LARGE, sentence(HttpStatus.REQUEST_ENTITY_TOO_LARGE));
+        HttpStatus chosen = serverStatus(failure);
+        if (chosen != null) {
+            return of(chosen, sentence(chosen));
         }
         if (failure instanceof IllegalArgumentException refused && refused.getMessage() != null) {
             return of(HttpStatus.BAD_REQUEST, refused.getMessage());
@@ -82,7 +84,7 @@ public final class Problem {
                             : HttpStatus.SERVICE_UNAVAILABLE,
                     String.valueOf(known.getMessage()));
         }
-        if (Exceptions.isExpected(failure) || failure instanceof ResponseCompleteException) {
+        if (isDisconnect(failure)) {
             // The client has disconnected, so it will not see this response.
             return of(HttpStatus.SERVICE_UNAVAILABLE, "the connection was closed");
         }
@@ -96,6 +98,28 @@ public final class Problem {
         return of(HttpStatus.INTERNAL_SERVER_ERROR, "internal error; see the server's log");
     }
 
+    /** Returns the headers that every error response with {@code status} has. */
+    public static ResponseHeadersBuilder headers(HttpStatus status) {
+        ResponseHeadersBuilder headers = ResponseHeaders.builder(status).contentType(TYPE);
+        if (status.equals(HttpStatus.UNAUTHORIZED)) {
+            headers.set(HttpHeaderNames.WWW_AUTHENTICATE, "Bearer");
+        }
+        return headers;
+    }
+
+    /** Returns the status with which Armeria rejects a request by throwing {@code failure}, or null. */
+    public static @Nullable HttpStatus serverStatus(Throwable failure) {
+        if (failure instanceof HttpStatusException known) {
+            return known.httpStatus();
+        }
+        return failure instanceof ContentTooLargeException ? HttpStatus.REQUEST_ENTITY_TOO_LARGE : null;
+    }
+
+    /** Returns whether {@code failure} means that the client can no longer receive a response. */
+    public static boolean isDisconnect(Throwable failure) {
+        return Exceptions.isExpected(failure) || failure instanceof ResponseCompleteException;
+    }
+
     private static String sentence(HttpStatus status) {
         return switch (status.code()) {
             case 404 -> "unknown path";
@@ -107,8 +131,9 @@ public final class Problem {
         };
     }
 
-    private static byte[] bytes(HttpStatus status, String sentence) {
-        return AdminJson.indented(new Body(status.reasonPhrase(), status.code(), sentence));
+    private static AggregatedHttpResponse render(HttpStatus status, String sentence) {
+        byte[] body = AdminJson.indented(new Body(status.reasonPhrase(), status.code(), sentence));
+        return AggregatedHttpResponse.of(headers(status).build(), HttpData.wrap(body));
     }
 
     private record Body(String title, int status, String detail) {}

@@ -5,7 +5,6 @@ import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.server.DecoratingHttpServiceFunction;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
@@ -40,9 +39,15 @@ final class RequestGuard implements DecoratingHttpServiceFunction {
      */
     RequestGuard(List<String> additionalNames, List<String> protectedPrefixes) {
         this.protectedPrefixes = List.copyOf(protectedPrefixes);
-        this.origins = new OriginFilter(new HostNames(additionalNames), List.of(),
- host -> Problem.of(HttpStatus.MISDIRECTED_REQUEST, "this server does not accept the host name '%s'; use its address, or add the name to its admin.names setting".formatted(host)),
- origin -> Problem.of(HttpStatus.FORBIDDEN, "cross-origin requests from %s are not allowed".formatted(origin)));
+        this.origins = new OriginFilter(
+                new HostNames(additionalNames),
+                List.of(),
+                host -> Problem.of(
+                        HttpStatus.MISDIRECTED_REQUEST,
+                        "this server does not accept the host name '%s'; use its address, or add the name to its admin.names setting"
+                                .formatted(host)),
+                origin -> Problem.of(
+                        HttpStatus.FORBIDDEN, "cross-origin requests from %s are not allowed".formatted(origin)));
     }
 
     void accept(AdminToken adminToken) {
@@ -97,16 +102,9 @@ final class RequestGuard implements DecoratingHttpServiceFunction {
             return null;
         }
         return Problem.of(
-                        HttpStatus.UNAUTHORIZED,
-                        authorization.isEmpty()
-                                ? "this request requires the admin token: send it as 'Authorization: Bearer TOKEN'"
-                                : "the token is not this server's admin token")
-                .mapHeaders(headers -> challenge(headers));
-    }
-
-    private static ResponseHeaders challenge(ResponseHeaders headers) {
-        return headers.toBuilder()
-                .set(HttpHeaderNames.WWW_AUTHENTICATE, "Bearer")
-                .build();
+                HttpStatus.UNAUTHORIZED,
+                authorization.isEmpty()
+                        ? "this request requires the admin token: send it as 'Authorization: Bearer TOKEN'"
+                        : "the token is not this server's admin token");
     }
 }

@@ -1,25 +1,21 @@
 package io.daybook.proxy.http;
 
 import com.linecorp.armeria.common.AggregatedHttpResponse;
-import com.linecorp.armeria.common.ContentTooLargeException;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpHeaders;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.ProtocolViolationException;
 import com.linecorp.armeria.common.RequestHeaders;
-import com.linecorp.armeria.common.ResponseCompleteException;
-import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.common.ShuttingDownException;
 import com.linecorp.armeria.common.TimeoutException;
 import com.linecorp.armeria.common.util.Exceptions;
-import com.linecorp.armeria.server.HttpStatusException;
 import com.linecorp.armeria.server.ServerErrorHandler;
 import com.linecorp.armeria.server.ServiceConfig;
 import com.linecorp.armeria.server.ServiceRequestContext;
+import io.daybook.admin.Problem;
 import io.daybook.base.exec.Futures;
 import io.daybook.proxy.service.Renamed;
 import io.daybook.proxy.wire.Failures;
@@ -37,7 +33,6 @@ public final class Problems {
     public static final ServerErrorHandler HANDLER = new Handler();
 
     private static final Logger LOG = LoggerFactory.getLogger(Problems.class);
-    private static final MediaType PROBLEM = MediaType.parse(MediaTypes.PROBLEM);
     private static final int RETRY_MILLIS = 200;
     private static final int RETRY_SECONDS = 1;
 
@@ -71,16 +66,14 @@ public final class Problems {
                     problem.headers(),
                     out -> {});
         }
-        if (failure instanceof HttpStatusException known) {
-            return render(known.httpStatus(), known.httpStatus().reasonPhrase());
-        }
-        if (failure instanceof ContentTooLargeException) {
-            return render(HttpStatus.REQUEST_ENTITY_TOO_LARGE, "");
+        HttpStatus chosen = Problem.serverStatus(failure);
+        if (chosen != null) {
+            return render(chosen, chosen.reasonPhrase());
         }
         if (failure instanceof ProtocolViolationException) {
             return render(HttpStatus.BAD_REQUEST, "it is not valid HTTP");
         }
-        if (isDisconnect(failure)) {
+        if (isInterruption(failure)) {
             return render(
                     HttpStatus.SERVICE_UNAVAILABLE, "UNAVAILABLE", "the request was interrupted", Outcome.UNKNOWN);
         }
@@ -99,12 +92,11 @@ public final class Problems {
                 Outcome.UNKNOWN);
     }
 
-    private static boolean isDisconnect(Throwable failure) {
+    private static boolean isInterruption(Throwable failure) {
         return failure instanceof CancellationException
-                || failure instanceof ResponseCompleteException
                 || failure instanceof ShuttingDownException
                 || Exceptions.isStreamCancelling(failure)
-                || Exceptions.isExpected(failure);
+                || Problem.isDisconnect(failure);
     }
 
     /** Renders a status that the server has chosen. */
@@ -146,15 +138,11 @@ public final class Problems {
             HttpHeaders moreHeaders,
             JsonBytes.ValueWriter moreFields) {
         boolean retry = status.equals(HttpStatus.TOO_MANY_REQUESTS) || status.equals(HttpStatus.SERVICE_UNAVAILABLE);
-        ResponseHeadersBuilder headers = ResponseHeaders.builder(status)
-                .contentType(PROBLEM)
+        ResponseHeadersBuilder headers = Problem.headers(status)
                 .set(HttpHeaderNames.CACHE_CONTROL, "no-store")
                 .add(moreHeaders);
         if (retry) {
             headers.setInt(HttpHeaderNames.RETRY_AFTER, RETRY_SECONDS);
-        }
-        if (status.equals(HttpStatus.UNAUTHORIZED)) {
-            headers.set(HttpHeaderNames.WWW_AUTHENTICATE, "Bearer");
         }
         return AggregatedHttpResponse.of(headers.build(), HttpData.wrap(JsonBytes.toLine(out -> {
             out.writeStartObject();
