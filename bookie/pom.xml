@@ -42,6 +42,11 @@
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency><!-- generates test certificates -->
       <groupId>io.netty</groupId>
       <artifactId>netty-pkitesting</artifactId>

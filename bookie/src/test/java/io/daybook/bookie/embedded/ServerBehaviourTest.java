@@ -3,6 +3,7 @@ package io.daybook.bookie.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.daybook.base.tls.TestAuthority;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.base.tls.TlsMode;
@@ -20,6 +21,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -82,9 +84,15 @@ final class ServerBehaviourTest {
     }
 
     @TestFactory
-    List<DynamicTest> scenarios() {
+    List<DynamicTest> scenarios() throws IOException {
         List<DynamicTest> tests = new ArrayList<>();
-        List<Map<String, Object>> scenarios = JsonText.objects("/vectors/server-behaviour.json", "scenarios");
+        List<Map<String, Object>> scenarios;
+        try (InputStream in = ServerBehaviourTest.class.getResourceAsStream("/vectors/server-behaviour.json")) {
+            scenarios = new ObjectMapper()
+                    .readerForListOf(Map.class)
+                    .at("/scenarios")
+                    .readValue(in);
+        }
         for (int i = 0; i < scenarios.size(); i++) {
             int number = i;
             Map<String, Object> scenario = scenarios.get(i);
