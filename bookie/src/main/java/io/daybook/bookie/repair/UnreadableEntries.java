@@ -85,8 +85,7 @@ final class UnreadableEntries {
      * @param firstPending the lowest entry id whose outcome is still unknown
      */
     boolean tooMany(long firstPending) {
-        return count >= MAX_ENTRIES
-                || count > 0 && ranges.lastByFirst().headMap(firstPending).size() >= maxRanges;
+        return count >= MAX_ENTRIES || count > 0 && ranges.countStartingBefore(firstPending) >= maxRanges;
     }
 
     /** Records that the copy stopped early, so the entries after the last unreadable one were not all checked. */
@@ -153,7 +152,7 @@ final class UnreadableEntries {
             return unchangedRanges;
         }
         boolean keepsRest =
-                stoppedEarly || unchangedRanges.size() < ranges.lastByFirst().size();
+                stoppedEarly || unchangedRanges.size() < ranges.all().size();
         if (keepsRest) {
             unchangedRanges.put(unchangedRanges.lastKey(), last);
         }

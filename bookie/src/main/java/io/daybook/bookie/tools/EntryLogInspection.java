@@ -2,6 +2,7 @@ package io.daybook.bookie.tools;
 
 import io.daybook.bookie.entrylog.EntryRun;
 import io.daybook.bookie.entrylog.FileContents;
+import io.daybook.bookie.repair.EntryRanges;
 import io.daybook.bookie.tools.EntryLogFiles.EntryFile;
 import io.daybook.ledger.LedgerId;
 import io.netty.buffer.ByteBuf;
@@ -45,8 +46,8 @@ public record EntryLogInspection(
         private final @Nullable Long selectedLedger;
         private final Set<Long> ledgers = new TreeSet<>();
         private final Set<LedgerId> damagedLedgers = new TreeSet<>();
-        private final EntryIdRanges intactEntries = new EntryIdRanges();
-        private final EntryIdRanges damagedEntries = new EntryIdRanges();
+        private final EntryRanges intactEntries = new EntryRanges();
+        private final EntryRanges damagedEntries = new EntryRanges();
         private long entries;
         private long blocks;
         private long damagedBlocks;
@@ -67,7 +68,7 @@ public record EntryLogInspection(
                     damagedLedgers.add(new LedgerId(run.ledgerId()));
                 }
                 if (Objects.equals(selectedLedger, run.ledgerId())) {
-                    run.ids().forEach(damaged ? damagedEntries::add : intactEntries::add);
+                    run.ids().forEach(damaged ? damagedEntries::append : intactEntries::append);
                 }
             }
         }

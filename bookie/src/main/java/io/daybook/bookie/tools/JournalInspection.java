@@ -6,6 +6,7 @@ import io.daybook.bookie.journal.JournalConfig;
 import io.daybook.bookie.journal.JournalPosition;
 import io.daybook.bookie.journal.JournalSurvey;
 import io.daybook.bookie.journal.Replayed;
+import io.daybook.bookie.repair.EntryRanges;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -51,7 +52,7 @@ public record JournalInspection(List<FileSummary> files, List<RecordRange> ledge
     /** Accumulates the records of one journal file. */
     private static final class FileScan {
         private final TreeSet<JournalPosition> groups = new TreeSet<>();
-        private final TreeMap<Kind, EntryIdRanges> ledgerEntries = new TreeMap<>();
+        private final TreeMap<Kind, EntryRanges> ledgerEntries = new TreeMap<>();
         private long records;
     }
 
@@ -71,8 +72,8 @@ public record JournalInspection(List<FileSummary> files, List<RecordRange> ledge
                     scan.records++;
                     if (Objects.equals(ledger, ledgerId)) {
                         scan.ledgerEntries
-                                .computeIfAbsent(kind, absent -> new EntryIdRanges())
-                                .add(entryId);
+                                .computeIfAbsent(kind, absent -> new EntryRanges())
+                                .append(entryId);
                     }
                     return null;
                 }));

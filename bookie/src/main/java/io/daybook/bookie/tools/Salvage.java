@@ -20,6 +20,7 @@ import io.daybook.bookie.journal.JournalConfig;
 import io.daybook.bookie.journal.JournalPosition;
 import io.daybook.bookie.journal.JournalSurvey;
 import io.daybook.bookie.journal.Replayed;
+import io.daybook.bookie.repair.EntryRanges;
 import io.daybook.bookie.storage.StorageConfig;
 import io.daybook.bookie.storage.StoreLoops;
 import io.daybook.bookie.storage.StoreReplay;
@@ -68,7 +69,7 @@ public final class Salvage implements AutoCloseable {
     private final TreeMap<Long, TreeSet<Long>> damaged = new TreeMap<>();
     // The entry logs whose full contents are unknown.
     private final TreeSet<Long> incomplete = new TreeSet<>();
-    private final TreeMap<Long, EntryIdRanges> gaps = new TreeMap<>();
+    private final TreeMap<Long, EntryRanges> gaps = new TreeMap<>();
     private final List<String> doubts = new ArrayList<>();
 
     /**
@@ -83,8 +84,8 @@ public final class Salvage implements AutoCloseable {
             Layout directories,
             long ledgers,
             long entries,
-            Map<Long, EntryIdRanges> lost,
-            Map<Long, EntryIdRanges> gaps,
+            Map<Long, EntryRanges> lost,
+            Map<Long, EntryRanges> gaps,
             List<String> doubts) {}
 
     /** Receives the progress of a salvage run, and warnings that do not stop it. */
@@ -137,7 +138,7 @@ public final class Salvage implements AutoCloseable {
                 old.allJournals().stream().map(newDirectories::get).toList(),
                 old.allData().stream().map(newDirectories::get).toList());
         Salvage salvage = new Salvage(from, directories, listener);
-        Map<Long, EntryIdRanges> lost;
+        Map<Long, EntryRanges> lost;
         try (salvage) {
             lost = salvage.run();
         }
@@ -158,7 +159,7 @@ public final class Salvage implements AutoCloseable {
     }
 
     /** Copies the data, and returns the lost entries by ledger. */
-    private Map<Long, EntryIdRanges> run() {
+    private Map<Long, EntryRanges> run() {
         EntryLogFiles files = EntryLogFiles.of(from);
         if (files.manifest().copies() == 0 && !files.all().isEmpty()) {
             doubts.add("no copy of the manifest can be read, so missing entry logs cannot be detected");
@@ -195,7 +196,7 @@ public final class Salvage implements AutoCloseable {
         }
         from.await(() -> replay.finish(flush -> flush.completed(caller -> caller.completed(null))));
         damages.forEach(this::findGaps);
-        Map<Long, EntryIdRanges> lost = lost();
+        Map<Long, EntryRanges> lost = lost();
         if (!lost.isEmpty() || !doubts.isEmpty() || files.manifest().suspect()) {
             from.await(() -> store.markSuspect(from.loop()));
         }
@@ -303,11 +304,11 @@ public final class Salvage implements AutoCloseable {
                 // Without an entry on both sides of the damage, the extent of the gap is unknown.
                 return;
             }
-            EntryIdRanges missing = new EntryIdRanges();
+            EntryRanges missing = new EntryRanges();
             long next = ends[0] + 1;
             for (long id : index.entries(ledger)) {
                 if (id > next && id <= ends[1]) {
-                    missing.add(next, id - 1);
+                    missing.append(next, id - 1);
                 }
                 next = Math.max(next, id + 1);
             }
@@ -318,7 +319,7 @@ public final class Salvage implements AutoCloseable {
     }
 
     /** Returns the entries that are in damaged blocks or in the old index, but not in the new index. */
-    private Map<Long, EntryIdRanges> lost() {
+    private Map<Long, EntryRanges> lost() {
         TreeMap<Long, TreeSet<Long>> candidates = new TreeMap<>(damaged);
         Path oldIndex = from.config().layout().index();
         if (Files.exists(oldIndex)) {
@@ -347,14 +348,14 @@ public final class Salvage implements AutoCloseable {
             doubts.add("the contents of the damaged entry logs %s are not fully known from their footers or the index"
                     .formatted(incomplete));
         }
-        TreeMap<Long, EntryIdRanges> lost = new TreeMap<>();
+        TreeMap<Long, EntryRanges> lost = new TreeMap<>();
         candidates.forEach((ledger, ids) -> {
             long[] now = index.entries(ledger);
             // An entry is not lost if another entry log or the journal had a second copy.
             ids.removeIf(id -> Arrays.binarySearch(now, id) >= 0);
             if (!ids.isEmpty()) {
-                EntryIdRanges ranges = new EntryIdRanges();
-                ids.forEach(ranges::add);
+                EntryRanges ranges = new EntryRanges();
+                ids.forEach(ranges::append);
                 lost.put(ledger, ranges);
             }
         });

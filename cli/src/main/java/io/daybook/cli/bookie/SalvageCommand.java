@@ -2,8 +2,8 @@ package io.daybook.cli.bookie;
 
 import io.daybook.base.time.SystemClock;
 import io.daybook.bookie.disk.Layout;
+import io.daybook.bookie.repair.EntryRanges;
 import io.daybook.bookie.server.BookieConfig;
-import io.daybook.bookie.tools.EntryIdRanges;
 import io.daybook.bookie.tools.Salvage;
 import io.daybook.bookie.tools.StoppedBookie;
 import io.daybook.cli.output.OutputOptions;
@@ -73,7 +73,7 @@ final class SalvageCommand implements Callable<Integer> {
         }
 
         long count =
-                result.lost().values().stream().mapToLong(EntryIdRanges::count).sum();
+                result.lost().values().stream().mapToLong(EntryRanges::count).sum();
         Summary summary = new Summary(
                 result.ledgers(), result.entries(), count, !result.doubts().isEmpty());
         output.print(new Table<>(Summary.class, List.of(summary)));
@@ -112,7 +112,7 @@ final class SalvageCommand implements Callable<Integer> {
         arguments.addAll(directories.size() == 1 ? List.of(option, all) : List.of("--set", key + "=" + all));
     }
 
-    private static void add(Map<Long, EntryIdRanges> entries, boolean certain, Table<LostRange> table) {
+    private static void add(Map<Long, EntryRanges> entries, boolean certain, Table<LostRange> table) {
         entries.forEach((ledger, ranges) ->
                 ranges.all().forEach(range -> table.add(new LostRange(ledger, range.first(), range.last(), certain))));
     }
