@@ -1,5 +1,6 @@
 package io.daybook.zookeeper;
 
+import io.daybook.base.config.AdminSection;
 import io.daybook.base.config.ConfigSection;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.tls.TlsConfig;
@@ -10,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -39,8 +41,6 @@ public record ZooKeeperConfig(
         @Nullable AdminPort admin) {
     private static final String LOOPBACK = "127.0.0.1";
     private static final int PORT_MAX = 65_535;
-    // YAML reads 'off' as a boolean.
-    private static final Set<String> OFF = Set.of("off", "no", "none", "false");
 
     /**
      * The settings of the admin port.
@@ -158,7 +158,7 @@ public record ZooKeeperConfig(
                 return each;
             }
         }
-        if (!OFF.contains(text)) {
+        if (!AdminSection.OFF.contains(text)) {
             section.problem("migration", "must be off, accept or connect, not '%s'".formatted(text));
         }
         return TlsMigration.OFF;
@@ -183,20 +183,14 @@ public record ZooKeeperConfig(
     }
 
     private static @Nullable AdminPort admin(ConfigSection section, boolean hasCertificate) {
-        String port = section.text("port", "off");
+        OptionalInt port = AdminSection.optionalPort(section, "off");
         String host = bindHost(section);
         List<String> names = section.texts("names");
         boolean tls = section.bool("tls", false);
         if (tls && !hasCertificate) {
             section.problem("tls", "needs the server's certificate; set zookeeper.tls.certificate");
         }
-        if (port.matches("[0-9]{1,5}") && Integer.parseInt(port) <= PORT_MAX) {
-            return new AdminPort(new HostPort(host, Integer.parseInt(port)), names, tls);
-        }
-        if (!OFF.contains(port)) {
-            section.problem("port", "is '%s', but must be a port number, 0 for a free port, or off".formatted(port));
-        }
-        return null;
+        return port.isPresent() ? new AdminPort(new HostPort(host, port.getAsInt()), names, tls) : null;
     }
 
     static boolean isWildcard(String host) {

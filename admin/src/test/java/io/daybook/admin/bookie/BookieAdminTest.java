@@ -414,6 +414,20 @@ final class BookieAdminTest {
         assertThat(tree.problems()).isEmpty();
     }
 
+    @Test
+    void acceptsHostNamesAsAListOrSeparatedByCommas() {
+        for (ConfigTree tree : List.of(
+                ConfigTree.builder("test")
+                        .value("bookie.admin.names", "a,, b", 1)
+                        .build(),
+                ConfigTree.builder("test")
+                        .list("bookie.admin.names", List.of("a", "", "b"), 1)
+                        .build())) {
+            assertThat(BookieConfig.from(tree).admin().names()).containsExactly("a", "b");
+            assertThat(tree.problems()).isEmpty();
+        }
+    }
+
     // ---- requests
 
     private static double number(String json, String field) {

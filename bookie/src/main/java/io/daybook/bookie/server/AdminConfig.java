@@ -1,12 +1,12 @@
 package io.daybook.bookie.server;
 
 import io.daybook.base.Internal;
+import io.daybook.base.config.AdminSection;
 import io.daybook.base.config.ConfigSection;
 import io.daybook.base.error.Check;
 import io.daybook.base.seam.HostPort;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
+import java.util.OptionalInt;
 
 /**
  * The settings of a bookie's admin server: section {@code bookie.admin} of the configuration file. The code that starts
@@ -19,11 +19,8 @@ import java.util.Set;
  * @param tls whether the server uses HTTPS, with the certificate of {@code bookie.tls}
  */
 public record AdminConfig(boolean on, HostPort bind, List<String> names, boolean tls) {
-    private static final Set<String> OFF = Set.of("off", "no", "none", "false");
-    private static final String LOOPBACK = "127.0.0.1";
-
     /** Enables the admin server on a free loopback port. */
-    public static final AdminConfig DEFAULT = new AdminConfig(true, new HostPort(LOOPBACK, 0), List.of(), false);
+    public static final AdminConfig DEFAULT = new AdminConfig(true, AdminSection.DEFAULT_BIND, List.of(), false);
 
     /**
      * Creates the settings with all components.
@@ -47,26 +44,9 @@ public record AdminConfig(boolean on, HostPort bind, List<String> names, boolean
     }
 
     static AdminConfig from(ConfigSection section) {
-        String port = section.text("port", "0");
-        String bind = section.text("bind", LOOPBACK);
-        List<String> names = Arrays.stream(section.text("names", "").split(",", -1))
-                .map(String::strip)
-                .filter(name -> !name.isEmpty())
-                .toList();
-        boolean on = !OFF.contains(port);
-        return new AdminConfig(
-                on,
-                new HostPort(bind.isEmpty() ? LOOPBACK : bind, on ? parsePort(section, port) : 0),
-                names,
-                section.bool("tls", false));
-    }
-
-    private static int parsePort(ConfigSection section, String port) {
-        if (port.matches("[0-9]{1,5}") && Integer.parseInt(port) <= 65_535) {
-            return Integer.parseInt(port);
-        }
-        section.problem("port", "is '%s', but must be a port number, 0 for a free port, or off".formatted(port));
-        return 0;
+        OptionalInt port = AdminSection.optionalPort(section, "0");
+        AdminSection admin = AdminSection.from(section, port.orElse(0));
+        return new AdminConfig(port.isPresent(), admin.bind(), admin.names(), admin.tls());
     }
 
     /** Returns a copy with the port that the server is actually bound to. */

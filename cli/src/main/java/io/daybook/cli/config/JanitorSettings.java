@@ -1,5 +1,6 @@
 package io.daybook.cli.config;
 
+import io.daybook.base.config.AdminSection;
 import io.daybook.base.config.ConfigSection;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.tls.TlsConfig;
@@ -17,8 +18,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record JanitorSettings(
         HostPort bind, List<String> names, @Nullable TlsConfig tls, ScanConfig scan) {
-    private static final String LOOPBACK = "127.0.0.1";
-
     /**
      * Parses the settings.
      *
@@ -26,11 +25,9 @@ public record JanitorSettings(
      */
     public static JanitorSettings from(ConfigSection section) {
         ConfigSection admin = section.section("admin");
-        int port = admin.integer("port", 0, 0, 65_535);
-        String host = admin.text("bind", LOOPBACK);
-        HostPort bind = new HostPort(host.isEmpty() ? LOOPBACK : host, port);
-        List<String> names = admin.texts("names");
-        boolean https = admin.bool("tls", false);
+        AdminSection server = AdminSection.from(admin);
+        HostPort bind = server.bind();
+        boolean https = server.tls();
         TlsConfig files = TlsConfig.from(section.section("tls"));
         boolean plaintextAllowed = section.bool("unsafe-plaintext", false);
         if (https && files.certificate() == null) {
@@ -43,6 +40,6 @@ public record JanitorSettings(
                     "is %s, but the admin port is plaintext; leave it at 127.0.0.1, set janitor.admin.tls, or allow it with janitor.unsafe-plaintext"
                             .formatted(bind.host()));
         }
-        return new JanitorSettings(bind, names, https ? files : null, ScanConfig.from(section));
+        return new JanitorSettings(bind, server.names(), https ? files : null, ScanConfig.from(section));
     }
 }

@@ -1,5 +1,6 @@
 package io.daybook.proxy.server;
 
+import io.daybook.base.config.AdminSection;
 import io.daybook.base.config.ConfigSection;
 import io.daybook.base.seam.HostPort;
 import java.nio.file.InvalidPathException;
@@ -16,10 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param tls whether the port uses HTTPS, with the certificate of {@code proxy.tls}
  */
 public record AdminSettings(HostPort bind, @Nullable Path folder, List<String> names, boolean tls) {
-    private static final String LOOPBACK = "127.0.0.1";
-
     /** The default settings: a free loopback port, read-only. */
-    public static final AdminSettings DEFAULT = new AdminSettings(new HostPort(LOOPBACK, 0), null);
+    public static final AdminSettings DEFAULT = new AdminSettings(AdminSection.DEFAULT_BIND, null);
 
     public AdminSettings {
         names = List.copyOf(names);
@@ -37,17 +36,14 @@ public record AdminSettings(HostPort bind, @Nullable Path folder, List<String> n
 
     /** Parses the settings. Invalid values are reported to {@code section} instead of being thrown. */
     static AdminSettings from(ConfigSection section) {
-        int port = section.integer("port", DEFAULT.bind.port(), 0, 65_535);
-        String host = section.text("bind", LOOPBACK);
-        HostPort bind = new HostPort(host.isEmpty() ? LOOPBACK : host, port);
+        AdminSection admin = AdminSection.from(section);
+        AdminSettings readOnly = new AdminSettings(admin.bind(), null, admin.names(), admin.tls());
         String folder = section.text("folder", "");
-        List<String> names = section.texts("names");
-        boolean tls = section.bool("tls", false);
         try {
-            return new AdminSettings(bind, folder.isEmpty() ? null : Path.of(folder), names, tls);
+            return folder.isEmpty() ? readOnly : readOnly.in(Path.of(folder));
         } catch (InvalidPathException invalid) {
             section.problem("folder", "'%s' is not a valid directory name".formatted(folder));
-            return new AdminSettings(bind, null, names, tls);
+            return readOnly;
         }
     }
 
