@@ -180,10 +180,11 @@ public final class Connection implements AutoCloseable {
             return;
         }
         System.err.println("waiting until all running processes have noticed the ACLs");
+        long noticeDelayMillis = MetaStore.PROTECTION_HEARD.toMillis();
         // The second pass covers the nodes that running processes have created in the meantime.
         CompletableFuture.runAsync(
                         () -> protectAll(streamRoot),
-                        CompletableFuture.delayedExecutor(MetaStore.PROTECTION_HEARD.toMillis(), TimeUnit.MILLISECONDS))
+                        CompletableFuture.delayedExecutor(noticeDelayMillis, TimeUnit.MILLISECONDS))
                 .join();
     }
 
@@ -261,6 +262,7 @@ public final class Connection implements AutoCloseable {
 
     /** Creates a janitor for a namespace. The caller must close it before this connection. */
     public Janitor janitor(String root, String name) {
+        // lookAfter only creates the janitor, and does not start it.
         return Namespaces.lookAfter(config(root, name), cluster, ledgers()).join();
     }
 

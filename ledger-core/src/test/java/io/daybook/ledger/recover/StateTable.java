@@ -16,7 +16,7 @@ final class StateTable {
     private static final Set<String> OTHERS = Set.of("any", "any other");
 
     /** The effects cell of an event that cannot occur in a situation. */
-    private static final List<String> IMPOSSIBLE = List.of("cannot come about");
+    private static final List<String> IMPOSSIBLE = List.of("cannot occur");
 
     // Maps a situation's name to its state.
     private final Map<String, String> situations = new LinkedHashMap<>();
@@ -92,21 +92,23 @@ final class StateTable {
         }
         for (String event : machine.events.keySet()) {
             for (String situation : machine.situations.keySet()) {
-                List<Row> said = rows(situation, event);
-                boolean impossible = said.size() == 1 && said.get(0).effects.equals(IMPOSSIBLE);
+                List<Row> documented = rows(situation, event);
+                boolean impossible =
+                        documented.size() == 1 && documented.get(0).effects.equals(IMPOSSIBLE);
                 if (!machine.possible(situation, event)) {
                     if (!impossible) {
-                        found.add("'%s' cannot come about in '%s'; the page says %s".formatted(event, situation, said));
+                        found.add(
+                                "'%s' cannot occur in '%s'; the page says %s".formatted(event, situation, documented));
                     }
                     continue;
                 }
                 StateMachine.Outcome real = machine.fire(situation, event);
-                Row row = said.size() == 1 ? said.get(0) : null;
+                Row row = documented.size() == 1 ? documented.get(0) : null;
                 if (row == null
                         || !row.effects.equals(real.effects())
                         || !next(row, situation).equals(real.next())) {
                     found.add("'%s' in '%s' is %s, then %s; the page says %s"
-                            .formatted(event, situation, real.effects(), real.next(), said));
+                            .formatted(event, situation, real.effects(), real.next(), documented));
                 }
             }
         }

@@ -116,19 +116,22 @@ final class WritingActor {
                 : plan.explicitIds() ? payloadFor(expected) : payload(expected);
         ByteBuf payload = UnpooledByteBufAllocator.DEFAULT.buffer(bytes.length).writeBytes(bytes);
         CompletableFuture<Long> stored = plan.explicitIds() ? writer.append(expected, payload) : writer.append(payload);
-        boolean[] full = {false};
-        boolean[] counted = {false};
+        // A writer with a full window returns a future that has already failed.
+        if (failureSoFar(stored) instanceof LedgerException.WindowFull) {
+            rejectedPayload = bytes;
+            return false;
+        }
+        // No bookie can have stored the entry yet.
+        boolean completedEarly = stored.isDone();
         Futures.whenDone(stored, writer.loop(), (id, failure) -> {
             if (id != null) {
-                if (!counted[0] || id != expected) {
+                if (completedEarly || id != expected) {
                     checker.failInvariant("I10", "the append of entry %d returned the id %d", expected, id);
                 }
                 acknowledged(id);
                 if (!failed.isEmpty()) {
                     checker.failInvariant("I10", "entry %d was acknowledged after %s failed", id, failed);
                 }
-            } else if (failure instanceof LedgerException.WindowFull) {
-                full[0] = true;
             } else if (failure instanceof LedgerException problem) {
                 node.checkExpected(problem);
                 failed.put(expected, problem.outcome());
@@ -136,17 +139,18 @@ final class WritingActor {
                 node.checkExpected(failure);
             }
         });
-        if (full[0]) {
-            rejectedPayload = bytes;
-            return false;
-        }
-        counted[0] = true;
         rejectedPayload = null;
         appendedCount++;
         if (!plan.explicitIds()) {
             checker.appended(bytes);
         }
         return true;
+    }
+
+    private static @Nullable Throwable failureSoFar(CompletableFuture<?> future) {
+        return future.isCompletedExceptionally()
+                ? future.handle((value, failure) -> Futures.cause(failure)).join()
+                : null;
     }
 
     /** Returns the id of the next append. With explicit ids, each pair of entries is appended in reverse order. */

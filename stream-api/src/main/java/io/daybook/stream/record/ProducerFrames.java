@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 final class ProducerFrames {
     private final List<Run> runs = new ArrayList<>(1);
     private int requests;
-    // Whether every record of the requests so far has its own sequence number.
-    private boolean numbersEachRecord = true;
-    // Whether the requests number their records.
+    // Whether requests can share frames, which requires that every record so far has its own sequence number.
+    private boolean sharesFrames = true;
+    // Whether the producers number their records, as Kafka's do, instead of their appends.
     private boolean perRecord;
 
     /** Consecutive requests that can share one frame. */
@@ -25,17 +25,17 @@ final class ProducerFrames {
         private final int firstRecord;
         private int records;
         // Whether each record has its own sequence number.
-        private final boolean single;
+        private final boolean oneSequencePerRecord;
 
         Run(ProducerSequence first, int firstRecord, int records) {
             this.first = first;
             this.firstRecord = firstRecord;
             this.records = records;
-            this.single = records == 1 || first.perRecord();
+            this.oneSequencePerRecord = records == 1 || first.perRecord();
         }
 
         boolean isContinuedBy(ProducerSequence next, int record) {
-            return single
+            return oneSequencePerRecord
                     && record == firstRecord + records
                     && next.sequence() == first.sequence() + records
                     && next.producer() == first.producer()
@@ -62,19 +62,19 @@ final class ProducerFrames {
      */
     int countWith(@Nullable ProducerSequence producer, int records) {
         if (producer == null) {
-            return numbersEachRecord ? runs.size() : requests;
+            return sharesFrames ? runs.size() : requests;
         }
-        return 1 + (numbersEachRecord && (perRecord || records == 1) ? runs.size() : requests);
+        return 1 + (sharesFrames && (perRecord || records == 1) ? runs.size() : requests);
     }
 
     /** Adds a request whose first record has the index {@code firstRecord} in the batch. */
     void add(ProducerSequence request, int firstRecord, int records) {
         requests++;
         perRecord = request.perRecord();
-        boolean single = perRecord || records == 1;
-        numbersEachRecord &= single;
+        boolean oneSequencePerRecord = perRecord || records == 1;
+        sharesFrames &= oneSequencePerRecord;
         Run last = runs.isEmpty() ? null : runs.get(runs.size() - 1);
-        if (last != null && single && last.isContinuedBy(request, firstRecord)) {
+        if (last != null && oneSequencePerRecord && last.isContinuedBy(request, firstRecord)) {
             last.records += records;
         } else {
             runs.add(new Run(request, firstRecord, records));
@@ -84,14 +84,16 @@ final class ProducerFrames {
     /** Returns the flags that describe the frames. */
     int flags() {
         return RecordFormat.FLAG_PRODUCERS_SINCE_SNAPSHOT
-                | (numbersEachRecord ? RecordFormat.FLAG_SINGLES : 0)
+                | (sharesFrames ? RecordFormat.FLAG_SINGLES : 0)
                 | (perRecord ? RecordFormat.FLAG_PER_RECORD : 0);
     }
 
     List<ProducerFrame> frames() {
-        List<ProducerFrame> frames = new ArrayList<>(numbersEachRecord ? runs.size() : requests);
+        List<ProducerFrame> frames = new ArrayList<>(sharesFrames ? runs.size() : requests);
         for (Run run : runs) {
-            int parts = numbersEachRecord || !run.single ? 1 : run.records;
+            // If frames cannot be shared, a run of single-record appends needs one frame for each append.
+            boolean split = !sharesFrames && run.oneSequencePerRecord;
+            int parts = split ? run.records : 1;
             int recordsPerFrame = run.records / parts;
             for (int i = 0; i < parts; i++) {
                 frames.add(new ProducerFrame(

@@ -106,7 +106,11 @@ final class ListOffsetsHandler implements ApiHandler {
                 .whenComplete((found, failure) -> memory.close());
     }
 
-    /** Reads up to the first record at or after {@code timestamp}. Earlier ones were appended after the search. */
+    /**
+     * Returns the first record before offset {@code end} whose time is at least {@code timestamp}. If the search found
+     * none, the reader starts at the tail, where records with earlier times may have been appended since. They are
+     * skipped.
+     */
     private static CompletableFuture<Found> readFirst(StreamReader reader, long timestamp, long end) {
         if (reader.offset() >= end) {
             return CompletableFuture.completedFuture(NOTHING);
