@@ -291,9 +291,14 @@ final class ArchitectureTest {
     static final ArchRule onlyTheCliUsesPicocliAndTheProgressBar =
             in("io.daybook..").except("io.daybook.cli..").mayNotImport("picocli..", "me.tongfei.progressbar..");
 
+    /** A comparison reads the JSON results of the commands that it starts. */
     @ArchTest
-    static final ArchRule onlyTheCliAndHttpServersUseJackson = in("io.daybook..")
-            .except("io.daybook.cli..", "io.daybook.proxy.http..", "io.daybook.admin..")
+    static final ArchRule onlyTheCliComparisonsAndHttpServersUseJackson = in("io.daybook..")
+            .except(
+                    "io.daybook.cli..",
+                    "io.daybook.benchmarks.compare",
+                    "io.daybook.proxy.http..",
+                    "io.daybook.admin..")
             .mayNotImport("com.fasterxml.jackson..");
 
     @ArchTest

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.exec.Awaiting;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.file.FileTrees;
 import io.daybook.base.seam.Disk;
 import io.daybook.bookie.disk.Layout;
 import io.daybook.bookie.embedded.EmbeddedBookies;
@@ -15,7 +16,6 @@ import io.daybook.bookie.tools.EntryLogFiles;
 import io.daybook.bookie.tools.EntryLogFiles.EntryFile;
 import io.daybook.bookie.tools.StoppedBookie;
 import io.daybook.cli.support.ExitCode;
-import io.daybook.cli.support.FileTrees;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerReader;

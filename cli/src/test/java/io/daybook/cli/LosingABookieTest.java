@@ -3,12 +3,12 @@ package io.daybook.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.file.FileTrees;
 import io.daybook.base.tls.TlsConfig;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.cli.config.ConfigOptions;
 import io.daybook.cli.support.ExitCode;
-import io.daybook.cli.support.FileTrees;
 import io.daybook.cli.tls.DevCertificates;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

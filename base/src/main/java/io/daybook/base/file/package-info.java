@@ -1,4 +1,4 @@
-/** Creates and locks the data directories of servers. */
+/** Creates, locks and deletes the data directories of servers. */
 @NullMarked
 package io.daybook.base.file;
 

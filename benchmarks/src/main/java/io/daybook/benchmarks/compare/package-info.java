@@ -1,6 +1,9 @@
 /**
  * Implements {@code daybook bench compare}, which runs the same load alternately on Daybook and on its peers.
  *
+ * <p>{@link io.daybook.benchmarks.compare.ComparisonRunner} and {@link io.daybook.benchmarks.compare.TopicComparison}
+ * are the entry points.
+ *
  * <p>{@link io.daybook.benchmarks.compare.Peer} lists the peers and their settings.
  * {@link io.daybook.benchmarks.compare.StockCluster}, {@link io.daybook.benchmarks.compare.KafkaCluster} and
  * {@link io.daybook.benchmarks.compare.FloorCluster} run the servers, {@link io.daybook.benchmarks.compare.PeerRun} runs

@@ -3,15 +3,13 @@ package io.daybook.bookie.index;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.error.Check;
 import io.daybook.base.file.Directories;
+import io.daybook.base.file.FileTrees;
 import io.daybook.base.seam.DiskFullException;
 import io.daybook.bookie.BookieException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -269,20 +267,7 @@ final class RocksRows implements Rows {
 
     private static void deleteAll(Path directory) {
         try {
-            Files.walkFileTree(directory, new SimpleFileVisitor<>() {
-                @Override
-                public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
-                    Files.delete(file);
-                    return FileVisitResult.CONTINUE;
-                }
-
-                @Override
-                public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException failure)
-                        throws IOException {
-                    Files.delete(directory);
-                    return FileVisitResult.CONTINUE;
-                }
-            });
+            FileTrees.delete(directory);
         } catch (IOException failure) {
             throw new UncheckedIOException(failure);
         }

@@ -4,25 +4,36 @@ import io.daybook.base.config.DataSize;
 import io.daybook.base.config.Durations;
 import io.daybook.base.time.SystemClock;
 import io.daybook.benchmarks.compare.Comparison;
+import io.daybook.benchmarks.compare.ComparisonAborted;
+import io.daybook.benchmarks.compare.ComparisonCase;
+import io.daybook.benchmarks.compare.ComparisonReport;
+import io.daybook.benchmarks.compare.ComparisonReport.Pairs;
+import io.daybook.benchmarks.compare.ComparisonRunner;
+import io.daybook.benchmarks.compare.ComparisonSetup;
+import io.daybook.benchmarks.compare.ComparisonWorkspace;
 import io.daybook.benchmarks.compare.DataDisk;
 import io.daybook.benchmarks.compare.Peer;
 import io.daybook.benchmarks.compare.StockRelease;
 import io.daybook.benchmarks.compare.StockRelease.Product;
+import io.daybook.benchmarks.compare.TopicComparison;
+import io.daybook.benchmarks.compare.TopicReport;
 import io.daybook.benchmarks.load.Environment;
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.benchmarks.load.VerificationException;
-import io.daybook.cli.bench.ComparisonReport.Pairs;
 import io.daybook.cli.config.ClientOptions;
+import io.daybook.cli.connection.Connection;
 import io.daybook.cli.output.JsonOutput;
 import io.daybook.cli.output.OutputOptions;
 import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
+import io.daybook.cli.support.ProgramInfo;
 import io.daybook.cli.support.ShutdownSignal;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -120,9 +131,21 @@ final class BenchCompare implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         ParseResult given = spec.commandLine().getParseResult();
-        if (peerOptions.selectsOnlyKafka() && !given.hasMatchedOption("--target")) {
-            return compareTopics(given);
+        try {
+            return peerOptions.selectsOnlyKafka() && !given.hasMatchedOption("--target")
+                    ? compareTopics(given)
+                    : compareAppends();
+        } catch (ComparisonAborted aborted) {
+            String message = String.valueOf(aborted.getMessage());
+            throw switch (aborted.reason()) {
+                case TOO_LITTLE_SPACE -> new CommandFailure(ExitCode.USAGE, message, aborted);
+                case DISK_FULL -> new CommandFailure(ExitCode.FAILED, message, aborted);
+                case INTERRUPTED -> CommandFailure.quiet(ExitCode.INTERRUPTED, message);
+            };
         }
+    }
+
+    private int compareAppends() throws IOException {
         ComparisonCase workload = workload();
         List<Peer> peers = peerOptions.peers(workload);
         load.checkData();
@@ -132,8 +155,8 @@ final class BenchCompare implements Callable<Integer> {
         Path data = dataDirectory();
         double bandwidth;
         try (ShutdownSignal shutdown = new ShutdownSignal()) {
-            ComparisonWorkspace workspace = new ComparisonWorkspace(data, shutdown);
-            ComparisonRunner runner = new ComparisonRunner(workload, client, peerOptions, workspace);
+            ComparisonWorkspace workspace = new ComparisonWorkspace(data, shutdown::received);
+            ComparisonRunner runner = new ComparisonRunner(workload, setup(workload), workspace);
             workspace.requireSpace(DataDisk.RESERVE_BYTES);
             bandwidth = workspace.run(directory -> DataDisk.measureBandwidth(directory, SystemClock.INSTANCE));
             workspace.requireSpace(DataDisk.spaceNeeded(
@@ -150,10 +173,10 @@ final class BenchCompare implements Callable<Integer> {
             }
         }
         Map<String, String> environment = Environment.of(data);
-        environment.putAll(BenchReport.program());
-        String command = BenchReport.commandLine(
+        environment.putAll(BenchProvenance.program());
+        String command = BenchProvenance.commandLine(
                 spec.root().commandLine().getParseResult().originalArgs());
-        new ComparisonReport(workload, reps, environment, Math.round(bandwidth / 1e6), command, results).print(output);
+        print(new ComparisonReport(workload, reps, environment, Math.round(bandwidth / 1e6), command, results));
         return ExitCode.OK;
     }
 
@@ -173,13 +196,44 @@ final class BenchCompare implements Callable<Integer> {
         StockRelease release =
                 Objects.requireNonNull(peerOptions.releases(peers).get(Product.KAFKA));
         try (ShutdownSignal shutdown = new ShutdownSignal()) {
-            ComparisonWorkspace workspace = new ComparisonWorkspace(dataDirectory(), shutdown);
+            ComparisonWorkspace workspace = new ComparisonWorkspace(dataDirectory(), shutdown::received);
             workspace.requireSpace(DataDisk.RESERVE_BYTES);
-            TopicReport report =
-                    new TopicComparison(workload, release, client, peerOptions, workspace).run(peers, reps);
+            TopicReport report = new TopicComparison(workload, release, setup(workload), workspace).run(peers, reps);
             output.print(new Table<>(TopicReport.Row.class, report.rows()));
         }
         return ExitCode.OK;
+    }
+
+    private void print(ComparisonReport report) {
+        if (output.json()) {
+            JsonOutput.print(report.summary());
+            return;
+        }
+        System.out.println(report.heading());
+        Map<String, String> environment = report.environment();
+        System.out.printf(
+                Locale.ROOT,
+                "%s cores of %s, memory %s; disk %s, %,d MB/s%n",
+                environment.get("cores"),
+                environment.get("processor"),
+                environment.get("memory"),
+                environment.get("disk"),
+                report.diskMBs());
+        for (Pairs pairs : report.peers()) {
+            System.out.printf("%npeer: %s%s%n", pairs.peer(), pairs.version() == null ? "" : " " + pairs.version());
+            output.print(new Table<>(ComparisonReport.FigureRow.class, pairs.rows()));
+        }
+    }
+
+    private ComparisonSetup setup(ComparisonCase workload) {
+        return new ComparisonSetup(
+                ProgramInfo.MAIN_CLASS,
+                ExitCode.PROBLEMS,
+                Connection::init,
+                BenchCluster.bookies(workload.replication()),
+                client.arguments(),
+                peerOptions.serverSettings(),
+                peerOptions.clientSettings());
     }
 
     private Path dataDirectory() {

@@ -3,6 +3,8 @@ package io.daybook.cli.bench;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.time.SystemClock;
+import io.daybook.benchmarks.load.BenchReport;
+import io.daybook.benchmarks.load.Environment;
 import io.daybook.benchmarks.load.LedgerLoad;
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.benchmarks.load.LoadResult;
@@ -16,7 +18,9 @@ import io.daybook.cli.config.ClientOptions;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.connection.MetadataOption;
 import io.daybook.cli.connection.ProxyAddressConverter;
+import io.daybook.cli.output.JsonOutput;
 import io.daybook.cli.output.OutputOptions;
+import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.cli.support.ShutdownSignal;
@@ -33,6 +37,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
@@ -214,12 +219,12 @@ abstract class BenchLoad implements Callable<Integer> {
                 BenchProgress progress = new BenchProgress(shutdown)) {
             BenchReport report = run(plan, cluster, settings.client(), progress, null);
             if (proxy != null) {
-                report.print(output);
+                print(report);
                 report = run(plan, cluster, settings.client(), progress, proxy);
             }
             // Remove the progress bar before the result is printed.
             progress.close();
-            report.print(output);
+            print(report);
             List<String> exitedServers = cluster.servers().exitedServers();
             if (!exitedServers.isEmpty()) {
                 System.err.printf(
@@ -345,13 +350,19 @@ abstract class BenchLoad implements Callable<Integer> {
         LoadRun run = new LoadRun(loadTarget, cluster.servers(), plan, progress, SystemClock.INSTANCE, SEED);
         try {
             LoadResult result = workload().run(run);
+            Map<String, String> environment = Environment.of(cluster.directory());
+            environment.put("cluster", cluster.description());
+            environment.putAll(BenchProvenance.program());
+            String command = BenchProvenance.command(
+                    spec.root().commandLine().getParseResult().originalArgs(), cluster.isTemporary());
             return new BenchReport(
                     result,
                     plan,
                     load.replication(),
-                    cluster,
+                    cluster.isTemporary(),
                     loadTarget.recordsNoun(),
-                    spec.root().commandLine().getParseResult());
+                    command,
+                    environment);
         } catch (VerificationException mismatch) {
             throw new CommandFailure(ExitCode.PROBLEMS, String.valueOf(mismatch.getMessage()), mismatch);
         } catch (CompletionException failed) {
@@ -373,6 +384,14 @@ abstract class BenchLoad implements Callable<Integer> {
             run.removeAll(progress.uncancellable());
         } catch (RemovalException failure) {
             System.err.println("daybook: " + failure.getMessage());
+        }
+    }
+
+    private void print(BenchReport report) {
+        if (output.json()) {
+            JsonOutput.print(report.figures());
+        } else {
+            output.print(new Table<>(BenchReport.FigureRow.class, report.rows()));
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.daybook.cli.bench;
 
+import io.daybook.benchmarks.compare.ComparisonCase;
 import io.daybook.benchmarks.compare.Peer;
 import io.daybook.benchmarks.compare.ReleaseDownload;
 import io.daybook.benchmarks.compare.StockRelease;

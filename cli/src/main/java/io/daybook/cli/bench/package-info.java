@@ -1,4 +1,4 @@
-/** The {@code daybook bench} commands. The workloads themselves are in {@code io.daybook.benchmarks}. */
+/** The {@code daybook bench} commands. The workloads, runners and reports are in {@code io.daybook.benchmarks}. */
 @NullMarked
 package io.daybook.cli.bench;
 

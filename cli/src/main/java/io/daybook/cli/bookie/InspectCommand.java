@@ -1,5 +1,6 @@
 package io.daybook.cli.bookie;
 
+import io.daybook.base.file.FileTrees;
 import io.daybook.base.time.SystemClock;
 import io.daybook.bookie.BookieException;
 import io.daybook.bookie.journal.JournalConfig;
@@ -14,7 +15,6 @@ import io.daybook.cli.output.Progress;
 import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandGroup;
 import io.daybook.cli.support.ExitCode;
-import io.daybook.cli.support.FileTrees;
 import io.daybook.ledger.LedgerId;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.daybook.benchmarks.compare.Comparison;
+import io.daybook.benchmarks.compare.ComparisonCase;
+import io.daybook.benchmarks.compare.ComparisonReport;
+import io.daybook.benchmarks.compare.ComparisonReport.Pairs;
 import io.daybook.benchmarks.compare.Peer;
 import io.daybook.benchmarks.compare.StockRelease;
 import io.daybook.benchmarks.load.Environment;
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.cli.CommandOutcome;
-import io.daybook.cli.bench.ComparisonReport.Pairs;
 import io.daybook.cli.output.JsonOutput;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.Replication;

@@ -6,7 +6,6 @@ import io.daybook.cli.CommandOutcome;
 import io.daybook.cli.support.ExitCode;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -67,18 +66,6 @@ final class BenchCompareTest {
                         "--data",
                         directory.resolve("none").toString())
                 .assertFailed(ExitCode.USAGE, "--data", "none");
-    }
-
-    @Test
-    void parsesOnlyTheTopLevelFiguresOfAClient() throws Exception {
-        assertThat(
-                        ComparisonRunner.figures(
-                                "{\"entries\":7,\"P50us\":1.5,\"case\":\"x\",\"environment\":{\"a\":1},\"keep\":true,\"timeline\":[3,4]}"))
-                .containsEntry("entries", 7)
-                .containsEntry("P50us", 1.5)
-                .containsEntry("case", "x")
-                .containsEntry("timeline", List.of(3, 4))
-                .hasSize(4);
     }
 
     private static CommandOutcome compare(String... arguments) {

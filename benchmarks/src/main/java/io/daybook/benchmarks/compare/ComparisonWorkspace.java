@@ -1,19 +1,17 @@
-package io.daybook.cli.bench;
+package io.daybook.benchmarks.compare;
 
 import io.daybook.base.error.FileReason;
 import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.exec.Threads;
+import io.daybook.base.file.FileTrees;
 import io.daybook.base.time.SystemClock;
-import io.daybook.benchmarks.compare.DataDisk;
-import io.daybook.cli.support.CommandFailure;
-import io.daybook.cli.support.ExitCode;
-import io.daybook.cli.support.FileTrees;
-import io.daybook.cli.support.ShutdownSignal;
+import io.daybook.benchmarks.compare.ComparisonAborted.Reason;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /**
  * Gives each step of a comparison a temporary directory, and deletes it afterwards. It aborts the step if this process
@@ -21,24 +19,24 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Thread safety: for use by one thread. A second thread watches the free space.
  */
-final class ComparisonWorkspace {
+public final class ComparisonWorkspace {
     private static final long WATCH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final Path parent;
-    private final ShutdownSignal shutdown;
+    private final BooleanSupplier interrupted;
     // Stops the processes of the current step.
     private final ShutdownActions abort = new ShutdownActions();
 
     private volatile boolean diskFull;
 
     /** A step that keeps its files in the given directory. */
-    interface Step<T> {
+    public interface Step<T> {
         T run(Path directory) throws IOException;
     }
 
-    ComparisonWorkspace(Path parent, ShutdownSignal shutdown) {
+    public ComparisonWorkspace(Path parent, BooleanSupplier interrupted) {
         this.parent = parent;
-        this.shutdown = shutdown;
+        this.interrupted = interrupted;
         Threads.onExit(abort::run);
     }
 
@@ -47,18 +45,18 @@ final class ComparisonWorkspace {
         abort.add(action);
     }
 
-    /** Fails the command unless the disk has {@code bytes} of free space. */
-    void requireSpace(long bytes) throws IOException {
+    /** Aborts the comparison unless the disk has {@code bytes} of free space. */
+    public void requireSpace(long bytes) throws IOException {
         long free = Files.getFileStore(parent).getUsableSpace();
         if (free < bytes) {
-            throw new CommandFailure(
-                    ExitCode.USAGE,
+            throw new ComparisonAborted(
+                    Reason.TOO_LITTLE_SPACE,
                     "a run may need %,.1f GB, but the disk of %s has only %,.1f GB free; shorten --warmup or --duration, or choose another disk with --data"
                             .formatted(bytes / 1e9, parent, free / 1e9));
         }
     }
 
-    <T> T run(Step<T> step) throws IOException {
+    public <T> T run(Step<T> step) throws IOException {
         checkNotAborted();
         Path directory = Files.createTempDirectory(parent, "daybook-compare-");
         try (ThreadLoop watcher = ThreadLoop.start("db-bench-space", SystemClock.INSTANCE)) {
@@ -68,7 +66,7 @@ final class ComparisonWorkspace {
             return result;
         } catch (IOException | RuntimeException failed) {
             // An abort stops the child processes. In that case, report the reason for the abort and not this failure.
-            if (!(failed instanceof CommandFailure)) {
+            if (!(failed instanceof ComparisonAborted)) {
                 checkNotAborted();
             }
             throw failed;
@@ -89,16 +87,16 @@ final class ComparisonWorkspace {
 
     private void checkNotAborted() {
         if (diskFull) {
-            throw new CommandFailure(
-                    ExitCode.FAILED,
+            throw new ComparisonAborted(
+                    Reason.DISK_FULL,
                     "the run was stopped because the disk of %s was almost full; shorten --warmup or --duration, or choose another disk with --data"
                             .formatted(parent));
         }
-        if (shutdown.received() || abort.shuttingDown()) {
+        if (interrupted.getAsBoolean() || abort.shuttingDown()) {
             String message = "interrupted; there is no result";
-            // Print the message here, because the process exits as soon as the ShutdownSignal is closed.
+            // Print the message here, because the process exits as soon as the command has cleaned up.
             System.err.println("daybook: " + message);
-            throw CommandFailure.quiet(ExitCode.INTERRUPTED, message);
+            throw new ComparisonAborted(Reason.INTERRUPTED, message);
         }
     }
 

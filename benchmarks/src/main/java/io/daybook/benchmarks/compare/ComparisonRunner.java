@@ -1,4 +1,4 @@
-package io.daybook.cli.bench;
+package io.daybook.benchmarks.compare;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
@@ -6,24 +6,12 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.daybook.benchmarks.child.Child;
 import io.daybook.benchmarks.child.Children;
 import io.daybook.benchmarks.child.JavaCommand;
-import io.daybook.benchmarks.compare.Comparison;
-import io.daybook.benchmarks.compare.FloorCluster;
-import io.daybook.benchmarks.compare.KafkaCluster;
-import io.daybook.benchmarks.compare.Peer;
-import io.daybook.benchmarks.compare.PeerJvmOptions;
-import io.daybook.benchmarks.compare.PeerRun;
-import io.daybook.benchmarks.compare.StockCluster;
-import io.daybook.benchmarks.compare.StockRelease;
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.benchmarks.load.LocalCluster;
 import io.daybook.benchmarks.load.ProcessStats;
 import io.daybook.benchmarks.load.Servers;
 import io.daybook.benchmarks.load.VerificationException;
 import io.daybook.benchmarks.peer.PeerTask;
-import io.daybook.cli.config.ClientOptions;
-import io.daybook.cli.connection.Connection;
-import io.daybook.cli.support.ExitCode;
-import io.daybook.cli.support.ProgramInfo;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,32 +27,24 @@ import org.jspecify.annotations.Nullable;
  * <p>Each run starts a new cluster and a new client process, so all systems warm up alike. Daybook, BookKeeper and
  * DistributedLog use Daybook's embedded ZooKeeper.
  */
-final class ComparisonRunner {
+public final class ComparisonRunner {
     private final ComparisonCase workload;
-    private final int servers;
-    private final ClientOptions daybookOptions;
-    private final PeerOptions peerOptions;
+    private final ComparisonSetup setup;
     private final ComparisonWorkspace workspace;
 
-    ComparisonRunner(
-            ComparisonCase workload,
-            ClientOptions daybookOptions,
-            PeerOptions peerOptions,
-            ComparisonWorkspace workspace) {
+    public ComparisonRunner(ComparisonCase workload, ComparisonSetup setup, ComparisonWorkspace workspace) {
         this.workload = workload;
-        this.servers = BenchCluster.bookies(workload.replication());
-        this.daybookOptions = daybookOptions;
-        this.peerOptions = peerOptions;
+        this.setup = setup;
         this.workspace = workspace;
     }
 
     /** Runs the workload on Daybook, and returns the figures by key. */
-    Map<String, Object> runDaybook() throws IOException {
+    public Map<String, Object> runDaybook() throws IOException {
         return workspace.run(directory -> {
             try (LocalCluster cluster =
-                    new LocalCluster(directory, ProgramInfo.MAIN_CLASS, servers, PeerJvmOptions.SERVER_MEMORY)) {
+                    new LocalCluster(directory, setup.mainClass(), setup.servers(), PeerJvmOptions.SERVER_MEMORY)) {
                 workspace.onAbort(cluster::cancelStart);
-                cluster.start(Connection::init);
+                cluster.start(setup.initializer());
                 return measure(
                         cluster,
                         cluster::stopBookies,
@@ -78,7 +58,7 @@ final class ComparisonRunner {
      *
      * @param release the peer's release, or null for the floor
      */
-    Map<String, Object> runPeer(Peer peer, @Nullable StockRelease release) throws IOException {
+    public Map<String, Object> runPeer(Peer peer, @Nullable StockRelease release) throws IOException {
         Map<String, Object> figures = workspace.run(directory -> {
             if (release == null) {
                 return runFloor(directory);
@@ -103,19 +83,19 @@ final class ComparisonRunner {
         PeerRun client = PeerRun.of(release, directory);
         try (KafkaCluster cluster = new KafkaCluster(release, directory)) {
             workspace.onAbort(cluster::close);
-            String address = cluster.start(servers, peer.serverSettings(peerOptions.serverSettings()));
+            String address = cluster.start(setup.servers(), peer.serverSettings(setup.serverSettings()));
             return measurePeer(peer, client, cluster, address);
         }
     }
 
     private Map<String, Object> runOnBookies(Peer peer, StockRelease release, Path directory) throws IOException {
         PeerRun client = PeerRun.of(release, directory);
-        try (LocalCluster metadata = new LocalCluster(directory, ProgramInfo.MAIN_CLASS, 0);
+        try (LocalCluster metadata = new LocalCluster(directory, setup.mainClass(), 0);
                 StockCluster cluster = new StockCluster(release, directory, PeerJvmOptions.bookie(directory))) {
             workspace.onAbort(metadata::cancelStart);
             workspace.onAbort(cluster::close);
-            metadata.start(Connection::init);
-            cluster.start(metadata.uri(), servers, peer.serverSettings(peerOptions.serverSettings()));
+            metadata.start(setup.initializer());
+            cluster.start(metadata.uri(), setup.servers(), peer.serverSettings(setup.serverSettings()));
             return measurePeer(peer, client, cluster, metadata.uri());
         }
     }
@@ -134,7 +114,7 @@ final class ComparisonRunner {
                                 workload.replication(),
                                 // The floor cannot read.
                                 peer == Peer.FLOOR ? 0 : workload.verifiedBytes(),
-                                peer.clientSettings(plan, peerOptions.clientSettings())),
+                                peer.clientSettings(plan, setup.clientSettings())),
                         clients));
     }
 
@@ -196,25 +176,26 @@ final class ComparisonRunner {
                         ? List.of("--rate", Double.toString(plan.rate()))
                         : List.of("--window", Integer.toString(plan.window())));
         arguments.addAll(List.of("--replication", workload.replication().toString()));
-        arguments.addAll(daybookOptions.arguments());
+        arguments.addAll(setup.daybookArguments());
         arguments.addAll(List.of("--warmup", plan.warmup().toMillis() + "ms"));
         arguments.addAll(List.of("--duration", plan.duration().toMillis() + "ms"));
         if (workload.verifiedBytes() < Long.MAX_VALUE) {
             arguments.addAll(List.of("--verify-last", workload.verifiedBytes() + "B"));
         }
-        return figures(runBench(arguments, clients, directory).get(0));
+        return figures(runBench(setup, arguments, clients, directory).get(0));
     }
 
     /** Runs a benchmark command with {@code -o json} in a new process, and returns its results. */
-    static List<String> runBench(List<String> arguments, Children clients, Path directory) throws IOException {
+    static List<String> runBench(ComparisonSetup setup, List<String> arguments, Children clients, Path directory)
+            throws IOException {
         Child client = clients.start(
                 "the client",
-                JavaCommand.withCurrentClassPath(PeerJvmOptions.CLIENT_MEMORY, ProgramInfo.MAIN_CLASS, arguments),
+                JavaCommand.withCurrentClassPath(PeerJvmOptions.CLIENT_MEMORY, setup.mainClass(), arguments),
                 directory.resolve("client.log"));
         // The JVM also prints to standard output, for example when a flight recording starts.
         List<String> results =
                 client.output().lines().filter(line -> line.startsWith("{")).toList();
-        if (client.exitCode() == ExitCode.PROBLEMS) {
+        if (client.exitCode() == setup.mismatchExitCode()) {
             throw new VerificationException(client.lastLogLine());
         }
         if (results.isEmpty() || client.exitCode() != 0) {

@@ -1,4 +1,4 @@
-package io.daybook.cli.bench;
+package io.daybook.benchmarks.compare;
 
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.ledger.Replication;
@@ -12,7 +12,7 @@ import io.daybook.ledger.Replication;
  * @param windowMax the limit on appends in flight in an open loop
  * @param verifiedBytes how much each system reads back, or {@link Long#MAX_VALUE} for all data
  */
-record ComparisonCase(
+public record ComparisonCase(
         String logNoun, LoadPlan plan, Replication replication, boolean halfRate, int windowMax, long verifiedBytes) {
 
     /** Returns the name in reports, such as {@code ledger/write/1024B/w1000/l1}. */

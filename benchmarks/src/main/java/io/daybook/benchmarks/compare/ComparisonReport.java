@@ -1,12 +1,6 @@
-package io.daybook.cli.bench;
+package io.daybook.benchmarks.compare;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.daybook.benchmarks.compare.Comparison;
-import io.daybook.benchmarks.compare.Peer;
-import io.daybook.benchmarks.compare.StockRelease;
-import io.daybook.cli.output.JsonOutput;
-import io.daybook.cli.output.OutputOptions;
-import io.daybook.cli.output.Table;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param diskMBs the measured bandwidth of the data directory
  * @param command the command line that repeats the comparison
  */
-record ComparisonReport(
+public record ComparisonReport(
         ComparisonCase workload,
         int reps,
         Map<String, String> environment,
@@ -34,9 +28,13 @@ record ComparisonReport(
      *
      * @param release the peer's release, or null for the floor
      */
-    record Pairs(Peer peer, @Nullable StockRelease release, Comparison comparison) {
-        @Nullable
-        String version() {
+    public record Pairs(Peer peer, @Nullable StockRelease release, Comparison comparison) {
+        /** Returns the rows of the text result. */
+        public List<FigureRow> rows() {
+            return comparison.rows().stream().map(ComparisonReport::text).toList();
+        }
+
+        public @Nullable String version() {
             return release == null ? null : release.version();
         }
 
@@ -48,7 +46,7 @@ record ComparisonReport(
     }
 
     /** The JSON result. {@code stock} and {@code ratios} describe the first BookKeeper among the peers, if any. */
-    record Summary(
+    public record Summary(
             @JsonProperty("case") String caseName,
             String replication,
             int reps,
@@ -59,14 +57,14 @@ record ComparisonReport(
             String command,
             List<PeerSummary> peers) {}
 
-    record Ratio(double daybook, double bookkeeper, double ratio, double ratioMin, double ratioMax) {}
+    public record Ratio(double daybook, double bookkeeper, double ratio, double ratioMin, double ratioMax) {}
 
-    record PeerSummary(String name, @Nullable String version, Map<String, PeerRatio> ratios) {}
+    public record PeerSummary(String name, @Nullable String version, Map<String, PeerRatio> ratios) {}
 
-    record PeerRatio(double daybook, double peer, double ratio, double ratioMin, double ratioMax) {}
+    public record PeerRatio(double daybook, double peer, double ratio, double ratioMin, double ratioMax) {}
 
     /** A row of the text result. {@code from} and {@code to} are the lowest and highest ratio. */
-    record FigureRow(
+    public record FigureRow(
             String figure,
             String unit,
             String daybook,
@@ -76,36 +74,12 @@ record ComparisonReport(
             String to,
             String better) {}
 
-    void print(OutputOptions output) {
-        if (output.json()) {
-            JsonOutput.print(summary());
-            return;
-        }
-        System.out.println(heading());
-        System.out.printf(
-                Locale.ROOT,
-                "%s cores of %s, memory %s; disk %s, %,d MB/s%n",
-                environment.get("cores"),
-                environment.get("processor"),
-                environment.get("memory"),
-                environment.get("disk"),
-                diskMBs);
-        for (Pairs pairs : peers) {
-            System.out.printf("%npeer: %s%s%n", pairs.peer(), pairs.version() == null ? "" : " " + pairs.version());
-            output.print(new Table<>(
-                    FigureRow.class,
-                    pairs.comparison().rows().stream()
-                            .map(ComparisonReport::text)
-                            .toList()));
-        }
-    }
-
-    String heading() {
+    public String heading() {
         String runs = reps == 1 ? "one run each" : "medians of " + reps + " runs each";
         return "%s, replication %s, %s".formatted(workload.name(), workload.replication(), runs);
     }
 
-    Summary summary() {
+    public Summary summary() {
         List<PeerSummary> summaries = new ArrayList<>();
         Pairs bookKeeper = null;
         for (Pairs pairs : peers) {

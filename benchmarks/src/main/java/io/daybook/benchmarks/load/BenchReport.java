@@ -1,29 +1,15 @@
-package io.daybook.cli.bench;
+package io.daybook.benchmarks.load;
 
-import io.daybook.benchmarks.load.Environment;
-import io.daybook.benchmarks.load.HtmlPage;
-import io.daybook.benchmarks.load.LoadPlan;
-import io.daybook.benchmarks.load.LoadResult;
-import io.daybook.cli.output.JsonOutput;
-import io.daybook.cli.output.OutputOptions;
-import io.daybook.cli.output.Table;
-import io.daybook.cli.support.CommandFailure;
-import io.daybook.cli.support.ExitCode;
-import io.daybook.cli.support.ProgramInfo;
 import io.daybook.ledger.Replication;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Collectors;
-import picocli.CommandLine.ParseResult;
 
 /** Formats the result of a benchmark as a table, a line of JSON or an HTML page. */
-final class BenchReport {
+public final class BenchReport {
     private static final String UNKNOWN = "unknown";
 
     private final LoadResult result;
@@ -33,45 +19,53 @@ final class BenchReport {
     private final Map<String, String> environment;
     private final Map<String, String> summary = new LinkedHashMap<>();
 
-    BenchReport(
+    /**
+     * Creates a report.
+     *
+     * @param temporary whether the cluster was started only for this benchmark
+     * @param itemName "entries" or "records"
+     * @param command the command line that repeats the benchmark
+     * @param environment describes the machine, the program and, under the key {@code cluster}, the cluster
+     */
+    public BenchReport(
             LoadResult result,
             LoadPlan plan,
             Replication replication,
-            BenchCluster cluster,
+            boolean temporary,
             String itemName,
-            ParseResult arguments) {
+            String command,
+            Map<String, String> environment) {
         this.result = result;
         this.itemName = itemName;
-        this.command = command(arguments.originalArgs(), cluster.isTemporary());
-        this.environment = Environment.of(cluster.directory());
-        environment.put("cluster", cluster.description());
-        environment.putAll(program());
+        this.command = command;
+        this.environment = environment;
         this.figures = new LinkedHashMap<>(result.figures());
         figures.put("replication", replication.toString());
-        figures.put("throwAway", cluster.isTemporary());
+        figures.put("throwAway", temporary);
         figures.put("command", command);
         figures.put("environment", environment);
         summarise(plan, replication);
     }
 
-    LoadResult result() {
+    public LoadResult result() {
         return result;
     }
 
-    record FigureRow(String figure, String value) {}
+    public record FigureRow(String figure, String value) {}
 
-    void print(OutputOptions output) {
-        if (output.json()) {
-            // A map rather than a record, because each workload measures different figures.
-            JsonOutput.print(figures);
-            return;
-        }
-        Table<FigureRow> table = new Table<>(FigureRow.class);
-        summary.forEach((figure, value) -> table.add(new FigureRow(figure, value)));
-        output.print(table);
+    /** Returns the JSON result. It is a map rather than a record, because each workload measures different figures. */
+    public Map<String, Object> figures() {
+        return Collections.unmodifiableMap(figures);
     }
 
-    HtmlPage html() {
+    /** Returns the rows of the text result. */
+    public List<FigureRow> rows() {
+        return summary.entrySet().stream()
+                .map(row -> new FigureRow(row.getKey(), row.getValue()))
+                .toList();
+    }
+
+    public HtmlPage html() {
         Map<String, Object> plain = new LinkedHashMap<>(figures);
         plain.remove("environment");
         plain.remove("command");
@@ -170,59 +164,5 @@ final class BenchReport {
                 : micros >= 1000
                         ? String.format(Locale.ROOT, "%.2f ms", micros / 1000)
                         : String.format(Locale.ROOT, "%.0f µs", micros);
-    }
-
-    /** Returns the version and the commit of this program, by label. */
-    static Map<String, String> program() {
-        Map<String, String> facts = new LinkedHashMap<>();
-        facts.put("Daybook", version());
-        facts.put("source", source());
-        return facts;
-    }
-
-    private static String version() {
-        return Objects.requireNonNullElse(ProgramInfo.version(), "not packaged");
-    }
-
-    /** Returns the Git commit of the source tree, if the program runs from one. */
-    private static String source() {
-        String home = System.getProperty("daybook.home");
-        if (home == null) {
-            return UNKNOWN;
-        }
-        try {
-            Process git = new ProcessBuilder("git", "-C", home, "describe", "--always", "--dirty")
-                    .redirectError(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            String commit = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-            return git.waitFor() == 0 && !commit.isEmpty() ? commit : UNKNOWN;
-        } catch (IOException noGit) {
-            return UNKNOWN;
-        } catch (InterruptedException e) {
-            throw new CommandFailure(ExitCode.INTERRUPTED, "interrupted", e);
-        }
-    }
-
-    /**
-     * Returns the command line that repeats this benchmark. For a temporary cluster it includes {@code --local}, so
-     * that the repetition does not pick up another cluster.
-     */
-    private static String command(List<String> arguments, boolean temporary) {
-        List<String> all = new ArrayList<>(arguments);
-        if (temporary
-                && arguments.stream()
-                        .noneMatch(argument -> argument.equals("--local") || argument.startsWith("--data"))) {
-            all.add("--local");
-        }
-        return commandLine(all);
-    }
-
-    /** Returns the shell command that runs this program with {@code arguments}. */
-    static String commandLine(List<String> arguments) {
-        return "./daybook " + arguments.stream().map(BenchReport::quoted).collect(Collectors.joining(" "));
-    }
-
-    private static String quoted(String argument) {
-        return argument.matches("[\\w./:=+,@%-]+") ? argument : "'" + argument.replace("'", "'\\''") + "'";
     }
 }

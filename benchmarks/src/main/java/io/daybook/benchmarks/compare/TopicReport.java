@@ -1,6 +1,5 @@
-package io.daybook.cli.bench;
+package io.daybook.benchmarks.compare;
 
-import io.daybook.benchmarks.compare.TopicFigure;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
@@ -10,7 +9,7 @@ import java.util.Objects;
 import java.util.function.ToDoubleFunction;
 
 /** The results of a {@link TopicComparison}: each figure of Daybook's Kafka port, as a ratio and against its target. */
-final class TopicReport {
+public final class TopicReport {
     /** The name of the reference that is Daybook's own client, through the same proxy. */
     static final String GRPC = "daybook-grpc";
 
@@ -23,7 +22,7 @@ final class TopicReport {
     }
 
     /** The medians of all runs. {@code from} and {@code to} are the lowest and highest ratio. */
-    record Row(
+    public record Row(
             String against,
             String figure,
             String unit,
@@ -44,7 +43,7 @@ final class TopicReport {
                 .add(new Pair(Objects.requireNonNull(ours.get(figure), figure.label()), value)));
     }
 
-    List<Row> rows() {
+    public List<Row> rows() {
         List<Row> rows = new ArrayList<>();
         pairs.forEach((against, figures) -> figures.forEach((figure, runs) -> rows.add(row(against, figure, runs))));
         return rows;

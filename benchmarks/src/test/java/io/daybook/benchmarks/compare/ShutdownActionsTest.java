@@ -1,4 +1,4 @@
-package io.daybook.cli.bench;
+package io.daybook.benchmarks.compare;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

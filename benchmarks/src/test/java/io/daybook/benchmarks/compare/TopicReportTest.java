@@ -1,9 +1,8 @@
-package io.daybook.cli.bench;
+package io.daybook.benchmarks.compare;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
-import io.daybook.benchmarks.compare.TopicFigure;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 

@@ -1,4 +1,4 @@
-package io.daybook.cli.support;
+package io.daybook.base.file;
 
 import java.io.IOException;
 import java.nio.file.FileVisitResult;

@@ -1,17 +1,8 @@
-package io.daybook.cli.bench;
+package io.daybook.benchmarks.compare;
 
 import io.daybook.benchmarks.child.Children;
-import io.daybook.benchmarks.compare.KafkaCluster;
-import io.daybook.benchmarks.compare.Peer;
-import io.daybook.benchmarks.compare.PeerJvmOptions;
-import io.daybook.benchmarks.compare.PeerRun;
-import io.daybook.benchmarks.compare.StockRelease;
-import io.daybook.benchmarks.compare.TopicFigure;
 import io.daybook.benchmarks.load.LoadPlan;
 import io.daybook.benchmarks.load.LocalCluster;
-import io.daybook.cli.config.ClientOptions;
-import io.daybook.cli.connection.Connection;
-import io.daybook.cli.support.ProgramInfo;
 import io.daybook.ledger.Replication;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,30 +16,24 @@ import java.util.stream.LongStream;
  * Runs Kafka's Java client against Kafka and against the Kafka port of one proxy, each time on a new cluster. For
  * reference, it also runs the producer's loads with Daybook's client through the gRPC port.
  */
-final class TopicComparison {
+public final class TopicComparison {
     private final LoadPlan plan;
     private final Replication replication;
     private final StockRelease release;
-    private final ClientOptions daybookOptions;
-    private final PeerOptions peerOptions;
+    private final ComparisonSetup setup;
     private final ComparisonWorkspace workspace;
 
-    TopicComparison(
-            ComparisonCase workload,
-            StockRelease release,
-            ClientOptions daybookOptions,
-            PeerOptions peerOptions,
-            ComparisonWorkspace workspace) {
+    public TopicComparison(
+            ComparisonCase workload, StockRelease release, ComparisonSetup setup, ComparisonWorkspace workspace) {
         this.plan = workload.plan();
         this.replication = workload.replication();
         this.release = release;
-        this.daybookOptions = daybookOptions;
-        this.peerOptions = peerOptions;
+        this.setup = setup;
         this.workspace = workspace;
     }
 
     /** Runs all systems in turns, and returns the results. */
-    TopicReport run(List<Peer> peers, int reps) throws IOException {
+    public TopicReport run(List<Peer> peers, int reps) throws IOException {
         TopicReport report = new TopicReport();
         for (int rep = 1; rep <= reps; rep++) {
             System.err.printf("run %d of %d on daybook …%n", rep, reps);
@@ -71,14 +56,11 @@ final class TopicComparison {
 
     private Map<TopicFigure, Double> onDaybook(DaybookClient client) throws IOException {
         return workspace.run(directory -> {
-            try (LocalCluster cluster = new LocalCluster(
-                    directory,
-                    ProgramInfo.MAIN_CLASS,
-                    BenchCluster.bookies(replication),
-                    PeerJvmOptions.SERVER_MEMORY)) {
+            try (LocalCluster cluster =
+                    new LocalCluster(directory, setup.mainClass(), setup.servers(), PeerJvmOptions.SERVER_MEMORY)) {
                 workspace.onAbort(cluster::close);
-                cluster.start(Connection::init);
-                return client.run(cluster, cluster.startProxy(daybookOptions.arguments()), directory);
+                cluster.start(setup.initializer());
+                return client.run(cluster, cluster.startProxy(setup.daybookArguments()), directory);
             }
         });
     }
@@ -87,8 +69,8 @@ final class TopicComparison {
         return workspace.run(directory -> {
             try (KafkaCluster cluster = new KafkaCluster(release, directory)) {
                 workspace.onAbort(cluster::close);
-                int brokers = BenchCluster.bookies(replication);
-                String address = cluster.start(brokers, peer.serverSettings(peerOptions.serverSettings()));
+                int brokers = setup.servers();
+                String address = cluster.start(brokers, peer.serverSettings(setup.serverSettings()));
                 return runLoads(address, brokers, directory);
             }
         });
@@ -107,7 +89,7 @@ final class TopicComparison {
         Map<String, String> settings = Peer.KAFKA.clientSettings(plan, Map.of());
         // The client chooses the batch size for each number of partitions.
         settings.remove("batch.size");
-        settings.putAll(peerOptions.clientSettings());
+        settings.putAll(setup.clientSettings());
         settings.forEach((key, value) -> arguments.add(key + "=" + value));
         try (Children clients = new Children()) {
             workspace.onAbort(clients::kill);
@@ -134,7 +116,7 @@ final class TopicComparison {
             try (Children clients = new Children()) {
                 workspace.onAbort(clients::kill);
                 // The first result is that of the direct client, and the second that of the proxy.
-                List<String> results = ComparisonRunner.runBench(arguments, clients, directory);
+                List<String> results = ComparisonRunner.runBench(setup, arguments, clients, directory);
                 long rate = ComparisonRunner.count(
                         ComparisonRunner.figures(results.get(results.size() - 1)), "entriesPerS");
                 figures.put(load.rate(), (double) rate);
