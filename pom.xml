@@ -1063,6 +1063,10 @@
               <quiet>true</quiet>
               <doclint>none</doclint>
               <notimestamp>true</notimestamp>
+              <!-- With "Use" pages, the link texts of the index depend on the order of files in their directories -->
+              <use>false</use>
+              <!-- Each run takes a few seconds, too short for the optimizing compiler to pay off -->
+              <additionalJOption>-J-XX:TieredStopAtLevel=1</additionalJOption>
               <detectJavaApiLink>false</detectJavaApiLink>
               <excludePackageNames>io.daybook.*.proto</excludePackageNames>
             </configuration>

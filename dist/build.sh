@@ -1,11 +1,12 @@
-# Sourced by ./daybook in the source tree. Rebuilds the program if it is out of date and sets $jars to its directory.
-# Also implements the commands that need the sources:
+# Sourced by ./daybook in the source tree. Rebuilds the program if it is out of date and sets $jars to its directory
+# and $commit to its commit. Also implements the commands that need the sources:
 #
 #   ./daybook test …             the tests; see test.sh
-#   ./daybook package            archive, Debian package, Maven repository and Javadoc
+#   ./daybook package            archive, Debian package, their checksums, Maven repository and Javadoc
 #   ./daybook bench micro …      the JMH microbenchmarks; takes JMH options, such as -prof gc, and a class name
 #
 # DAYBOOK_MAVEN_OPTS  additional Maven options, such as -o
+# SOURCE_DATE_EPOCH   the time of the files in packages, in seconds since 1970; by default, the time of the commit
 # shellcheck shell=sh disable=SC2154
 
 app=$root/dist/target/app
@@ -37,15 +38,44 @@ stale() {
     lib=
     [ ! -f "$stamp" ] || read -r lib <"$stamp"
     [ -n "$lib" ] && [ -d "$app/$lib" ] || return 0
-    changed=$(cd "$root" && {
-        set -- pom.xml .mvn
-        for module in */pom.xml */*/pom.xml; do
-            module=${module%/pom.xml}
-            [ ! -d "$module/src/main" ] || set -- "$@" "$module/pom.xml" "$module/src/main"
-        done
-        find "$@" -newer "$stamp" -print
-    })
-    [ -n "$changed" ]
+    [ -n "$(find_sources -newer "$stamp")" ]
+}
+
+# Lists the sources of the program that match an expression of `find`.
+find_sources() (
+    cd "$root" || exit
+    for module in */pom.xml */*/pom.xml; do
+        module=${module%/pom.xml}
+        [ ! -d "$module/src/main" ] || set -- "$module/pom.xml" "$module/src/main" "$@"
+    done
+    find pom.xml .mvn "$@" -print
+)
+
+# Runs Git on this tree, also inside a hook of another repository, and without locking the index.
+tree_git() (
+    unset GIT_DIR GIT_WORK_TREE GIT_INDEX_FILE GIT_COMMON_DIR GIT_OBJECT_DIRECTORY
+    exec git -C "$root" --no-optional-locks "$@"
+) 2>/dev/null
+
+# Sets $commit to the abbreviated commit of the sources, with ".modified" if they differ from it, and $commit_time to
+# its time. Fails and leaves both empty if the commit is unknown.
+find_commit() {
+    commit=
+    commit_time=
+    found=
+    [ ! -r "$root/dist/archived-commit" ] || read -r found <"$root/dist/archived-commit"
+    if [ -e "$root/.git" ]; then
+        found=$(tree_git log -1 --no-show-signature --format='%H %ct') &&
+            changes=$(tree_git status --porcelain --untracked-files=normal) || return 1
+        # Untracked entries at the top, such as a data directory, are not sources.
+        [ -z "$changes" ] || changes=$(printf '%s\n' "$changes" | grep -Ev '^\?\? [^/]*/?"?$')
+    else
+        # `git archive` fills in this file, and gives all files the same time.
+        case $found in [0-9a-f]*) ;; *) return 1 ;; esac
+        changes=$(find_sources -type f -newer dist/archived-commit)
+    fi
+    commit=$(printf %.12s "$found")${changes:+.modified}
+    commit_time=${found#* }
 }
 
 # Allows one build at a time. The kernel releases an flock when its holder exits. Without flock, a lock directory
@@ -91,6 +121,7 @@ build() {
     # Each build gets a new directory, so that a running process keeps the jars that it started with.
     lib=lib.$(date +%Y%m%d%H%M%S).$$
     printf '%s\n' "$lib" >"$app/stamp.new"
+    find_commit
     stage=$root/dist/target/quick/stage
     rm -rf "$stage"
     # shellcheck disable=SC2086 # the options are split into words on purpose
@@ -100,6 +131,7 @@ build() {
         fail "the build failed; the full log is $log"
     fi
     mv "$stage/lib" "$app/$lib" || fail "cannot move $stage/lib to $app/$lib."
+    printf '%s\n' "$commit" >"$app/$lib/commit"
     mv "$app/stamp.new" "$stamp"
     # Keep the two latest builds.
     ls -d "$app"/lib.* | sort -r | sed 1,2d | while IFS= read -r old; do rm -rf "$old"; done
@@ -138,13 +170,31 @@ run_micro() {
     exec "$java" -cp "$parts/classes:$parts/micro-lib/*" org.openjdk.jmh.Main "$@"
 }
 
-# A separate build, because packages include native libraries for all platforms, sources and Javadoc.
+# Copies the sources to the directory $1, without earlier build output and with uniform permissions, which jars record.
+copy_sources() (
+    copy=$1
+    cd "$root" || exit
+    set -- pom.xml .mvn daybook LICENSE README.md CONTRIBUTING.md deploy docs
+    for module in */pom.xml; do set -- "$@" "${module%/pom.xml}"; done
+    mkdir "$copy" &&
+        tar -c -f "$copy.tar" --exclude=target --exclude='*.swp' --exclude='*~' --exclude=.DS_Store "$@" &&
+        tar -x -f "$copy.tar" -C "$copy" && rm "$copy.tar" && chmod -R u=rwX,go=rX "$copy"
+)
+
+# Writes SHA256SUMS for the archive and the Debian package. The Maven repository has its own checksums.
+write_checksums() (
+    if command -v sha256sum >/dev/null 2>&1; then set -- sha256sum; else set -- shasum -a 256; fi
+    cd "$packages" && "$@" daybook-*.tar.gz daybook_*.deb >SHA256SUMS
+)
+
+# A separate build, because packages include native libraries for all platforms, sources and Javadoc. It is
+# reproducible; see docs/releasing.md.
 make_packages() {
     case ${1:-} in
         "") ;;
         -h | --help)
             echo "Usage: daybook package"
-            echo "Builds an archive, a Debian package, a Maven repository and the Javadoc, and prints their directory."
+            echo "Builds an archive, a Debian package, their checksums, a Maven repository and the Javadoc, and prints their directory."
             exit 0
             ;;
         *)
@@ -157,13 +207,23 @@ make_packages() {
     say "building the packages; this takes a few minutes …"
     log=$app/package.log
     packages=$root/dist/target/packages
-    rm -rf "$packages" "$root/dist/target/quick/stage"
+    sources=$root/dist/target/package-sources
+    rm -rf "$packages" "$sources"
+    umask 022
+    find_commit || say "the commit of these sources is unknown, so the packages identify only their version."
+    resources=$sources/base/src/main/resources/io/daybook/base/config
+    { copy_sources "$sources" && mkdir -p "$resources" && printf '%s\n' "$commit" >"$resources/commit"; } ||
+        fail "cannot copy the sources to $sources."
     # shellcheck disable=SC2086
-    if ! (cd "$root" && mvn -q -B -DskipTests -Dquick -Dpackages -Drocksdb.classifier= -Dmaven.install.skip "-DaltDeploymentRepository=daybook::file://$packages/repository" \
+    if ! (cd "$root" && TZ=UTC mvn -q -B -f "$sources/pom.xml" -pl '!system-tests' -DskipTests -Dquick -Dpackages -Drocksdb.classifier= \
+        "-Dproject.build.outputTimestamp=${SOURCE_DATE_EPOCH:-${commit_time:-$(date +%s)}}" "-Dpackages.folder=$packages" \
+        -Dmaven.install.skip "-DaltDeploymentRepository=daybook::file://$packages/repository" \
         ${DAYBOOK_MAVEN_OPTS:-} deploy) >"$log" 2>&1 </dev/null; then
         grep '^\[ERROR\]' "$log" | head -n 20 >&2
         fail "the packages cannot be built; the full log is $log"
     fi
+    rm -rf "$sources"
+    write_checksums || fail "cannot write $packages/SHA256SUMS."
     unlock
     echo "$packages"
     exit 0
@@ -185,11 +245,13 @@ if [ "${1:-}" = bench ] && [ "${2:-}" = micro ]; then
     run_micro "$@"
 fi
 
+outdated=
 # The class archive may be created in the background, which must not start a build.
 if stale && ! { [ "${1:-}" = --archive-classes ] && [ -n "$lib" ]; }; then
     if [ -n "$lib" ] && [ -d "$app/$lib" ] && ! why=$(find_maven 2>&1); then
         # Maven is unavailable, for example in a container image that the checkout was copied into.
         say "the program is older than its sources but cannot be rebuilt: ${why#daybook: }"
+        outdated=yes
     else
         find_maven
         lock
@@ -199,3 +261,9 @@ if stale && ! { [ "${1:-}" = --archive-classes ] && [ -n "$lib" ]; }; then
 fi
 
 jars=$app/$lib
+
+# A commit that changes no source needs no build, so the commit that the build recorded is only the fallback.
+if [ -n "$outdated" ] || ! find_commit; then
+    commit=
+    [ ! -r "$jars/commit" ] || read -r commit <"$jars/commit"
+fi

@@ -115,7 +115,6 @@
                   <doctitle>Daybook ${project.version} API</doctitle>
                   <windowtitle>Daybook API</windowtitle>
                   <overview>${project.basedir}/src/packages/overview.html</overview>
-                  <use>false</use>
                   <bottom>Licensed under the Apache License 2.0.</bottom>
                   <detectOfflineLinks>false</detectOfflineLinks>
                   <outputDirectory>${packages.folder}</outputDirectory>
@@ -209,32 +208,11 @@
             </executions>
           </plugin>
           <plugin>
-            <!-- Records the classes that commands load. The class archive itself fits only one JVM, so the launcher creates it.
-                 Also generates the completion scripts. -->
+            <!-- Generates the completion scripts -->
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>exec-maven-plugin</artifactId>
             <version>${exec.plugin.version}</version>
             <executions>
-              <execution>
-                <id>class-list</id>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <phase>package</phase>
-                <configuration>
-                  <executable>${java.home}/bin/java</executable>
-                  <workingDirectory>${project.build.directory}/stage/lib</workingDirectory>
-                  <arguments>
-                    <argument>@${project.basedir}/../deploy/conf/jvm.options</argument>
-                    <argument>-XX:TieredStopAtLevel=1</argument>
-                    <argument>-XX:DumpLoadedClassList=classes.list</argument>
-                    <argument>-Djava.library.path=${project.build.directory}/stage/lib/native</argument>
-                    <argument>-cp</argument>
-                    <argument>*</argument>
-                    <argument>io.daybook.cli.ClassArchiveWarmup</argument>
-                  </arguments>
-                </configuration>
-              </execution>
               <execution>
                 <id>bash-completion</id>
                 <goals>

@@ -61,6 +61,12 @@
   </fileSets>
   <files>
     <file>
+      <!-- The input of the class archive. It is checked in, because no two training runs record the same list. -->
+      <source>${project.basedir}/src/packages/classes.list</source>
+      <outputDirectory>lib</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <source>${project.basedir}/../daybook</source>
       <outputDirectory>bin</outputDirectory>
       <fileMode>0755</fileMode>

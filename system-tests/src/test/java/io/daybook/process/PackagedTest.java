@@ -2,15 +2,21 @@ package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.base.config.Release;
 import io.daybook.process.LauncherTest.ScriptResult;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,6 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 class PackagedTest {
     // Tests run in their module's directory.
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+    private static final String COMMIT = "0123456789ab";
+    private static final Instant COMMIT_TIME = Instant.parse("2020-02-02T02:02:02Z");
 
     @TempDir
     private Path directory;
@@ -51,11 +59,13 @@ class PackagedTest {
     @Test
     @Tag("deploy")
     void installGuideProducesWorkingCluster() throws Exception {
-        // Build from a copy of the tree, because other tests are using the classes in the original.
-        ScriptResult built = LauncherTest.run(
-                directory,
-                "mkdir tree && tar -C '%s' --exclude=target --exclude=.git -c . | tar -x -C tree && exec tree/daybook package"
-                        .formatted(ROOT.toRealPath()));
+        // Build from a copy of the tree that looks like the export of a commit.
+        ScriptResult built =
+                LauncherTest.run(directory, """
+                umask 077 && mkdir tree &&
+                tar -C '%s' --exclude=target --exclude=.git -c . | tar -x --no-same-permissions -C tree &&
+                echo '%s %d' >tree/dist/archived-commit && unset SOURCE_DATE_EPOCH && exec tree/daybook package
+                """.formatted(ROOT.toRealPath(), COMMIT, COMMIT_TIME.getEpochSecond()));
         assertThat(built.code()).as(built.errors()).isZero();
         Matcher manual = Pattern.compile("## From the archive\n.*?\n((?: {4}[^\n]*\n)+)", Pattern.DOTALL)
                 .matcher(Files.readString(ROOT.resolve("docs/install.md")));
@@ -76,6 +86,9 @@ class PackagedTest {
                 trap 'kill $servers; wait' EXIT
                 mkdir empty && tar xzf '%s'/daybook-*.tar.gz -C empty && cd empty/daybook-*
                 """.formatted(built.output().strip()) + commands + """
+                bin/daybook --version
+                start bin/daybook proxy start --port 0
+                bin/daybook cluster status
                 admin=$(bin/daybook bookie list -o json | sed -n 's/.*"admin":"\\([^"]*\\)".*/\\1/p' | head -n 1)
                 curl --fail --silent "http://$admin/console/"
                 """);
@@ -86,6 +99,10 @@ class PackagedTest {
                 .hasSize(1000)
                 .endsWith("1000");
         assertThat(ran.output()).contains("<title>");
+        String build = Release.VERSION + "+" + COMMIT;
+        assertThat(ran.output())
+                .contains("daybook " + build + "\n", "version  " + build + "\n")
+                .containsPattern("proxy +\\S+ +UP +" + Pattern.quote(build));
 
         ScriptResult protos =
                 LauncherTest.run(directory, """
@@ -96,6 +113,51 @@ class PackagedTest {
                 cmp empty/daybook-*/completions/daybook.bash installed/usr/share/bash-completion/completions/daybook
                 """.formatted(built.output().strip()));
         assertThat(protos.code()).as(protos.errors()).isZero();
+
+        checkChecksumsTimesAndPermissions(built.output().strip());
+        checkClassListIsCurrent();
+    }
+
+    /** Checks what reproducibility depends on. The release workflow also compares two whole builds. */
+    private void checkChecksumsTimesAndPermissions(String packages) throws Exception {
+        ScriptResult sums = LauncherTest.run(directory, "cd '%s' && sha256sum -c SHA256SUMS".formatted(packages));
+        assertThat(sums.code()).as(sums.errors()).isZero();
+        assertThat(sums.output()).contains(".tar.gz: ", ".deb: ");
+
+        ScriptResult files = LauncherTest.run(
+                directory, "cd '%s' && export TZ=UTC && tar -tvf *.tar.gz && dpkg-deb -c *.deb".formatted(packages));
+        assertThat(files.code()).as(files.errors()).isZero();
+        assertThat(files.output().lines()).allMatch(line -> line.matches(".rw.r..r.. .* 2020-02-02 02:02 .*"));
+
+        try (Stream<Path> repository = Files.walk(Path.of(packages, "repository"))) {
+            // Shaded jars keep the times that the entries have in the libraries.
+            assertThat(repository.filter(file -> file.toString().matches(".*/daybook-base-[^/]*\\.jar")))
+                    .isNotEmpty()
+                    .allSatisfy(file -> {
+                        try (ZipFile jar = new ZipFile(file.toFile())) {
+                            assertThat(jar.stream()
+                                            .map(entry -> entry.getTimeLocal().toInstant(ZoneOffset.UTC)))
+                                    .containsOnly(COMMIT_TIME);
+                        }
+                    });
+        }
+    }
+
+    /** An outdated list only slows commands down, so a tenth of the classes may be missing. */
+    private void checkClassListIsCurrent() throws Exception {
+        ScriptResult ran = LauncherTest.run(directory, """
+                cd empty/daybook-* && bin/daybook --archive-classes &&
+                "$JAVA_HOME/bin/java" @conf/jvm.options -XX:TieredStopAtLevel=1 -XX:DumpLoadedClassList=loaded \\
+                    -cp 'lib/*' io.daybook.cli.ClassArchiveWarmup >&2 &&
+                grep -E '^(io|org|com|picocli)/' loaded | cut -d ' ' -f 1
+                """);
+        assertThat(ran.code()).as(ran.errors()).isZero();
+        Set<String> listed = Set.copyOf(Files.readAllLines(ROOT.resolve("dist/src/packages/classes.list")));
+        List<String> loaded = ran.output().lines().toList();
+
+        assertThat(loaded.stream().filter(name -> !listed.contains(name)))
+                .as("classes that classes.list lacks; docs/releasing.md says how to update it")
+                .hasSizeLessThan(loaded.size() / 10);
     }
 
     @Test

@@ -115,6 +115,16 @@ final class ClusterViewTest {
     }
 
     @Test
+    void distinguishesTwoBuildsOfOneVersion() {
+        List<RegisteredProxy> proxies = List.of(
+                new RegisteredProxy("http://p1:3180", null, "2.0+0123456789ab"),
+                new RegisteredProxy("http://p2:3180", null, "2.0+ba9876543210"));
+        namespaces.add(new NamespaceState("default", true, "http://p1:3180", proxies));
+
+        assertThat(sentence(state(), "mixed-versions")).endsWith(": 2.0+0123456789ab, 2.0+ba9876543210.");
+    }
+
+    @Test
     void reportsUnresponsiveProxyAndExpiringCertificate() {
         reports.put("p1", CompletableFuture.completedFuture(Map.of()));
         reports.put("p2", CompletableFuture.failedFuture(new IOException("timed out")));

@@ -481,7 +481,7 @@ public final class BookieServer {
     private BookieServiceInfo serviceInfo(Identity identity) {
         TreeMap<String, String> properties = new TreeMap<>();
         properties.put(BookieServiceInfo.FEATURES, FEATURES);
-        properties.put(BookieServiceInfo.VERSION, Release.VERSION);
+        properties.put(BookieServiceInfo.VERSION, Release.BUILD);
         properties.put(BookieServiceInfo.INCARNATION, Long.toString(identity.incarnation()));
         properties.put(
                 BookieServiceInfo.BOOT, Long.toUnsignedString(seams.host().bootId(), 16));

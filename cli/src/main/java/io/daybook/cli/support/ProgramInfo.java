@@ -1,6 +1,6 @@
 package io.daybook.cli.support;
 
-import java.util.Objects;
+import io.daybook.base.config.Release;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.IVersionProvider;
 
@@ -17,6 +17,6 @@ public final class ProgramInfo implements IVersionProvider {
 
     @Override
     public String[] getVersion() {
-        return new String[] {"daybook " + Objects.requireNonNullElse(version(), "(not packaged)")};
+        return new String[] {"daybook " + Release.BUILD};
     }
 }

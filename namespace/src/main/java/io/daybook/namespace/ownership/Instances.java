@@ -296,7 +296,7 @@ public final class Instances implements Ownership, ProcessRegistry {
                 .setAdminAddress(adminAddress)
                 .setKafkaAddress(kafkaAddress)
                 .setAdmission(draining ? AdmissionState.DRAINING : AdmissionState.ACCEPTING)
-                .setVersion(Release.VERSION)
+                .setVersion(Release.BUILD)
                 .setStartedMs(startedMillis)
                 .build()
                 .toByteArray();
