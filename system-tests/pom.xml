@@ -78,6 +78,11 @@
       <artifactId>daybook-testkit</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency><!-- FixtureAgeTest runs tests in another JVM -->
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit-junit5</artifactId>

@@ -19,12 +19,9 @@ import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.client.LedgerClients;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,7 +42,7 @@ final class CompatibilityWith8c77e2afTest {
 
     @Test
     void keepsOldDataUnderBulkLoad() throws IOException {
-        unpack();
+        Fixture.unpack("8c77e2af", directory);
         EmbeddedBookies.Options options =
                 EmbeddedBookies.Options.of(0).in(directory).tuned(BulkFiles::withSmallFiles);
         try (EmbeddedBookies cluster = EmbeddedBookies.start(options)) {
@@ -103,17 +100,5 @@ final class CompatibilityWith8c77e2afTest {
 
     private static LedgerClient connect(EmbeddedBookies cluster) {
         return LedgerClients.connect(cluster.uri().toString()).join();
-    }
-
-    private void unpack() throws IOException {
-        try (ZipInputStream zip = new ZipInputStream(getClass().getResourceAsStream("8c77e2af/data.zip"))) {
-            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                Path target = directory.resolve(entry.getName());
-                Files.createDirectories(entry.isDirectory() ? target : target.getParent());
-                if (!entry.isDirectory()) {
-                    Files.copy(zip, target);
-                }
-            }
-        }
     }
 }

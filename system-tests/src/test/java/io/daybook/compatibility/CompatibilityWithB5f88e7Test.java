@@ -1,6 +1,6 @@
 package io.daybook.compatibility;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static io.daybook.compatibility.Fixture.read;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,20 +9,15 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Loop;
 import io.daybook.bookie.embedded.EmbeddedBookies;
-import io.daybook.ledger.BookieId;
+import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.Cluster;
 import io.daybook.namespace.Namespace;
-import io.daybook.namespace.SharedCluster;
 import io.daybook.namespace.access.AccessStore;
 import io.daybook.namespace.access.Permission;
 import io.daybook.namespace.access.StreamRules;
-import io.daybook.namespace.client.NamespaceConfig;
-import io.daybook.namespace.client.Namespaces;
 import io.daybook.namespace.metadata.NamespaceLayout;
-import io.daybook.proxy.RunningProxies;
-import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.Codec;
@@ -31,7 +26,6 @@ import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.ReadRecord;
-import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.RecordHeader;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StartPosition;
@@ -39,24 +33,13 @@ import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamCursor;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamInfo;
-import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
-import io.daybook.stream.metadata.StreamMetadataFormat;
-import io.daybook.stream.record.RecordCursor;
-import java.io.IOException;
-import java.net.URL;
-import java.net.URLClassLoader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -74,33 +57,22 @@ final class CompatibilityWithB5f88e7Test {
 
     @Test
     void runsProgramCompiledAgainstOldApi() throws Exception {
-        URL jar = getClass().getResource("b5f88e7/program.jar");
-
-        // The program uses the default namespace, which no other test in this module uses.
-        try (RunningProxies proxies = new RunningProxies(NamespaceConfig.DEFAULT);
-                URLClassLoader loader =
-                        new URLClassLoader(new URL[] {jar}, getClass().getClassLoader())) {
-            String proxy = proxies.start(ProxyConfig.DEFAULT).replace("http://", "daybook://");
-
-            // The program checks its own results.
-            loader.loadClass("OldProgram").getMethod("main", String[].class).invoke(null, (Object)
-                    new String[] {SharedCluster.uri().toString(), proxy});
-        }
+        Fixture.runProgram("b5f88e7");
     }
 
     @Test
     void readsOldDataAndAcceptsNewWrites() throws Exception {
-        unpack();
-        assertThat(contents("bookie-0/data/entries")).contains("flushed-4").doesNotContain("journaled-");
-        assertThat(contents("bookie-0/journal")).contains("journaled-4");
-        EmbeddedBookies.Options options =
-                EmbeddedBookies.Options.of(1).in(directory).tuned(config -> config.withId(new BookieId("first")));
+        Fixture fixture = Fixture.unpack("b5f88e7", directory);
+        assertThat(fixture.contents("bookie-0/data/entries"))
+                .contains("flushed-4")
+                .doesNotContain("journaled-");
+        assertThat(fixture.contents("bookie-0/journal")).contains("journaled-4");
 
-        try (EmbeddedBookies bookies = EmbeddedBookies.start(options);
+        try (EmbeddedBookies bookies = fixture.start();
                 Cluster cluster =
                         Cluster.open(bookies.uri(), ClientConfig.DEFAULT).join();
-                Namespace namespace =
-                        Namespaces.connect(bookies.uri().toString()).join()) {
+                LedgerClient ledgers = cluster.openLedgers().join();
+                Namespace namespace = fixture.openAsWritten(cluster, ledgers)) {
             assertThat(namespace.list("").join()).containsExactly("archive/sealed", "orders", "paged");
             checkDefaults(namespace);
             checkPagesAndTruncation(namespace, cluster);
@@ -165,19 +137,8 @@ final class CompatibilityWithB5f88e7Test {
                         .offset())
                 .isEqualTo(33);
 
-        byte[] node = Objects.requireNonNull(cluster.store()
-                        .get(LAYOUT.stream(writer.stream()), cluster.loops().of(0))
-                        .join())
-                .data();
-        assertThat(StreamMetadataFormat.parse(node).getFormat()).isEqualTo(2);
-        ReaderOptions stored = ReaderOptions.DEFAULT.withStored(true);
-        try (StreamReader reader =
-                namespace.openReader("paged", StartPosition.offset(60), stored).join()) {
-            assertThat(RecordCursor.of(reader.next().join().batches().get(0))
-                            .header()
-                            .eventTimes())
-                    .isFalse();
-        }
+        assertThat(Fixture.metadataFormat(cluster, writer.stream())).isEqualTo(2);
+        assertThat(Fixture.batchHeader(namespace, "paged", 60).eventTimes()).isFalse();
     }
 
     /** One producer wrote to a closed segment, the other to the segment that was open when the bookie crashed. */
@@ -255,41 +216,7 @@ final class CompatibilityWithB5f88e7Test {
                 .join();
     }
 
-    private static List<ReadRecord> read(Namespace namespace, String stream, StartPosition start, int atLeast) {
-        List<ReadRecord> records = new ArrayList<>();
-        try (StreamReader reader = namespace.openReader(stream, start).join()) {
-            while (records.size() < atLeast) {
-                records.addAll(reader.next().join().records());
-            }
-        }
-        return records;
-    }
-
     private static List<String> texts(String prefix, int from, int to) {
         return IntStream.range(from, to).mapToObj(n -> prefix + n).toList();
-    }
-
-    private void unpack() throws IOException {
-        try (ZipInputStream zip = new ZipInputStream(getClass().getResourceAsStream("b5f88e7/data.zip"))) {
-            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                Path target = directory.resolve(entry.getName());
-                Files.createDirectories(entry.isDirectory() ? target : target.getParent());
-                if (!entry.isDirectory()) {
-                    Files.copy(zip, target);
-                }
-            }
-        }
-    }
-
-    /** Returns the printable characters of the log files in a directory. */
-    private String contents(String path) throws IOException {
-        StringBuilder contents = new StringBuilder();
-        try (Stream<Path> files = Files.list(directory.resolve(path))) {
-            for (Path file :
-                    files.filter(each -> each.toString().endsWith(".log")).toList()) {
-                contents.append(Files.readString(file, ISO_8859_1).replaceAll("\\P{Print}+", " "));
-            }
-        }
-        return contents.toString();
     }
 }
