@@ -91,6 +91,11 @@
             <goals>
               <goal>test-jar</goal>
             </goals>
+            <configuration>
+              <excludes>
+                <exclude>client-class-path.txt</exclude><!-- its paths would make the jar differ between builds -->
+              </excludes>
+            </configuration>
           </execution>
         </executions>
       </plugin>

@@ -7,6 +7,7 @@ import io.daybook.process.LauncherTest.ScriptResult;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -16,6 +17,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -80,6 +82,7 @@ class PackagedTest {
                 export DAYBOOK_JAVA_OPTS="$DAYBOOK_JAVA_OPTS -XX:MaxDirectMemorySize=300m"
                 servers=
                 start() {
+                    : >ready
                     "$@" >ready 2>>servers.log & servers="$servers $!"
                     until grep -q ^ready ready || ! kill -0 $!; do sleep 0.1; done
                 }
@@ -130,16 +133,20 @@ class PackagedTest {
         assertThat(files.output().lines()).allMatch(line -> line.matches(".rw.r..r.. .* 2020-02-02 02:02 .*"));
 
         try (Stream<Path> repository = Files.walk(Path.of(packages, "repository"))) {
-            // Shaded jars keep the times that the entries have in the libraries.
-            assertThat(repository.filter(file -> file.toString().matches(".*/daybook-base-[^/]*\\.jar")))
+            assertThat(repository.filter(file -> file.toString().matches(".*/daybook-namespace/.*\\.jar")))
                     .isNotEmpty()
-                    .allSatisfy(file -> {
-                        try (ZipFile jar = new ZipFile(file.toFile())) {
-                            assertThat(jar.stream()
-                                            .map(entry -> entry.getTimeLocal().toInstant(ZoneOffset.UTC)))
-                                    .containsOnly(COMMIT_TIME);
-                        }
-                    });
+                    .allSatisfy(this::checkJarHasNoBuildTimeOrPath);
+        }
+    }
+
+    private void checkJarHasNoBuildTimeOrPath(Path file) throws IOException {
+        try (ZipFile jar = new ZipFile(file.toFile())) {
+            for (ZipEntry entry : jar.stream().toList()) {
+                assertThat(entry.getTimeLocal().toInstant(ZoneOffset.UTC)).isEqualTo(COMMIT_TIME);
+                assertThat(jar.getInputStream(entry))
+                        .asString(StandardCharsets.ISO_8859_1)
+                        .doesNotContain(directory.toString());
+            }
         }
     }
 

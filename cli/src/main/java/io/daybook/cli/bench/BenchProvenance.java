@@ -1,15 +1,10 @@
 package io.daybook.cli.bench;
 
-import io.daybook.cli.support.CommandFailure;
-import io.daybook.cli.support.ExitCode;
-import io.daybook.cli.support.ProgramInfo;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import io.daybook.base.config.Release;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Collectors;
 
 /** Describes the program and the command line that produced a benchmark's result. */
@@ -21,32 +16,9 @@ final class BenchProvenance {
     /** Returns the version and the commit of this program, by label. */
     static Map<String, String> program() {
         Map<String, String> facts = new LinkedHashMap<>();
-        facts.put("Daybook", version());
-        facts.put("source", source());
+        facts.put("Daybook", Release.VERSION);
+        facts.put("source", Release.COMMIT.isEmpty() ? UNKNOWN : Release.COMMIT);
         return facts;
-    }
-
-    private static String version() {
-        return Objects.requireNonNullElse(ProgramInfo.version(), "not packaged");
-    }
-
-    /** Returns the Git commit of the source tree, if the program runs from one. */
-    private static String source() {
-        String home = System.getProperty("daybook.home");
-        if (home == null) {
-            return UNKNOWN;
-        }
-        try {
-            Process git = new ProcessBuilder("git", "-C", home, "describe", "--always", "--dirty")
-                    .redirectError(ProcessBuilder.Redirect.DISCARD)
-                    .start();
-            String commit = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
-            return git.waitFor() == 0 && !commit.isEmpty() ? commit : UNKNOWN;
-        } catch (IOException noGit) {
-            return UNKNOWN;
-        } catch (InterruptedException e) {
-            throw new CommandFailure(ExitCode.INTERRUPTED, "interrupted", e);
-        }
     }
 
     /**

@@ -1,7 +1,6 @@
 package io.daybook.cli.support;
 
 import io.daybook.base.config.Release;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.IVersionProvider;
 
 /** Provides the version and the main class of this program. */
@@ -9,11 +8,6 @@ public final class ProgramInfo implements IVersionProvider {
 
     /** The main class, for commands that start this program as a child process. */
     public static final String MAIN_CLASS = "io.daybook.cli.Main";
-
-    /** Returns the version from the manifest of the jar, or null if the program does not run from a jar. */
-    public static @Nullable String version() {
-        return ProgramInfo.class.getPackage().getImplementationVersion();
-    }
 
     @Override
     public String[] getVersion() {
