@@ -53,11 +53,26 @@ public final class PlantedProgram extends ClassLoader {
     /** Caches the compiled classes of each bug, because several tests in one JVM plant the same bug. */
     private static final Map<PlantedBug, Map<String, byte[]>> COMPILED = new ConcurrentHashMap<>();
 
+    /** The source files of each tree, by file name. */
+    private static final Map<Path, Map<String, List<Path>>> SOURCES = new ConcurrentHashMap<>();
+
+    /** Package prefixes, from the bottom up. No layer refers to a later one. */
+    private static final List<String> LAYERS =
+            List.of("io.daybook.ledger.", "io.daybook.bookie.", "io.daybook.stream.", "io.daybook.namespace.");
+
+    // Reused because it indexes every jar of the class path. Guarded by the class's monitor.
+    private static @Nullable JavaFileManager classPath;
+
     private final Map<String, byte[]> changed;
+    // The layers below the bug, whose loaded and JIT-compiled classes are shared with the parent loader.
+    private final List<String> unaffectedLayers;
 
     private PlantedProgram(Map<String, byte[]> changed) {
         super(PlantedProgram.class.getClassLoader());
         this.changed = changed;
+        this.unaffectedLayers = LAYERS.stream()
+                .takeWhile(layer -> changed.keySet().stream().noneMatch(type -> type.startsWith(layer)))
+                .toList();
     }
 
     /** Returns the program with {@code bug}. Fails if the source no longer has the lines that the bug changes. */
@@ -126,7 +141,9 @@ public final class PlantedProgram extends ClassLoader {
 
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-        if (!name.startsWith("io.daybook.") || SHARED.matcher(name).matches()) {
+        if (!name.startsWith("io.daybook.")
+                || SHARED.matcher(name).matches()
+                || unaffectedLayers.stream().anyMatch(name::startsWith)) {
             return super.loadClass(name, resolve);
         }
         synchronized (getClassLoadingLock(name)) {
@@ -167,19 +184,25 @@ public final class PlantedProgram extends ClassLoader {
         return directory;
     }
 
-    private static Path find(Path tree, String type) {
+    private static Map<String, List<Path>> listSources(Path tree) {
         List<Path> found = new ArrayList<>();
         try (Stream<Path> modules = Files.walk(tree, 2)) {
             for (Path source : modules.map(module -> module.resolve("src"))
                     .filter(Files::isDirectory)
                     .toList()) {
                 try (Stream<Path> files = Files.walk(source)) {
-                    files.filter(file -> file.endsWith(type + ".java")).forEach(found::add);
+                    files.filter(file -> file.toString().endsWith(".java")).forEach(found::add);
                 }
             }
         } catch (IOException unreadable) {
             throw new IllegalStateException("cannot search " + tree, unreadable);
         }
+        return found.stream().collect(Collectors.groupingBy(file -> String.valueOf(file.getFileName())));
+    }
+
+    private static Path find(Path tree, String type) {
+        List<Path> found =
+                SOURCES.computeIfAbsent(tree, PlantedProgram::listSources).getOrDefault(type + ".java", List.of());
         if (found.size() != 1) {
             throw new IllegalStateException("a planted bug refers to the class %s, but %d source files have that name"
                     .formatted(type, found.size()));
@@ -220,20 +243,23 @@ public final class PlantedProgram extends ClassLoader {
 
     // ---- compiler
 
-    private static Map<String, byte[]> compile(PlantedBug bug, Map<Path, String> sources) {
+    private static synchronized Map<String, byte[]> compile(PlantedBug bug, Map<Path, String> sources) {
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         if (compiler == null) {
             throw new IllegalStateException(
                     "planting a bug needs a compiler, which this Java runtime lacks; use a JDK");
         }
-        String path = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
+        if (classPath == null) {
+            String path = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));
+            classPath = compiler.getStandardFileManager(null, null, UTF_8);
+            classPath.handleOption("-cp", List.of(existingEntries(path)).iterator());
+        }
         List<JavaFileObject> units = new ArrayList<>();
         sources.forEach((file, text) -> units.add(new Source(file, text)));
         Map<String, ByteArrayOutputStream> written = new LinkedHashMap<>();
         StringWriter errors = new StringWriter();
-        JavaFileManager files = new MemoryFileManager(compiler.getStandardFileManager(null, null, UTF_8), written);
-        List<String> options =
-                List.of("-proc:none", "-nowarn", "-Xlint:none", "-implicit:none", "-cp", existingEntries(path));
+        JavaFileManager files = new MemoryFileManager(classPath, written);
+        List<String> options = List.of("-proc:none", "-nowarn", "-Xlint:none", "-implicit:none");
         if (!compiler.getTask(errors, files, null, options, null, units).call()) {
             throw new IllegalStateException("the bug %s does not compile:%n%s".formatted(bug.name(), errors));
         }

@@ -1,5 +1,6 @@
 package io.daybook.sim;
 
+import io.daybook.base.error.BrokenInvariantException;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -25,7 +26,7 @@ public record ScenarioResult(
         String options,
         List<String> lastEvents) {
 
-    private static final Pattern INVARIANT = Pattern.compile("([A-Z]{1,2}[0-9]+[a-z]?) is broken");
+    private static final Pattern INVARIANT = Pattern.compile("\\b([A-Z]{1,2}[0-9]+[a-z]?) is broken");
 
     public ScenarioResult {
         decisions = List.copyOf(decisions);
@@ -41,6 +42,7 @@ public record ScenarioResult(
         Throwable failure = null;
         try {
             body.run();
+            world.throwIfFailed();
         } catch (RuntimeException | AssertionError violation) {
             failure = violation;
         }
@@ -63,12 +65,34 @@ public record ScenarioResult(
         if (failure == null) {
             return "";
         }
+        String code = invariantCode();
+        if (code != null) {
+            return code;
+        }
         Throwable cause = failure;
         while (cause.getCause() != null) {
             cause = cause.getCause();
         }
-        Matcher number = INVARIANT.matcher(String.valueOf(cause.getMessage()));
-        return number.lookingAt() ? number.group(1) : cause.getClass().getSimpleName();
+        return cause.getClass().getSimpleName();
+    }
+
+    /** Returns whether the run violated an invariant. Returns false if it passed, or ended with another exception. */
+    public boolean violatedInvariant() {
+        return invariantCode() != null;
+    }
+
+    private @Nullable String invariantCode() {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            Matcher code = INVARIANT.matcher(String.valueOf(cause.getMessage()));
+            if (code.find()) {
+                return code.group(1);
+            }
+            if (cause instanceof BrokenInvariantException) {
+                // The rule for the checks in the production code.
+                return "R96";
+            }
+        }
+        return null;
     }
 
     /** Returns whether all checks passed. */

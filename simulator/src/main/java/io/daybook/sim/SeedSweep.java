@@ -1,5 +1,6 @@
 package io.daybook.sim;
 
+import io.daybook.base.error.Check;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -43,6 +44,7 @@ final class SeedSweep {
             long runs,
             int threads,
             Predicate<ScenarioResult> consumer) {
+        Check.argument(isValidRange(first, runs), "cannot run %d seeds from seed %d", runs, first);
         if (threads == 1) {
             for (long seed = first; seed < first + runs && consumer.test(runSeed.apply(seed)); seed++) {}
             return;
@@ -56,6 +58,11 @@ final class SeedSweep {
             workers.add(worker);
         }
         sweep.await(workers);
+    }
+
+    /** Returns false for a range that is empty or overflows. It would pass without a single run. */
+    static boolean isValidRange(long first, long runs) {
+        return runs >= 1 && first <= Long.MAX_VALUE - runs;
     }
 
     private void await(List<Thread> workers) {
@@ -90,7 +97,7 @@ final class SeedSweep {
         while (!stopped && next < end && next - nextToConsume > AHEAD_MAX) {
             wait();
         }
-        return stopped ? end : Math.min(end, next++);
+        return stopped || next == end ? end : next++;
     }
 
     private synchronized void finished(long seed, ScenarioResult result) {

@@ -102,6 +102,11 @@ public final class SimLoop implements Loop {
         afterPass.add(task);
     }
 
+    @Override
+    public void reportBug(Throwable bug) {
+        world.reportBug(name, bug);
+    }
+
     /** Runs {@code task} immediately, as a separate pass of this loop. Tests call this between simulation steps. */
     public void enter(Runnable task) {
         call(() -> {
@@ -118,6 +123,7 @@ public final class SimLoop implements Loop {
         try {
             T result = task.get();
             runAfterPass();
+            world.throwIfFailed();
             return result;
         } finally {
             world.leaveLoop();

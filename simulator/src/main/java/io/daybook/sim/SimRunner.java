@@ -4,6 +4,8 @@ import io.daybook.base.error.Check;
 import io.daybook.base.time.Clock;
 import io.daybook.sim.Scenario.Options;
 import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.ServiceLoader;
@@ -16,7 +18,7 @@ public final class SimRunner {
     private static final long PROGRESS_INTERVAL_NANOS = 10_000_000_000L;
 
     private final Clock clock;
-    private final PrintStream out;
+    private final PrintWriter out;
     private final int threads;
 
     /**
@@ -29,6 +31,10 @@ public final class SimRunner {
 
     /** Creates a runner that uses {@code threads} threads. The results do not depend on the number of threads. */
     public SimRunner(Clock clock, PrintStream out, int threads) {
+        this(clock, new PrintWriter(out, true, StandardCharsets.UTF_8), threads);
+    }
+
+    SimRunner(Clock clock, PrintWriter out, int threads) {
         Check.argument(threads >= 1, "a series needs 1 thread or more, not %d", threads);
         this.clock = clock;
         this.out = out;

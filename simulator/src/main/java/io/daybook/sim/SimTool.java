@@ -16,8 +16,8 @@ import java.util.spi.ToolProvider;
  * {@code replay STRING}, {@code seed S} and {@code mutants runs firstSeed}. The layer or scenario {@code all} selects
  * all of them. With {@code mutants}, the scenario can also be {@code scenario!BUG}, which selects one planted bug.
  *
- * <p>The exit status is 0 on success, 2 if bugs cannot be planted in this installation, 3 for an unknown name, and 7 if
- * a run failed or too few planted bugs were found.
+ * <p>The exit status is 0 on success, 2 for an invalid range of seeds or if bugs cannot be planted in this installation, 3 for an unknown name, and 7 if
+ * a run failed or a planted bug was not found.
  */
 public final class SimTool implements ToolProvider {
     private static final int USAGE = 2;
@@ -36,12 +36,22 @@ public final class SimTool implements ToolProvider {
         String layer = args[0];
         String name = args[1];
         int threads = Integer.parseInt(args[2]);
-        SimRunner runner = new SimRunner(clock, System.out, threads);
-        if (args[3].equals("mutants")) {
-            return findPlantedBugs(out, err, layer, name, threads, Long.parseLong(args[5]), Long.parseLong(args[4]));
-        }
-        if (args[3].equals("replay")) {
+        String mode = args[3];
+        SimRunner runner = new SimRunner(clock, new PrintWriter(out, true), threads);
+        if (mode.equals("replay")) {
             return replay(runner, err, args[4]);
+        }
+        boolean singleSeed = mode.equals("seed");
+        long requested = singleSeed ? 1 : Long.parseLong(args[4]);
+        long firstSeed = Long.parseLong(args[args.length - 1]);
+        if (!singleSeed && !SeedSweep.isValidRange(firstSeed, requested)) {
+            err.printf(
+                    "cannot run %d seeds from seed %d; use 1 or more runs, and seeds below 2^63 - 1%n",
+                    requested, firstSeed);
+            return USAGE;
+        }
+        if (mode.equals("mutants")) {
+            return findPlantedBugs(out, err, layer, name, threads, firstSeed, requested);
         }
         List<Scenario> chosen;
         try {
@@ -52,13 +62,11 @@ public final class SimTool implements ToolProvider {
         }
         boolean passed = true;
         for (Scenario scenario : chosen) {
-            if (args[3].equals("seed")) {
-                passed &= runner.replay(scenario, Long.parseLong(args[4]), Options.DEFAULT)
-                        .passed();
+            if (singleSeed) {
+                passed &= runner.replay(scenario, firstSeed, Options.DEFAULT).passed();
             } else {
-                long requested = Long.parseLong(args[4]);
                 long runs = name.equals("all") ? scenario.runs(requested) : requested;
-                SimRunner.Summary summary = runner.run(scenario, Long.parseLong(args[5]), runs, Options.DEFAULT);
+                SimRunner.Summary summary = runner.run(scenario, firstSeed, runs, Options.DEFAULT);
                 out.println(summary);
                 out.flush();
                 passed &= summary.passed();

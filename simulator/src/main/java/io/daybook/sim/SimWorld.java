@@ -1,5 +1,6 @@
 package io.daybook.sim;
 
+import io.daybook.base.exec.Bugs;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.time.Duration;
@@ -13,7 +14,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * same calls give the same {@link #traceHash}.
  *
  * <p>If an exception escapes from a task or an invariant is violated, the method that runs the simulation throws a
- * {@link SimFailure}.
+ * {@link SimFailure}. The same holds for an exception that is caught but {@linkplain Bugs indicates a bug}, unless the test {@linkplain #tolerate tolerates} it.
  */
 public final class SimWorld {
     /** The host name of the metadata service in the simulated network. */
@@ -51,6 +54,7 @@ public final class SimWorld {
     private final Map<String, SimNode> nodes = new LinkedHashMap<>();
 
     private final List<Observer> observers = new ArrayList<>();
+    private final List<Predicate<Throwable>> tolerated = new ArrayList<>();
     private final SimNetwork network;
     private final SimMetadata metadata;
 
@@ -152,6 +156,7 @@ public final class SimWorld {
 
     /** Runs the next event. Returns false if there is none. */
     public boolean step() {
+        throwIfFailed();
         SimEvent event = queue.first();
         if (event == null) {
             return false;
@@ -171,9 +176,7 @@ public final class SimWorld {
         if (!observers.isEmpty()) {
             observe();
         }
-        if (failure != null) {
-            throw failure;
-        }
+        throwIfFailed();
         return true;
     }
 
@@ -182,6 +185,7 @@ public final class SimWorld {
      * meantime fire. Fails after 10 million events.
      */
     public void runUntilIdle() {
+        throwIfFailed();
         long limit = steps + 10_000_000;
         while (queue.foreground() > 0) {
             step();
@@ -193,6 +197,7 @@ public final class SimWorld {
 
     /** Runs all events, including timers, for the given virtual time. */
     public void runFor(Duration time) {
+        throwIfFailed();
         long end = now + time.toNanos();
         for (SimEvent next = queue.first(); next != null && next.at <= end; next = queue.first()) {
             step();
@@ -217,10 +222,12 @@ public final class SimWorld {
         while (!condition.getAsBoolean()) {
             SimEvent next = queue.first();
             if (next == null || next.at > end) {
+                throwIfFailed();
                 return false;
             }
             step();
         }
+        throwIfFailed();
         return true;
     }
 
@@ -318,6 +325,37 @@ public final class SimWorld {
         }
     }
 
+    /**
+     * Lets the run continue after caught exceptions that the test provokes on purpose. An exception that escapes from a
+     * task still fails the run.
+     */
+    public void tolerate(Predicate<Throwable> provoked) {
+        tolerated.add(provoked);
+    }
+
+    /**
+     * Wraps a scenario's callback for {@link CompletionStage#whenComplete}, which would swallow its exceptions. The run
+     * fails if the callback throws, or receives a failure that indicates a bug.
+     */
+    public <T> BiConsumer<T, Throwable> checked(BiConsumer<T, Throwable> callback) {
+        return (value, received) -> {
+            checkForBug(received);
+            try {
+                callback.accept(value, received);
+            } catch (RuntimeException | Error thrown) {
+                fail("a callback of the scenario failed", thrown);
+            }
+        };
+    }
+
+    /** Fails the run if {@code received}, the failure of a client's operation, indicates a bug. */
+    public void checkForBug(@Nullable Throwable received) {
+        Throwable bug = Bugs.find(received);
+        if (bug != null) {
+            reportBug("a client", bug);
+        }
+    }
+
     /** Records the scenario's random parameters, which are printed if the run fails. */
     public void plan(Object plan) {
         this.plan = plan;
@@ -337,6 +375,19 @@ public final class SimWorld {
     }
 
     // ---- for the simulated components
+
+    /** Handles every unexpected exception that the simulated code has caught. */
+    void reportBug(String actor, Throwable bug) {
+        if (tolerated.stream().noneMatch(provoked -> provoked.test(bug))) {
+            fail(actor + " caught an unexpected exception", bug);
+        }
+    }
+
+    void throwIfFailed() {
+        if (failure != null) {
+            throw failure;
+        }
+    }
 
     /** Enlarges the trace buffer from 256 to 65,536 events, unless an event has already been traced. */
     void enlargeTrace() {

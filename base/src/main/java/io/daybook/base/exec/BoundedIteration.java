@@ -96,6 +96,7 @@ final class BoundedIteration<T> {
     // Steps may fail with the same exception object, which cannot suppress itself.
     @SuppressWarnings("ReferenceEquality")
     private void addFailure(Throwable failure) {
+        Bugs.check(result.loop(), failure);
         if (firstFailure == null) {
             firstFailure = failure;
         } else if (failure != firstFailure) {

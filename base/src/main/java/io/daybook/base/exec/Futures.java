@@ -62,9 +62,11 @@ public final class Futures {
     public static <T extends @Nullable Object> void whenDone(
             CompletableFuture<T> future, Loop loop, BiConsumer<@Nullable T, @Nullable Throwable> next) {
         future.whenComplete((value, failure) -> {
+            Bugs.check(loop, failure);
             try {
                 next.accept(value, failure == null ? null : cause(failure));
             } catch (RuntimeException | Error bug) {
+                Bugs.check(loop, bug);
                 loop.execute(() -> {
                     throw bug;
                 });
@@ -82,6 +84,7 @@ public final class Futures {
             if (failure == null) {
                 onSuccess.accept(value);
             } else {
+                Bugs.check(loop, failure);
                 onFailure.accept(cause(failure));
             }
         }));
@@ -95,6 +98,7 @@ public final class Futures {
         try {
             callback.run();
         } catch (RuntimeException | Error bug) {
+            Bugs.check(loop, bug);
             Runnable rethrow = () -> {
                 throw bug;
             };

@@ -68,6 +68,7 @@ public final class IsolatedLoop implements Loop {
             if (current == null || failure instanceof RejectedExecutionException) {
                 throw failure;
             }
+            reportBug(failure);
             current.accept(failure);
         }
     }
@@ -100,6 +101,11 @@ public final class IsolatedLoop implements Loop {
     @Override
     public void forget(Promise<?> promise) {
         shared.forget(promise);
+    }
+
+    @Override
+    public void reportBug(Throwable bug) {
+        shared.reportBug(bug);
     }
 
     @Override

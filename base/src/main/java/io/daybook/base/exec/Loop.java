@@ -97,6 +97,16 @@ public interface Loop extends Executor {
     /** Unregisters a promise that was passed to {@link #keep} and is being completed. Must be called on this loop. */
     default void forget(Promise<?> promise) {}
 
+    /**
+     * Records an unexpected exception that was caught, so that this loop continues. The caller still has to fail the
+     * affected operation. The same exception may be reported more than once. Thread-safe.
+     *
+     * <p>A real loop logs the stack trace at DEBUG level, and a simulated loop fails the simulation.
+     */
+    default void reportBug(Throwable bug) {
+        Bugs.log(this, bug);
+    }
+
     /** Blocks until {@code done} completes or {@code timeout} expires. Must not be called on an I/O thread. */
     default void await(CompletableFuture<?> done, Duration timeout) {
         done.handle((value, failure) -> true)

@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * stage that waits for a second future, as {@link #thenCompose} does, completes on the thread that completes the second
  * future. If the second future completes on another thread, wrap it with {@link Loop#adopt} first.
  *
+ * <p>A failure that indicates a bug is also passed to {@link Loop#reportBug}, even if no stage observes it.
+ *
  * @hidden
  */
 @Internal
@@ -70,6 +72,7 @@ public class Promise<T> extends LoopFuture<T> {
     /** Fails this promise, with the same threading rules as {@link #complete}. */
     @Override
     public boolean completeExceptionally(Throwable failure) {
+        Bugs.check(loop, failure);
         if (loop.inLoop()) {
             forget();
             return super.completeExceptionally(failure);
@@ -159,74 +162,74 @@ public class Promise<T> extends LoopFuture<T> {
 
     @Override
     public <U> Promise<U> thenApply(Function<? super T, ? extends U> fn) {
-        return asPromise(super.thenApply(fn));
+        return asPromise(super.thenApply(Bugs.checkedFunction(loop, fn)));
     }
 
     @Override
     public Promise<Void> thenAccept(Consumer<? super T> action) {
-        return asPromise(super.thenAccept(action));
+        return asPromise(super.thenAccept(Bugs.checkedConsumer(loop, action)));
     }
 
     @Override
     public Promise<Void> thenRun(Runnable action) {
-        return asPromise(super.thenRun(action));
+        return asPromise(super.thenRun(Bugs.checkedRunnable(loop, action)));
     }
 
     @Override
     public <U> Promise<U> thenCompose(Function<? super T, ? extends CompletionStage<U>> fn) {
-        return asPromise(super.thenCompose(fn));
+        return asPromise(super.thenCompose(Bugs.checkedFunction(loop, fn)));
     }
 
     @Override
     public <U, V> Promise<V> thenCombine(
             CompletionStage<? extends U> other, BiFunction<? super T, ? super U, ? extends V> fn) {
-        return asPromise(super.thenCombine(other, fn));
+        return asPromise(super.thenCombine(other, Bugs.checkedBiFunction(loop, fn)));
     }
 
     @Override
     public <U> Promise<Void> thenAcceptBoth(
             CompletionStage<? extends U> other, BiConsumer<? super T, ? super U> action) {
-        return asPromise(super.thenAcceptBoth(other, action));
+        return asPromise(super.thenAcceptBoth(other, Bugs.checkedBiConsumer(loop, action)));
     }
 
     @Override
     public Promise<Void> runAfterBoth(CompletionStage<?> other, Runnable action) {
-        return asPromise(super.runAfterBoth(other, action));
+        return asPromise(super.runAfterBoth(other, Bugs.checkedRunnable(loop, action)));
     }
 
     @Override
     public <U> Promise<U> applyToEither(CompletionStage<? extends T> other, Function<? super T, U> fn) {
-        return asPromise(super.applyToEither(other, fn));
+        return asPromise(super.applyToEither(other, Bugs.checkedFunction(loop, fn)));
     }
 
     @Override
     public Promise<Void> acceptEither(CompletionStage<? extends T> other, Consumer<? super T> action) {
-        return asPromise(super.acceptEither(other, action));
+        return asPromise(super.acceptEither(other, Bugs.checkedConsumer(loop, action)));
     }
 
     @Override
     public Promise<Void> runAfterEither(CompletionStage<?> other, Runnable action) {
-        return asPromise(super.runAfterEither(other, action));
+        return asPromise(super.runAfterEither(other, Bugs.checkedRunnable(loop, action)));
     }
 
     @Override
     public <U> Promise<U> handle(BiFunction<? super T, Throwable, ? extends U> fn) {
-        return asPromise(super.handle(fn));
+        return asPromise(super.handle(Bugs.checkedHandler(loop, fn)));
     }
 
     @Override
     public Promise<T> whenComplete(BiConsumer<? super T, ? super Throwable> action) {
-        return asPromise(super.whenComplete(action));
+        return asPromise(super.whenComplete(Bugs.checkedObserver(loop, action)));
     }
 
     @Override
     public Promise<T> exceptionally(Function<Throwable, ? extends T> fn) {
-        return asPromise(super.exceptionally(fn));
+        return asPromise(super.exceptionally(Bugs.checkedFallback(loop, fn)));
     }
 
     @Override
     public Promise<T> exceptionallyCompose(Function<Throwable, ? extends CompletionStage<T>> fn) {
-        return asPromise(super.exceptionallyCompose(fn));
+        return asPromise(super.exceptionallyCompose(Bugs.checkedFallback(loop, fn)));
     }
 
     @Override

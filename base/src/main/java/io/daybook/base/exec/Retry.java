@@ -86,6 +86,7 @@ public final class Retry<T extends @Nullable Object> {
     }
 
     private void onFailure(Throwable failure) {
+        Bugs.check(loop, failure);
         long remainingNanos = deadline.remainingNanos(loop.clock());
         if (result.isDone() || remainingNanos <= 0 || !isRetryable.test(failure)) {
             result.completeExceptionally(failure);

@@ -61,12 +61,13 @@ public final class SimulateCommand implements Callable<Integer> {
             names = "--runs",
             paramLabel = "N",
             description =
-                    "number of schedules, of which slow scenarios run one in 40 (default: 1000); with --mutants, the maximum per bug (default: 1000000)")
+                    "number of schedules per scenario (default: 1000); without --scenario, repair and groups run one in 10, takeover-on-disk one in 40 and cluster one in 100; with --mutants, the maximum per bug (default: 1000000)")
     private @Nullable Long runs;
 
     @Option(
             names = "--mutants",
-            description = "plant known bugs one at a time, and report how many schedules it takes to find each")
+            description =
+                    "plant known bugs one at a time, report how many schedules it takes to find each, and fail if any is not found")
     private boolean mutants;
 
     @Option(

@@ -102,6 +102,7 @@ public final class RecoveryRun implements LedgerRecovery.Effects, ClientLoop.Han
         try {
             step.run();
         } catch (RuntimeException broken) {
+            loop.reportBug(broken);
             LOG.error(
                     "ledger={} the recovery stops because of an internal error: {}",
                     ledger,

@@ -553,6 +553,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     }
 
     void onBroken(RuntimeException broken) {
+        loop.reportBug(broken);
         LOG.error("ledger={} the writer stops because of an internal error: {}", ledger, broken.getMessage(), broken);
         protocol.onBroken(broken);
     }
@@ -601,6 +602,7 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
             try {
                 listener.run();
             } catch (RuntimeException | Error failed) {
+                loop.reportBug(failed);
                 LOG.error("ledger={} the onWritable listener failed", ledger, failed);
             }
         }

@@ -117,6 +117,7 @@ final class RangeReaderTest {
     @Test
     void closesOnlyAffectedReaderOnUnexpectedException() {
         LedgerReader reader = reader(3, new Replication(3, 3, 2), 20);
+        cluster.world.tolerate(IllegalStateException.class::isInstance);
         cluster.bookies.fakes.values().forEach(fake -> fake.silent = true);
         CompletableFuture<LedgerEntries> read = reader.read(0, 0);
         cluster.world.runFor(Duration.ofMillis(1));

@@ -22,6 +22,7 @@ final class ConnectionPoolFaultsTest {
     @Test
     void reportsImmediateConnectFailureAsynchronously() {
         SimWorld world = new SimWorld(1);
+        world.tolerate(IllegalStateException.class::isInstance);
         SimNode client = world.node("client");
         SimLoop loop = client.loop("loop-0");
         var pool = new ConnectionPool(

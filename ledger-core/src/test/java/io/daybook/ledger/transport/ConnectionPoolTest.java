@@ -145,6 +145,7 @@ final class ConnectionPoolTest extends PoolFixture {
 
     @Test
     void reportsNotSentWhenBookieIsUnregistered() {
+        world.tolerate(IllegalStateException.class::isInstance);
         Promise<Response.Read> promise =
                 onLoopGet(() -> pool.call(new BookieId("b9"), read(1), Response.Read.class, TIMEOUT));
 

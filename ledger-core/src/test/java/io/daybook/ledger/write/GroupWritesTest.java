@@ -236,6 +236,7 @@ final class GroupWritesTest {
     @Test
     void isolatesFailingListenerFromOtherWriters() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS);
+        cluster.world.tolerate(IllegalStateException.class::isInstance);
         ClientConfig d = ClientConfig.DEFAULT;
         LedgerClient client = cluster.client(
                 "small",
@@ -308,6 +309,7 @@ final class GroupWritesTest {
     @ValueSource(strings = {"3/3/2", "4/3/2"})
     void r96EndsOnlyWritersOfUnsentGroup(String replication) {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS, GROUPS);
+        cluster.world.tolerate(IllegalStateException.class::isInstance);
         LedgerClient client = cluster.client("c");
         List<LedgerWriter> writers = writersOnSameLoop(3, () -> writer(cluster, client, replication));
         LedgerWriter broken = writers.get(0);
@@ -336,6 +338,7 @@ final class GroupWritesTest {
     @Test
     void r96FailsEntryThatTriggersFailedFlush() {
         ClientWorld cluster = cluster(GROUPS, GROUPS, GROUPS);
+        cluster.world.tolerate(IllegalStateException.class::isInstance);
         LedgerClient client = cluster.client("c");
         LedgerWriter broken = writer(cluster, client, "3/3/2");
         cluster.bookies.throwsFor = broken.ledger().value();

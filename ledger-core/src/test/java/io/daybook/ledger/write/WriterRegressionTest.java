@@ -213,6 +213,7 @@ final class WriterRegressionTest {
     void rg11CompletesAppendsOnlyOnWritersLoop() {
         RegressionCheck.<Boolean>of(confined -> {
                     ClientWorld cluster = new ClientWorld(11, 4);
+                    cluster.world.tolerate(bug -> !confined);
                     SimNode node = cluster.world.node("c");
                     Loops loops = node.loops("db", 2);
                     Loop elsewhere = node.loop("elsewhere");

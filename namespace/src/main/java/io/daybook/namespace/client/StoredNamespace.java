@@ -138,6 +138,7 @@ final class StoredNamespace extends ResolvingNamespace {
                 changed.run();
             } catch (RuntimeException | Error failure) {
                 // An exception of the application must not end the loop, which streams share.
+                components.loop().reportBug(failure);
                 LOG.error("a listener for changes of streams failed", failure);
             }
         });

@@ -110,7 +110,7 @@ final class Importer {
         if (byId && random.below(10) == 0) {
             world.later(random.magnitude(1_000_000, 60_000_000_000L), () -> duplicate(target, stream, sequence));
         }
-        request(service, target, stream, sequence).whenComplete((result, failure) -> {
+        request(service, target, stream, sequence).whenComplete(world.checked((result, failure) -> {
             if (current != attempt || stopped) {
                 return;
             }
@@ -126,7 +126,7 @@ final class Importer {
             if (--remaining > 0) {
                 sendLater(random.magnitude(1_000_000, pauseNanosMax));
             }
-        });
+        }));
     }
 
     private CompletableFuture<AppendResult> request(
@@ -141,18 +141,12 @@ final class Importer {
     private void duplicate(Target target, TrackedStream stream, long sequence) {
         OwnedStreams service = anyProxy().streams();
         if (service != null && !stopped) {
-            request(service, target, stream, sequence);
+            request(service, target, stream, sequence).whenComplete((result, failure) -> world.checkForBug(failure));
         }
     }
 
     private void retry(@Nullable Throwable failure, boolean streamIsCertain) {
         lastFailure = failure;
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            // An internal error only closes the affected writer, so the simulator would not notice it otherwise.
-            if (String.valueOf(cause.getMessage()).contains("internal error")) {
-                world.fail("a writer met an internal error", cause);
-            }
-        }
         if (streamIsCertain
                 && (failure instanceof StreamException.SequenceGap
                         || failure instanceof StreamException.UnknownProducer)) {

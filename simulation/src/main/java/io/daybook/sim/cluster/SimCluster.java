@@ -180,11 +180,11 @@ final class SimCluster {
                 .thenCompose(ledgers -> SameClusterStore.open(node.metaStore(), URI, loop)
                         .thenCompose(store -> openNamespace(node, store, ledgers, loops)
                                 .thenApply(namespace -> new Client(store, ledgers, namespace, loops)))
-                        .whenComplete((client, failure) -> {
+                        .whenComplete(world.checked((client, failure) -> {
                             if (failure != null) {
                                 ledgers.close();
                             }
-                        }))
+                        })))
                 .onComplete(
                         connected::complete,
                         failure -> loop.schedule(CONNECT_BACKOFF.toNanos(), () -> connect(node, connected)));

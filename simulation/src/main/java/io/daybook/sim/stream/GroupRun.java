@@ -69,7 +69,7 @@ final class GroupRun {
                 commitEverywhere();
                 sim.runFor(Duration.ofNanos(random.magnitude(100_000, 30_000_000)));
             }
-            reader.read().whenComplete(this::onRead);
+            reader.read().whenComplete(sim.checked(this::onRead));
             injectFault(PROXIES.get(random.below(PROXIES.size())));
         }
         world.ledgers.appendFailurePerMille(0);
@@ -94,13 +94,13 @@ final class GroupRun {
             sim.node(name).restart();
         }
         Loops loops = world.loops(name);
-        world.open(name).whenComplete((namespace, failure) -> {
+        world.open(name).whenComplete(sim.checked((namespace, failure) -> {
             if (failure == null) {
                 loops.of(0).run(() -> proxies.put(name, new Proxy(name, namespace, loops)));
             } else {
                 start(name);
             }
-        });
+        }));
     }
 
     private void restart(String name) {
@@ -149,14 +149,10 @@ final class GroupRun {
         guard(failure, () -> histories.forEach(history -> history.check(state, null)));
     }
 
-    /** Runs the checks of a result. A future would swallow their failures, so they fail the run directly. */
+    /** Runs the checks of a result, or verifies that the injected faults can explain its failure. */
     private void guard(@Nullable Throwable failure, Runnable checks) {
         if (failure == null) {
-            try {
-                checks.run();
-            } catch (AssertionError broken) {
-                sim.fail(String.valueOf(broken.getMessage()), broken);
-            }
+            checks.run();
         } else if (!(Futures.cause(failure) instanceof StreamException)) {
             sim.fail("an operation failed with an unexpected exception", failure);
         }
@@ -269,7 +265,8 @@ final class GroupRun {
         void load() {
             Commit required = history.lastAcknowledged();
             loop.<List<GroupRecord>>adopt(log.load())
-                    .whenComplete((state, failure) -> guard(failure, () -> last = history.check(state, required)));
+                    .whenComplete(sim.checked(
+                            (state, failure) -> guard(failure, () -> last = history.check(state, required))));
         }
 
         void commit() {
@@ -283,7 +280,7 @@ final class GroupRun {
             Commit commit = history.commit(last, changes);
             last = commit;
             log.append(commit.changes())
-                    .whenComplete((stored, failure) -> guard(failure, () -> history.acknowledged(commit)));
+                    .whenComplete(sim.checked((stored, failure) -> guard(failure, () -> history.acknowledged(commit))));
         }
     }
 }

@@ -76,14 +76,9 @@ final class PipeliningProducer {
             writer.append(
                             random.flip() ? records : EncodedRecords.encode(records, Codec.NONE),
                             AppendOptions.DEFAULT.withProducer(batch.number()))
-                    .whenComplete((result, failure) -> {
-                        // A future would swallow the violation.
-                        try {
-                            onResponse(batch, writer, result, failure, responsesLost);
-                        } catch (AssertionError violation) {
-                            sim.fail(String.valueOf(violation.getMessage()), violation);
-                        }
-                    });
+                    .whenComplete(sim.checked((result, failure) -> {
+                        onResponse(batch, writer, result, failure, responsesLost);
+                    }));
         }
     }
 

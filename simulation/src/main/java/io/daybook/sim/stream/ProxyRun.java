@@ -268,7 +268,7 @@ final class ProxyRun {
                             .withCaller(name),
                     append.payloads().stream().map(LogRecord::of).toList(),
                     AppendOptions.DEFAULT.withProducer(number));
-            response.whenComplete(StreamHistory.checked(sim, (result, failure) -> {
+            response.whenComplete(sim.checked((result, failure) -> {
                 if (generation != attempt) {
                     // The client has given up on this attempt, because its proxy was killed.
                     return;
@@ -336,19 +336,18 @@ final class ProxyRun {
 
     private void follow(StreamReader from, ReaderHistory into) {
         long next = from.offset();
-        from.next(1 + random.below(50), 1 << 16, Duration.ofSeconds(5))
-                .whenComplete(StreamHistory.checked(sim, (records, failure) -> {
-                    if (failure == null) {
-                        records.forEach(into::record);
-                        decode(records.batches(), next, into);
-                        follow(from, into);
-                    } else if (Futures.cause(failure) instanceof StreamException.ReadStalled
-                            || Futures.cause(failure) instanceof StreamException.Unavailable) {
-                        follow(from, into);
-                    } else {
-                        sim.fail("SI35 is broken: a reader stopped at offset " + from.offset(), failure);
-                    }
-                }));
+        from.next(1 + random.below(50), 1 << 16, Duration.ofSeconds(5)).whenComplete(sim.checked((records, failure) -> {
+            if (failure == null) {
+                records.forEach(into::record);
+                decode(records.batches(), next, into);
+                follow(from, into);
+            } else if (Futures.cause(failure) instanceof StreamException.ReadStalled
+                    || Futures.cause(failure) instanceof StreamException.Unavailable) {
+                follow(from, into);
+            } else {
+                sim.fail("SI35 is broken: a reader stopped at offset " + from.offset(), failure);
+            }
+        }));
     }
 
     /** Decodes batches that were returned in their stored format, as a client does. */

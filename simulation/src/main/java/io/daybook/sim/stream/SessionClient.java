@@ -95,7 +95,7 @@ final class SessionClient {
                 ? AppendOptions.DEFAULT.withExpectedOffset(random.below(300))
                 : AppendOptions.DEFAULT;
         session.append(random.flip() ? EncodedRecords.encode(records, Codec.NONE) : records, options)
-                .whenComplete((result, failure) -> {
+                .whenComplete(sim.checked((result, failure) -> {
                     inFlight--;
                     if (result != null) {
                         append.acknowledged(sim.now(), result.firstOffset(), 0);
@@ -107,7 +107,7 @@ final class SessionClient {
                         session.close();
                         sim.later(random.magnitude(5_000_000, 1_000_000_000), this::begin);
                     }
-                });
+                }));
     }
 
     private void onFailure(Append append, Throwable failure) {
@@ -133,13 +133,13 @@ final class SessionClient {
         if (target == null && attemptsLeft > 0) {
             retry.run();
         } else if (target != null) {
-            target.resolve(Target.named("s"), attempt).whenComplete((stored, failure) -> {
+            target.resolve(Target.named("s"), attempt).whenComplete(sim.checked((stored, failure) -> {
                 if (stored != null) {
                     append.resolved(stored.isPresent(), attempt.firstOffset());
                 } else if (attemptsLeft > 0) {
                     retry.run();
                 }
-            });
+            }));
         }
     }
 

@@ -68,7 +68,7 @@ public final class SimProxyLinks implements OtherProxies {
         sim.later(delayNanos(), () -> {
             OwnedStreams proxy = proxies.apply(address);
             if (proxy != null) {
-                request.apply(proxy).whenComplete((result, failure) -> respond(response, result, failure));
+                request.apply(proxy).whenComplete(sim.checked((result, failure) -> respond(response, result, failure)));
             }
         });
         sim.later(TIMEOUT.toNanos(), () -> {

@@ -102,10 +102,10 @@ final class SimSession implements Appends {
             // A restarted proxy does not know this session.
             return;
         }
-        appends.append(records, options).whenComplete((result, failure) -> {
+        appends.append(records, options).whenComplete(sim.checked((result, failure) -> {
             lastResponseNanos = delay(lastResponseNanos);
             sim.later(lastResponseNanos - sim.now(), () -> onResponse(result, failure));
-        });
+        }));
     }
 
     private void onResponse(@Nullable AppendResult result, @Nullable Throwable failure) {

@@ -1,6 +1,5 @@
 package io.daybook.sim.stream;
 
-import io.daybook.sim.SimWorld;
 import io.daybook.stream.Gap;
 import io.daybook.stream.ReadRecord;
 import java.util.ArrayList;
@@ -9,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -314,17 +312,6 @@ final class StreamHistory {
         if (!ok) {
             throw violation(invariant, message, values);
         }
-    }
-
-    /** Wraps a callback, so that a failed check fails the run. The callback's future would swallow the error. */
-    static <T> BiConsumer<T, Throwable> checked(SimWorld sim, BiConsumer<T, Throwable> callback) {
-        return (result, failure) -> {
-            try {
-                callback.accept(result, failure);
-            } catch (AssertionError violation) {
-                sim.fail(String.valueOf(violation.getMessage()), violation);
-            }
-        };
     }
 
     private static AssertionError violation(String invariant, String message, @Nullable Object... values) {

@@ -1,7 +1,6 @@
 package io.daybook.sim.stream;
 
 import io.daybook.base.config.DataSize;
-import io.daybook.base.error.BrokenInvariantException;
 import io.daybook.base.exec.Futures;
 import io.daybook.namespace.Namespace;
 import io.daybook.sim.SimFaults;
@@ -133,7 +132,12 @@ final class StreamRun {
         world.ledgers.appendFailurePerMille(0);
         world.ledgers.failCreates(0);
         sim.heal();
-        finish();
+        try {
+            finish();
+        } catch (StreamException.DataLost lost) {
+            // The simulated ledgers lose data only by being deleted.
+            throw new AssertionError("SI28 is broken: " + lost.getMessage(), lost);
+        }
     }
 
     private void enableRandomFaults() {
@@ -237,6 +241,7 @@ final class StreamRun {
     }
 
     private void trackCall(String process, CompletableFuture<?> call) {
+        call.whenComplete((result, failure) -> sim.checkForBug(failure));
         pendingCalls.computeIfAbsent(process, none -> new ArrayList<>()).add(call);
     }
 
@@ -259,29 +264,14 @@ final class StreamRun {
         WriterOptions options =
                 random.below(4) == 0 ? WriterOptions.waiting(Duration.ofSeconds(20)) : WriterOptions.takingOver();
         CompletableFuture<StreamWriter> opening = namespace.openWriter("s", options);
-        opening.whenComplete((writer, failure) -> failOnBug(failure));
         trackCall(process, opening.thenAccept(writer -> {
-            writer.closed().whenComplete((closed, failure) -> failOnBug(failure));
+            writer.closed().whenComplete((closed, failure) -> sim.checkForBug(failure));
             StreamWriter before = writers.put(process, writer);
             if (before != null) {
                 before.abort();
             }
             resolve(writer);
         }));
-    }
-
-    /**
-     * Fails the run on an internal error. Such an error only closes the affected writer, so the simulator would not
-     * notice it otherwise.
-     */
-    private void failOnBug(@Nullable Throwable failure) {
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (String.valueOf(cause.getMessage()).contains("internal error")
-                    || cause instanceof BrokenInvariantException) {
-                sim.fail("a writer met an internal error", cause);
-                return;
-            }
-        }
     }
 
     // ---- appends
@@ -308,7 +298,7 @@ final class StreamRun {
     private CompletableFuture<AppendResult> send(StreamWriter writer, Append append, AppendOptions options) {
         append.sent();
         return writer.append(append.payloads().stream().map(LogRecord::of).toList(), options)
-                .whenComplete(StreamHistory.checked(sim, (result, failure) -> {
+                .whenComplete(sim.checked((result, failure) -> {
                     if (result != null) {
                         append.acknowledged(sim.now(), result.firstOffset(), writer.epoch());
                     } else if (Futures.cause(failure) instanceof StreamException known) {
@@ -333,24 +323,22 @@ final class StreamRun {
         producer.inFlight = true;
         producer.currentProcess = process;
         ProducerSequence number = new ProducerSequence(ProducerSequence.idOf(producer.name), 0, producer.sequence);
-        send(writer, append, AppendOptions.DEFAULT.withProducer(number))
-                .whenComplete(StreamHistory.checked(sim, (result, failure) -> {
-                    producer.inFlight = false;
-                    if (result != null) {
-                        producer.sequence++;
-                        producer.current = null;
-                    } else if (Futures.cause(failure) instanceof StreamException.SequenceGap
-                            || Futures.cause(failure) instanceof StreamException.UnknownProducer) {
-                        StreamHistory.require(
-                                false, "SI8", "the stream forgot producer %s: %s", producer.name, failure);
-                    }
-                }));
+        send(writer, append, AppendOptions.DEFAULT.withProducer(number)).whenComplete(sim.checked((result, failure) -> {
+            producer.inFlight = false;
+            if (result != null) {
+                producer.sequence++;
+                producer.current = null;
+            } else if (Futures.cause(failure) instanceof StreamException.SequenceGap
+                    || Futures.cause(failure) instanceof StreamException.UnknownProducer) {
+                StreamHistory.require(false, "SI8", "the stream forgot producer %s: %s", producer.name, failure);
+            }
+        }));
     }
 
     private void resolve(StreamWriter writer) {
         for (UnresolvedAppend unresolvedAppend : List.copyOf(unresolved)) {
             if (unresolvedAppend.attempt().epoch() < writer.epoch()) {
-                writer.resolve(unresolvedAppend.attempt()).whenComplete(StreamHistory.checked(sim, (found, failure) -> {
+                writer.resolve(unresolvedAppend.attempt()).whenComplete(sim.checked((found, failure) -> {
                     if (failure == null && unresolved.remove(unresolvedAppend)) {
                         unresolvedAppend
                                 .append()
@@ -365,7 +353,7 @@ final class StreamRun {
 
     private void barrier(StreamWriter writer) {
         long committed = writer.committedTail();
-        writer.barrier().whenComplete(StreamHistory.checked(sim, (result, failure) -> {
+        writer.barrier().whenComplete(sim.checked((result, failure) -> {
             StreamHistory.require(
                     failure != null || result >= committed,
                     "SI18",
@@ -409,7 +397,7 @@ final class StreamRun {
         }
 
         private void follow(StreamReader from, ReaderHistory into) {
-            from.next().whenComplete(StreamHistory.checked(sim, (records, failure) -> {
+            from.next().whenComplete(sim.checked((records, failure) -> {
                 if (failure == null) {
                     into.gaps(records.gaps());
                     records.forEach(into::record);

@@ -137,7 +137,7 @@ final class StreamWorld {
         while (reader.offset() < tail) {
             Records batch = await(reader.next(1_000, 1 << 20, Duration.ofMinutes(5)));
             if (batch.isEmpty()) {
-                throw new AssertionError("nothing at offset %d of %d".formatted(reader.offset(), tail));
+                throw new AssertionError("SI35 is broken: nothing at offset %d of %d".formatted(reader.offset(), tail));
             }
             batch.forEach(all::add);
         }

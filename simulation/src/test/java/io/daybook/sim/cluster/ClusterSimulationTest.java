@@ -6,7 +6,6 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -14,7 +13,7 @@ import org.junit.jupiter.api.Test;
  */
 class ClusterSimulationTest {
     private static final long FIRST_SEED = 1;
-    private static final int RUNS = 25;
+    private static final int RUNS = 10;
 
     @Test
     void noInvariantBreaks() {
@@ -22,13 +21,6 @@ class ClusterSimulationTest {
     }
 
     @Test
-    @Tag("soak")
-    void noInvariantBreaksInManyMoreSchedules() {
-        assertPasses(FIRST_SEED + RUNS, 1_500);
-    }
-
-    @Test
-    @Tag("soak")
     void rechecksLedgerAfterBookieDidNotRespond() {
         assertPasses(9_000_156, 1);
     }

@@ -20,35 +20,22 @@ import io.daybook.sim.SimNode;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimWorld;
+import io.daybook.sim.WithoutLeakDetection;
 import io.netty.buffer.Unpooled;
-import io.netty.util.ResourceLeakDetector;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Regression tests for failures that involve clients and several bookies. They run the production classes in a
  * simulated cluster.
  */
+@ExtendWith(WithoutLeakDetection.class)
 final class LedgerRegressionTest {
     private static final Replication THREE_BOOKIES = new Replication(3, 3, 2);
-
-    private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
-
-    @BeforeEach
-    void disableLeakDetection() {
-        // A crashed node does not release its buffers.
-        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
-    }
-
-    @AfterEach
-    void restoreLeakDetection() {
-        ResourceLeakDetector.setLevel(level);
-    }
 
     /**
      * RG-02: a recovery trusted a bookie that had lost its data when the bookie reported that a ledger had no further

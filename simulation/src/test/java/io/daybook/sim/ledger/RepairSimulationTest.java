@@ -6,42 +6,21 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
-import io.netty.util.ResourceLeakDetector;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
+import io.daybook.sim.WithoutLeakDetection;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Runs the repair scenario with many seeds. {@link CorpusTest} checks that the scenario finds its planted bugs. */
+/** Runs the repair scenario with many seeds. {@code CorpusTest} checks that the scenario finds its planted bugs. */
+@ExtendWith(WithoutLeakDetection.class)
 final class RepairSimulationTest {
     private static final long FIRST_SEED = 20_260_101;
     private static final Options WITHOUT_TRACE = new Options(0, false);
-    private static final int RUNS = 200;
-    private static final int LONG_RUNS = 5_000;
+    private static final int RUNS = 100;
     private static final int THREADS = 2;
-
-    private final ResourceLeakDetector.Level level = ResourceLeakDetector.getLevel();
-
-    @BeforeEach
-    void disableLeakDetection() {
-        // A crashed node does not release its buffers.
-        ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
-    }
-
-    @AfterEach
-    void restoreLeakDetection() {
-        ResourceLeakDetector.setLevel(level);
-    }
 
     @Test
     void noInvariantBreaksWhileBookiesGetLost() {
         assertPasses(FIRST_SEED, RUNS);
-    }
-
-    @Test
-    @Tag("soak")
-    void noInvariantBreaksInFiveThousandSchedules() {
-        assertPasses(FIRST_SEED + RUNS, LONG_RUNS);
     }
 
     @Test

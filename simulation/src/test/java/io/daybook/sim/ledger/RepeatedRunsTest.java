@@ -46,7 +46,7 @@ final class RepeatedRunsTest {
     }
 
     @Test
-    @Tag("soak")
+    @Tag("process")
     void hashesAreTheSameInTheInterpreter() throws Exception {
         assertSameInAnotherJvm("-Xint");
     }

@@ -17,6 +17,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -40,15 +42,22 @@ class CrashPointTest {
     // The index of the record during which the ledger fails, or -1.
     private int ledgerFailureIndex = -1;
 
-    @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4, 5})
-    void survivesWriterCrashAtAnyPoint(long seed) {
-        crashAtEveryWrite(seed);
+    @Test
+    void survivesWriterCrashAtAnyPoint() {
+        crashAtEveryWrite(1);
     }
 
+    @Test
+    void survivesWriterCrashDuringRepair() {
+        ledgerFailureIndex = 25;
+        crashAtEveryWrite(1);
+    }
+
+    @Tag("process")
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4, 5})
-    void survivesWriterCrashDuringRepair(long seed) {
+    @ValueSource(longs = {2, 3, 4, 5})
+    void survivesWriterCrashInOtherSchedules(long seed) {
+        crashAtEveryWrite(seed);
         ledgerFailureIndex = 25;
         crashAtEveryWrite(seed);
     }

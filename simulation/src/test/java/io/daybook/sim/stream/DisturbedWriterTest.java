@@ -3,6 +3,7 @@ package io.daybook.sim.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.error.BrokenInvariantException;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.LedgerClient;
@@ -179,6 +180,7 @@ class DisturbedWriterTest {
     /** The simulator fails the test if an exception reaches a loop. */
     @Test
     void stopsOnlyAffectedWriterOnBrokenInvariant() {
+        world.sim.tolerate(BrokenInvariantException.class::isInstance);
         world.ledgers.skipEntryId(lastLedger().value());
 
         assertThatThrownBy(() -> world.await(append(1)))
@@ -194,6 +196,7 @@ class DisturbedWriterTest {
 
     @Test
     void stopsOnlyAffectedReaderOnUnexpectedException() {
+        world.sim.tolerate(IllegalStateException.class::isInstance);
         world.sim.runFor(Duration.ofSeconds(1));
         world.ledgers.throwOnRead(lastLedger().value());
 

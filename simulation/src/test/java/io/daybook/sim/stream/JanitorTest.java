@@ -52,6 +52,7 @@ final class JanitorTest {
 
     @Test
     void keepsMalformedTrashNodeAndPurgesOthers() {
+        world.sim.tolerate(IllegalStateException.class::isInstance);
         deletedStream();
         StreamId sortsFirst = new StreamId(1);
         world.await(
@@ -66,6 +67,7 @@ final class JanitorTest {
 
     @Test
     void skipsMalformedStreamIds() {
+        world.sim.tolerate(IllegalArgumentException.class::isInstance);
         deletedStream();
         world.await(operator.ensure(layout.streams() + "/00/0-no-id", operatorLoop));
         world.await(operator.ensure(layout.trashDirectory() + "/0-no-id", operatorLoop));

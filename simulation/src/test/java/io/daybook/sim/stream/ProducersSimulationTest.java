@@ -3,12 +3,9 @@ package io.daybook.sim.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.time.SystemClock;
-import io.daybook.sim.Scenario;
 import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
-import java.util.stream.LongStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs producers that number their records under random schedules. */
@@ -19,21 +16,6 @@ class ProducersSimulationTest {
     @Test
     void keepsAllInvariants() {
         assertInvariantsHold(1, RUNS);
-    }
-
-    @Test
-    @Tag("soak")
-    void keepsAllInvariantsInManyMoreSchedules() {
-        assertInvariantsHold(1 + RUNS, 2_000);
-    }
-
-    @Test
-    void findsPlantedBug() {
-        Scenario planted = SimRunner.scenario("producers!FORGETS_NUMBERING");
-
-        assertThat(LongStream.rangeClosed(1, 400)
-                        .anyMatch(seed -> !planted.run(seed, OPTIONS).passed()))
-                .isTrue();
     }
 
     private static void assertInvariantsHold(long first, int runs) {

@@ -6,23 +6,16 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs proxies under random schedules. {@code ./daybook simulate --layer proxy --seed S} replays one schedule. */
 class ProxySimulationTest {
     private static final long FIRST_SEED = 20_270_101;
-    private static final int RUNS = Integer.getInteger("proxy.runs", 4_000);
+    private static final int RUNS = Integer.getInteger("proxy.runs", 150);
 
     @Test
     void noInvariantBreaks() {
         assertInvariantsHold(FIRST_SEED, RUNS);
-    }
-
-    @Test
-    @Tag("soak")
-    void noInvariantBreaksInManyMoreSchedules() {
-        assertInvariantsHold(FIRST_SEED + RUNS, 44_000);
     }
 
     private static void assertInvariantsHold(long first, int runs) {

@@ -65,7 +65,7 @@ class ReadersAcrossEventsTest {
     }
 
     @Test
-    @Tag("soak")
+    @Tag("process")
     void reachesTailAfterEveryPairOfEventsInManySchedules() {
         for (long seed = 2; seed < 20; seed++) {
             playPairs(seed);

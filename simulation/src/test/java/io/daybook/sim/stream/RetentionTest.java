@@ -388,6 +388,7 @@ final class RetentionTest {
 
     @Test
     void maintainsOtherStreamsDespiteUnreadableOrStrayNodes() {
+        world.sim.tolerate(IllegalStateException.class::isInstance);
         StreamWriter writer = create(UNCOMPRESSED.withRetention(Retention.of(Duration.ofMinutes(1))));
         append(writer, 1);
         world.await(writer.close());

@@ -62,6 +62,7 @@ final class AsyncTest {
 
     @Test
     void startsSequenceOnLoopAndReportsExceptionAsFailure() {
+        world.tolerate(IllegalStateException.class::isInstance);
         assertThat(world.await(Async.on(loop, () -> loop.completed(loop.inLoop()))))
                 .isTrue();
         assertThatThrownBy(() -> world.await(Async.on(loop, () -> {
@@ -143,6 +144,8 @@ final class AsyncTest {
 
     @Test
     void failsIfStepThrowsOrReturnsNull() {
+        world.tolerate(IllegalStateException.class::isInstance);
+        world.tolerate(NullPointerException.class::isInstance);
         assertThatThrownBy(() -> world.await(Async.forEach(loop, numbers(2), 1, item -> {
                     throw new IllegalStateException("thrown");
                 })))
@@ -170,6 +173,7 @@ final class AsyncTest {
 
     @Test
     void forEachWaitsForStepsInFlightAndFailsIfIteratorThrows() {
+        world.tolerate(NumberFormatException.class::isInstance);
         Iterable<Integer> items =
                 () -> Stream.of("1", "x").map(Integer::valueOf).iterator();
         Promise<Void> all = Async.forEach(loop, items, 2, this::pendingStep);

@@ -147,6 +147,8 @@ final class PeriodicTaskTest {
 
     @Test
     void keepsRunningAfterARunThrowsFailsOrReturnsNull() {
+        world.tolerate(IllegalStateException.class::isInstance);
+        world.tolerate(NullPointerException.class::isInstance);
         task(() -> switch (runs.size()) {
                     case 1 -> throw new IllegalStateException("thrown");
                     case 2 -> loop.failed(new IOException("failed"));

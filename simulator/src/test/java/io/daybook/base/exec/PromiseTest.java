@@ -164,6 +164,7 @@ final class PromiseTest {
 
     @Test
     void rethrowsSuccessCallbackExceptionOnLoopWithoutCallingFailureCallback() {
+        world.tolerate(IllegalStateException.class::isInstance);
         List<Throwable> failures = new ArrayList<>();
 
         loop.enter(() -> loop.completed("value")
@@ -192,6 +193,7 @@ final class PromiseTest {
 
     @Test
     void recoverFailsWithTheExceptionOfItsFallback() {
+        world.tolerate(IllegalStateException.class::isInstance);
         Promise<String> recovered =
                 loop.call(() -> loop.<String>failed(new IOException("why")).recover(IOException.class, failure -> {
                     throw new IllegalStateException("fallback");

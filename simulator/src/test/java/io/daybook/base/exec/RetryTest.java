@@ -70,6 +70,7 @@ final class RetryTest {
 
     @Test
     void doesNotRetryAFailureThatIsNotRetryable() {
+        world.tolerate(IllegalStateException.class::isInstance);
         Promise<String> result = retry(MINUTE, Backoff.fixed(SECOND), () -> {
             throw new IllegalStateException("thrown");
         });
@@ -136,6 +137,8 @@ final class RetryTest {
 
     @Test
     void failsIfBackoffOrPredicateIsFaulty() {
+        world.tolerate(IllegalStateException.class::isInstance);
+        world.tolerate(IllegalArgumentException.class::isInstance);
         assertThatThrownBy(() -> world.await(retry(MINUTE, (failures, last) -> SECOND.negated(), this::failure)))
                 .hasMessageStartingWith("backoff delay must not be negative");
         assertThatThrownBy(() -> world.await(Retry.until(

@@ -68,7 +68,7 @@ public final class EncodedRecords extends AbstractList<LogRecord> implements Ran
     }
 
     /**
-     * Validates that a reader can decode every record of {@code body} (SI45). The caller must not modify the body's
+     * Validates that a reader can decode every record of {@code body}. The caller must not modify the body's
      * bytes afterwards. Validation allocates at most {@code plainBytesMax} bytes, whatever length the body declares.
      *
      * @param plainBytesMax the maximum size of the body after decompression

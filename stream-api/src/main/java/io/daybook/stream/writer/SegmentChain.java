@@ -752,6 +752,7 @@ final class SegmentChain implements OwnerLease.Listener {
 
     /** Stops the writer after an unexpected exception. The next owner recovers the stream from the stored entries. */
     void onBroken(RuntimeException bug) {
+        loop.reportBug(bug);
         LOG.error("stream={} the writer stops because of an internal error", env.name(), bug);
         giveUp("an internal error occurred", bug);
     }

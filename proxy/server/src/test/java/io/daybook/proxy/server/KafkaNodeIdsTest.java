@@ -31,6 +31,7 @@ final class KafkaNodeIdsTest {
 
     @Test
     void refusesAnotherAddressWithTheSameId() {
+        world.tolerate(IllegalArgumentException.class::isInstance);
         Map<Integer, String> seen = new HashMap<>();
         String first = null;
         String second = "";
@@ -50,6 +51,7 @@ final class KafkaNodeIdsTest {
 
     @Test
     void neverAdmitsTwoProxiesThatStartTogetherWithOneAddress() {
+        world.tolerate(IllegalArgumentException.class::isInstance);
         var both = List.of(start("a", "http://a", "kafka:9092"), start("b", "http://b", "kafka:9092"));
         world.runFor(SESSION_TIMEOUT.multipliedBy(3));
 
@@ -65,6 +67,7 @@ final class KafkaNodeIdsTest {
 
     @Test
     void waitsForTheSessionOfAKilledPredecessorWithAnotherUrl() {
+        world.tolerate(IllegalArgumentException.class::isInstance);
         world.await(start("a", "http://a", "kafka:9092"));
         world.node("a").kill();
 

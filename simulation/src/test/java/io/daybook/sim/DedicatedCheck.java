@@ -1,0 +1,73 @@
+package io.daybook.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.junit.platform.commons.support.HierarchyTraversalMode.TOP_DOWN;
+
+import java.lang.reflect.Method;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.platform.commons.support.AnnotationSupport;
+import org.junit.platform.commons.support.ReflectionSupport;
+
+/**
+ * A scripted test that fails with a planted bug. It takes the place of a replay if random schedules need long to find
+ * the bug, because it remains valid when the order of events changes.
+ *
+ * @param type the name of the test class, after {@code io.daybook.}
+ * @param arguments the arguments of a parameterized test
+ */
+record DedicatedCheck(String bug, String type, String method, List<?> arguments) {
+    static final List<DedicatedCheck> ALL = List.of(
+            new DedicatedCheck("BULK_FILE_RECYCLED", "bookie.server.BulkDataTest", "neverRecyclesAdoptedFile"),
+            new DedicatedCheck("SHARES_AN_EPOCH", "sim.stream.OwnerSuccessionTest", "rejectsSecondClaimOfAnEpoch"),
+            new DedicatedCheck(
+                    "TRUNCATES_THE_LAST", "sim.stream.OwnerSuccessionTest", "truncationKeepsTheLastClosedSegment"),
+            new DedicatedCheck(
+                    "DELETES_BY_NAME", "sim.stream.ReusedNamesTest", "doesNotApplyLateRequestsToRecreatedStream"),
+            new DedicatedCheck(
+                    "TRUSTS_CACHED_NAME", "sim.stream.ReusedNamesTest", "doesNotRouteOldNameToRenamedStream"),
+            new DedicatedCheck(
+                    "TRUSTS_OWN_CLOCK",
+                    "sim.stream.ClockSkewTest",
+                    "expiresRecordsAndProducersOnTime",
+                    List.of("janitor", 1, false)),
+            new DedicatedCheck(
+                    "KEEPS_TOO_LITTLE",
+                    "sim.stream.RetentionTest",
+                    "keepsBetweenOneAndTwoTimesTheSizeLimit",
+                    List.of(64)),
+            new DedicatedCheck("MISSES_WIPE", "sim.ledger.DurableAuditTest", "refillsBookieWipedWhileNoAuditorRan"),
+            new DedicatedCheck(
+                    "COLLECTS_AFTER_RESTORE",
+                    "bookie.server.RestoredMetadataTest",
+                    "keepsALostLedgerWhoseIdWasReusedAndDeleted"),
+            new DedicatedCheck(
+                    "IDLE_WRITER_STAYS", "sim.ledger.IdleWriterTest", "completesDrainWhileWriterIsIdle", List.of(0)));
+
+    DedicatedCheck(String bug, String type, String method) {
+        this(bug, type, method, List.of());
+    }
+
+    /** Sets the test up with the classes of {@code program}, and returns the failure of its method, or null. */
+    @Nullable
+    Throwable run(ClassLoader program) throws ClassNotFoundException {
+        Class<?> testClass = program.loadClass("io.daybook." + type);
+        Object test = ReflectionSupport.newInstance(testClass);
+        List<Method> methods = ReflectionSupport.findMethods(
+                testClass, candidate -> candidate.getName().equals(method), TOP_DOWN);
+        assertThat(methods).as("%s.%s", type, method).hasSize(1);
+        AnnotationSupport.findAnnotatedMethods(testClass, BeforeEach.class, TOP_DOWN)
+                .forEach(setUp -> ReflectionSupport.invokeMethod(setUp, test));
+        Throwable failure =
+                catchThrowable(() -> ReflectionSupport.invokeMethod(methods.get(0), test, arguments.toArray()));
+        // After a failure, the checks for leaks in a tear-down method would fail as well.
+        if (failure == null) {
+            AnnotationSupport.findAnnotatedMethods(testClass, AfterEach.class, TOP_DOWN)
+                    .forEach(tearDown -> ReflectionSupport.invokeMethod(tearDown, test));
+        }
+        return failure;
+    }
+}
