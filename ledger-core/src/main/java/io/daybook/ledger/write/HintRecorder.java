@@ -70,7 +70,9 @@ final class HintRecorder {
     }
 
     private void write() {
-        if (latest.equals(recorded)) {
+        // The list can become empty again. Stored hints are only added to, so there is then nothing to write.
+        if (latest.isEmpty() || latest.equals(recorded)) {
+            recorded = latest;
             writing = false;
             written.complete(true);
             return;
