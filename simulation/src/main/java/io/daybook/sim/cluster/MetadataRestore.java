@@ -1,14 +1,18 @@
 package io.daybook.sim.cluster;
 
+import io.daybook.base.error.BrokenInvariantException;
 import io.daybook.ledger.LedgerMetadata;
 import io.daybook.sim.SimMetadata;
 import io.daybook.sim.SimWorld;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataHandle;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,6 +81,7 @@ final class MetadataRestore {
         world.metadata().outage(true);
         world.runFor(OUTAGE);
         SortedMap<Long, LedgerMetadata> forgotten = cluster.ledgers();
+        world.tolerate(MetadataRestore::isRejectedChange);
         world.metadata().restore(backup);
         world.metadata().outage(false);
         forgotten.keySet().removeAll(cluster.ledgers().keySet());
@@ -118,5 +123,16 @@ final class MetadataRestore {
                         .formatted(copy.bookie().id(), copy.entries(), copy.ledger(), entries));
             }
         }
+    }
+
+    /**
+     * A surviving owner's change may not fit the restored metadata of its stream. {@link StreamMetadataHandle} expects
+     * this, and rejects the change without storing it.
+     */
+    private static boolean isRejectedChange(Throwable failure) {
+        return failure instanceof BrokenInvariantException
+                && Stream.of(failure.getStackTrace())
+                        .limit(2)
+                        .anyMatch(frame -> frame.getClassName().equals(StreamMetadata.class.getName()));
     }
 }
