@@ -1,7 +1,6 @@
 package io.daybook.bookie.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.daybook.base.tls.TestAuthority;
@@ -10,6 +9,8 @@ import io.daybook.base.tls.TlsMode;
 import io.daybook.base.tls.TlsSettings;
 import io.daybook.bookie.embedded.RawPeer.Answer;
 import io.daybook.bookie.embedded.RawPeer.Outcome;
+import io.daybook.bookie.gc.GcConfig;
+import io.daybook.bookie.server.BookieConfig;
 import io.daybook.bookie.server.SecurityConfig;
 import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Response;
@@ -32,6 +33,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -59,7 +61,8 @@ final class ServerBehaviourTest {
     @TempDir
     static Path directory;
 
-    // Has a plaintext bookie, a bookie with an authentication plug-in, and a bookie with TLS.
+    // Has a plaintext bookie, a bookie with an authentication plug-in, a bookie with TLS, and one that
+    // collects garbage continuously.
     private static EmbeddedBookies cluster;
 
     @BeforeAll
@@ -68,14 +71,24 @@ final class ServerBehaviourTest {
         SecurityConfig authenticating = new SecurityConfig(TlsSettings.OFF, rules, TwoStepProvider.NAME, false);
         TlsConfig files = new TestAuthority(directory, "authority").peer("bookie/b3");
         SecurityConfig upgrading = new SecurityConfig(new TlsSettings(TlsMode.COMPATIBLE, files), null, null, false);
-        cluster = EmbeddedBookies.start(EmbeddedBookies.Options.of(3).tuned(config -> {
+        cluster = EmbeddedBookies.start(EmbeddedBookies.Options.of(4).tuned(config -> {
             String home = config.journal().directory().toString();
-            return config.with(false, false)
+            return (home.contains("bookie-3") ? collecting(config) : config)
+                    .with(false, false)
                     .withSecurity(
                             home.contains("bookie-1")
                                     ? authenticating
                                     : home.contains("bookie-2") ? upgrading : SecurityConfig.OPEN);
         }));
+    }
+
+    private static BookieConfig collecting(BookieConfig config) {
+        return config.toBuilder()
+                .gc(new GcConfig(Duration.ofSeconds(1), Duration.ofSeconds(2)))
+                .storage(config.storage().toBuilder()
+                        .flushInterval(Duration.ofSeconds(1))
+                        .build())
+                .build();
     }
 
     @AfterAll
@@ -105,11 +118,8 @@ final class ServerBehaviourTest {
 
     @SuppressWarnings("unchecked")
     private static void run(int number, Map<String, Object> scenario) throws Exception {
-        if (number >= GARBAGE) {
-            abort("garbage collection would take the ledgers of the other scenarios, which have no metadata either");
-        }
         boolean readOnly = number == 52 || number == 53;
-        int bookie = number < FIRST_AUTHENTICATION_SCENARIO ? 0 : number < TLS ? 1 : 2;
+        int bookie = number < FIRST_AUTHENTICATION_SCENARIO ? 0 : number < TLS ? 1 : number < GARBAGE ? 2 : 3;
         cluster.bookie(0).readOnly(readOnly).get(10, TimeUnit.SECONDS);
         try (RawPeer peer = new RawPeer(cluster.address(bookie))) {
             List<Map<String, Object>> steps = (List<Map<String, Object>>) scenario.get("steps");
@@ -124,6 +134,16 @@ final class ServerBehaviourTest {
     private static void step(RawPeer peer, int number, Map<String, Object> step, List<Map<String, Object>> all)
             throws IOException, GeneralSecurityException {
         String name = (String) step.get("send");
+        if (name.startsWith("(garbage collection")) {
+            // The next step reads an entry of the ledger.
+            byte[] read = HexFormat.of()
+                    .parseHex((String) all.get(all.indexOf(step) + 1).get("requestFrameHex"));
+            Awaitility.await("the ledger is collected")
+                    .atMost(Duration.ofMinutes(1))
+                    .until(() -> peer.send(read)
+                            && !meaning(peer.receive(RESPONSE_TIMEOUT).frame()).contains("READ OK"));
+            return;
+        }
         Deviation deviation = Deviation.of(number, name);
         byte[] frame = HexFormat.of().parseHex((String) step.get("requestFrameHex"));
         boolean sent = peer.send(frame);
@@ -157,7 +177,7 @@ final class ServerBehaviourTest {
             byte[] recorded = HexFormat.of().parseHex((String) step.get("responseFrameHex"));
             byte[] bare = Arrays.copyOfRange(recorded, 4, recorded.length);
             assertThat(actual).as(name).isEqualTo(meaning(bare));
-            if (number >= FIRST_AUTHENTICATION_SCENARIO) {
+            if (number >= FIRST_AUTHENTICATION_SCENARIO && number < GARBAGE) {
                 assertThat(response.frame()).as(name).isEqualTo(bare);
             }
         }
