@@ -10,10 +10,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how the launcher identifies the commit, in a fake checkout with a Git repository. */
+@Tag("process")
 final class LauncherCommitTest {
     // The fake java prints the commit that it is given, with HEAD for the current one. The fake mvn builds nothing.
     private static final String SETUP = """
