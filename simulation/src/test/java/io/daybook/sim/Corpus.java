@@ -17,7 +17,7 @@ final class Corpus {
 
     private static final Path FILE = Path.of("src/test/resources/corpus.txt");
     private static final Options WITHOUT_TRACE = new Options(0, false);
-    private static final long SEARCH_RUNS_MAX = 200_000;
+    static final long SEARCH_RUNS_MAX = 200_000;
 
     private Corpus() {}
 

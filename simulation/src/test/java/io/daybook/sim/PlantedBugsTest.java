@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,6 +51,23 @@ final class PlantedBugsTest {
         assertThat(test.run(PlantedProgram.with(PlantedBug.named(test.bug()))))
                 .as("%s", test)
                 .isInstanceOfAny(AssertionError.class, DaybookException.class);
+    }
+
+    /** A dedicated test does not show that the scenario reaches the bug. The seeds are fixed, so a miss is a failure. */
+    @Tag("soak")
+    @ParameterizedTest
+    @FieldSource("io.daybook.sim.DedicatedCheck#ALL")
+    void theScenarioAlsoFindsEachBugThatHasADedicatedTest(DedicatedCheck test) {
+        PlantedBug bug = PlantedBug.named(test.bug());
+        BugSearch search = new BugSearch(bug);
+        long runs = SimRunner.scenario(bug.scenario()).runs(Corpus.SEARCH_RUNS_MAX);
+
+        assertThat(search.run(1, runs, Runtime.getRuntime().availableProcessors()))
+                .as(
+                        "a run that finds %s, among %d; other failure: %s",
+                        bug, search.runCount(), search.unrelatedFailure())
+                .isNotNull();
+        System.out.printf("Soak: %s was found with the seed %d%n", bug, search.runCount());
     }
 
     @Test
