@@ -109,6 +109,12 @@
                   <version>${stock.bookkeeper.version}</version>
                 </artifactItem>
                 <artifactItem>
+                  <groupId>org.rocksdb</groupId>
+                  <artifactId>rocksdbjni</artifactId>
+                  <version>${rocksdb.version}</version>
+                  <classifier>${rocksdb.classifier}</classifier>
+                </artifactItem>
+                <artifactItem>
                   <groupId>org.apache.commons</groupId>
                   <artifactId>commons-configuration2</artifactId>
                   <version>2.12.0</version>

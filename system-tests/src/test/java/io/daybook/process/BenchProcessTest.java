@@ -1,13 +1,13 @@
 package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardWatchEventKinds;
-import java.nio.file.WatchService;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -102,18 +102,15 @@ class BenchProcessTest {
     }
 
     private void signalDuringStartup(String... arguments) throws Exception {
-        try (WatchService watch = data().getFileSystem().newWatchService()) {
-            data().register(watch, StandardWatchEventKinds.ENTRY_CREATE);
-            try (DaybookProcess run = bench(arguments)) {
-                awaitTheSecondBookie(run, watch);
+        try (DaybookProcess run = bench(arguments)) {
+            awaitTheSecondBookie(run);
 
-                // Send SIGTERM instead of SIGINT, which the process may have been started to ignore.
-                run.process().toHandle().destroy();
+            // Send SIGTERM instead of SIGINT, which the process may have been started to ignore.
+            run.process().toHandle().destroy();
 
-                assertThat(run.exitCode()).as(run.errors()).isEqualTo(143);
-                assertThat(run.errors()).contains("daybook: interrupted; there is no result");
-                assertThat(run.output()).isEmpty();
-            }
+            assertThat(run.exitCode()).as(run.errors()).isEqualTo(143);
+            assertThat(run.errors()).contains("daybook: interrupted; there is no result");
+            assertThat(run.output()).isEmpty();
         }
 
         assertThat(data()).isEmptyDirectory();
@@ -140,18 +137,15 @@ class BenchProcessTest {
 
     @Test
     void theServersExitIfTheBenchmarkIsKilled() throws Exception {
-        try (WatchService watch = data().getFileSystem().newWatchService()) {
-            data().register(watch, StandardWatchEventKinds.ENTRY_CREATE);
-            try (DaybookProcess run = bench("write", "--duration", "1h", "--warmup", "0s")) {
-                awaitTheSecondBookie(run, watch);
-                // Find the servers as descendants, because the command line of a process is empty while it calls exec.
-                List<ProcessHandle> running = run.process().descendants().toList();
+        try (DaybookProcess run = bench("write", "--duration", "1h", "--warmup", "0s")) {
+            awaitTheSecondBookie(run);
+            // Find the servers as descendants, because the command line of a process is empty while it calls exec.
+            List<ProcessHandle> running = run.process().descendants().toList();
 
-                run.kill();
+            run.kill();
 
-                for (ProcessHandle server : running) {
-                    server.onExit().get(1, TimeUnit.MINUTES);
-                }
+            for (ProcessHandle server : running) {
+                server.onExit().get(1, TimeUnit.MINUTES);
             }
         }
 
@@ -159,12 +153,15 @@ class BenchProcessTest {
     }
 
     /** Waits until the second bookie is being started, so that the cluster is only partly up. */
-    private void awaitTheSecondBookie(DaybookProcess run, WatchService watch) throws Exception {
-        Path folder = data().resolve((Path) watch.take().pollEvents().get(0).context());
-        folder.register(watch, StandardWatchEventKinds.ENTRY_CREATE);
-        while (!Files.exists(folder.resolve("bookie-1.log"))) {
-            watch.take().reset();
-        }
+    private void awaitTheSecondBookie(DaybookProcess run) {
+        // A comparison also creates files that do not belong to the cluster.
+        await().atMost(Duration.ofMinutes(3))
+                .pollInterval(Duration.ofMillis(10))
+                .until(() -> {
+                    try (Stream<Path> directories = Files.list(data())) {
+                        return directories.anyMatch(each -> Files.exists(each.resolve("bookie-1.log")));
+                    }
+                });
         assertThat(run.process().descendants()).as("ZooKeeper and a bookie").hasSizeGreaterThan(1);
     }
 }

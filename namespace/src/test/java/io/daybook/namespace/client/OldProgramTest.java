@@ -1,11 +1,15 @@
 package io.daybook.namespace.client;
 
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import java.io.InputStream;
 import java.lang.reflect.Method;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests that a program compiled against an earlier commit runs on the current classes without recompilation.
@@ -15,8 +19,13 @@ final class OldProgramTest {
 
     @Test
     @Timeout(60)
-    void runsProgramCompiledAgainstCommit49a57d6() throws Exception {
-        URL classes = OldProgramTest.class.getResource("program-of-49a57d6.jar");
+    void runsProgramCompiledAgainstCommit49a57d6(@TempDir Path directory) throws Exception {
+        // A class loader cannot read a jar inside the test jar of this module, so the program is copied.
+        Path jar = directory.resolve("program.jar");
+        try (InputStream program = OldProgramTest.class.getResourceAsStream("program-of-49a57d6.jar")) {
+            Files.copy(program, jar);
+        }
+        URL classes = jar.toUri().toURL();
 
         try (EmbeddedBookies cluster = EmbeddedBookies.start(EmbeddedBookies.Options.of(3));
                 URLClassLoader loader =
