@@ -127,6 +127,8 @@
 
     <!-- A tag moves a test from the default run to a suite, which -Dsuite=NAME runs; see docs/testing.md -->
     <tests.excluded>process,interop,kafka,deploy,soak,benchmark</tests.excluded>
+    <groups />
+    <tests.included>${groups}</tests.included>
     <tests.reports>${project.build.directory}/surefire-reports</tests.reports>
     <!-- One more than the cores that the time budget assumes, because many tests wait for a timeout or a disk -->
     <tests.processes>3</tests.processes>
@@ -731,6 +733,7 @@
             <reuseForks>true</reuseForks>
             <!-- The same order on every file system, with the slow packages (sim, process) first -->
             <runOrder>reversealphabetical</runOrder>
+            <groups>${tests.included}</groups>
             <excludedGroups>${tests.excluded}</excludedGroups>
             <reportsDirectory>${tests.reports}</reportsDirectory>
             <redirectTestOutputToFile>${tests.quiet}</redirectTestOutputToFile>
@@ -982,6 +985,33 @@
         <tests.jit />
         <tests.processes>1</tests.processes>
         <tests.quiet>false</tests.quiet>
+        <tests.leakDetection>paranoid</tests.leakDetection>
+      </properties>
+    </profile>
+    <profile>
+      <!-- -Dgroups=long: a deprecated alias for these suites -->
+      <id>long-group</id>
+      <activation>
+        <property>
+          <name>groups</name>
+          <value>long</value>
+        </property>
+      </activation>
+      <properties>
+        <tests.included>process,kafka,soak,benchmark</tests.included>
+      </properties>
+    </profile>
+    <profile>
+      <!-- -Dgroups=external: a deprecated alias for these suites -->
+      <id>external-group</id>
+      <activation>
+        <property>
+          <name>groups</name>
+          <value>external</value>
+        </property>
+      </activation>
+      <properties>
+        <tests.included>interop,kafka,deploy</tests.included>
       </properties>
     </profile>
     <profile>

@@ -48,6 +48,8 @@ find_sources() (
         module=${module%/pom.xml}
         [ ! -d "$module/src/main" ] || set -- "$module/pom.xml" "$module/src/main" "$@"
     done
+    # This parent has no sources of its own.
+    [ ! -f proxy/pom.xml ] || set -- proxy/pom.xml "$@"
     find pom.xml .mvn "$@" -print
 )
 

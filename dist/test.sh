@@ -2,6 +2,8 @@
 # shellcheck shell=sh disable=SC2154
 
 all_suites="default process interop kafka deploy soak benchmark"
+fork_errors='The forked VM terminated|There was an error in the forked process|There was a timeout in the fork'
+fork_errors="$fork_errors|Error occurred in starting fork|Error while executing forked tests"
 
 test_usage() {
     cat <<'USAGE'
@@ -18,7 +20,8 @@ Builds everything and runs tests. Without arguments, runs the static checks and 
                       benchmark  limits on time, memory and disk traffic; needs an idle machine
   --all             Run every suite, even if an earlier one fails.
   --duration TIME   The time that the searches of the soak suite share, such as 90s, 30m or 8h. Default: 10m.
-  --seed N          The first seed. Default: 1, but a fresh one for soak tests.
+  --seed N          The seed of property tests and kill tests (default: 1), and the first seed of soak tests
+                    (default: a fresh one).
   CLASS[#METHOD]    Run only these tests, without the static checks. * matches any text. They may belong to any
                     suite, unless --suite is given.
 USAGE
@@ -56,7 +59,7 @@ parse_seed() {
 }
 
 parse_test_options() {
-    suites='' seconds='' seed='' names=''
+    suites='' seconds='' seed='' names='' leaks=''
     while [ $# -gt 0 ]; do
         option=$1
         shift
@@ -71,7 +74,10 @@ parse_test_options() {
             --suite=*) add_suite "${option#*=}" ;;
             --duration=*) parse_duration "${option#*=}" ;;
             --seed=*) parse_seed "${option#*=}" ;;
-            --all) for each in $all_suites; do add_suite "$each"; done ;;
+            --all)
+                for each in $all_suites; do add_suite "$each"; done
+                leaks=-Dtests.leakDetection=paranoid
+                ;;
             -h | --help) test_usage && exit 0 ;;
             -* | "") bad_usage "unknown option '$option' for test; see daybook test --help." ;;
             *) names=${names:+$names,}$option ;;
@@ -103,6 +109,7 @@ run_suite() {
     # Maven continues after a failed test, so that one run shows all failures. The reports decide the result.
     set -- -B --no-transfer-progress --fail-at-end -Dmaven.test.failure.ignore "-Dtests.reports=$out/reports"
     [ -z "$names" ] || set -- "$@" -Dquick -pl "$modules" -am "-Dtest=$names"
+    [ -z "$leaks" ] || [ "$suite" = benchmark ] || set -- "$@" "$leaks"
     first_seed=$seed
     settings=
     case $suite in
@@ -137,8 +144,12 @@ run_suite() {
             verdict=FAILED
         fi
         # A compiler error or a crashed test JVM is in no report.
-        if [ ! -f "$out/built" ] || grep -q 'The forked VM terminated\|There was an error in the forked process' "$out/maven.log"; then
+        if [ ! -f "$out/built" ] || grep -Eq "$fork_errors" "$out/maven.log"; then
             echo "The build failed, so some tests did not run; see the errors in $out/maven.log"
+            verdict=FAILED
+        fi
+        # Maven's own count also covers a report that is missing or was overwritten.
+        if grep -q '^\[ERROR\] Tests run:' "$out/maven.log"; then
             verdict=FAILED
         fi
         find "$out/reports" -name 'TEST-*.xml' -exec cat {} + |

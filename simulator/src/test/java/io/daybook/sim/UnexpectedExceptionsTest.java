@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Named.named;
 
 import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Closing;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.IsolatedLoop;
 import io.daybook.base.exec.Loop;
@@ -17,6 +18,7 @@ import io.daybook.sim.Scenario.Options;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
@@ -53,6 +55,9 @@ final class UnexpectedExceptionsTest {
                         "an ignored plain future",
                         loop -> Futures.whenDone(CompletableFuture.failedFuture(BUG), loop, (value, failure) -> {})),
                 named("a first step", loop -> loop.promise().begin(UnexpectedExceptionsTest::raise)),
+                named(
+                        "a close step",
+                        loop -> new Closing("a part", List.of(UnexpectedExceptionsTest::raise), loop).close()),
                 named("a cause", loop -> loop.failed(new IOException(BUG))),
                 named(
                         "a periodic task",

@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +30,8 @@ public final class Programs {
      * Returns the path of a program. If it is not installed, micromamba downloads it once from conda-forge. If that
      * fails too, the test is skipped.
      */
-    public static String fetched(String name, String condaPackage) throws IOException, InterruptedException {
+    public static synchronized String fetched(String name, String condaPackage)
+            throws IOException, InterruptedException {
         Path installed = installed(name);
         if (installed != null) {
             return installed.toString();
@@ -37,14 +40,27 @@ public final class Programs {
                 .toAbsolutePath();
         Path program = directory.resolve("bin").resolve(name);
         Path fetcher = installed("micromamba");
-        if (!Files.exists(program) && fetcher != null) {
-            List<String> command = List.of(
-                    fetcher.toString(), "create", "-y", "-p", directory.toString(), "-c", "conda-forge", condaPackage);
-            new ProcessBuilder(command)
-                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                    .redirectError(ProcessBuilder.Redirect.INHERIT)
-                    .start()
-                    .waitFor();
+        // Other test JVMs may be installing the same package.
+        Files.createDirectories(directory.getParent());
+        try (FileChannel lock = FileChannel.open(
+                directory.resolveSibling("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+            lock.lock();
+            if (!Files.exists(program) && fetcher != null) {
+                List<String> command = List.of(
+                        fetcher.toString(),
+                        "create",
+                        "-y",
+                        "-p",
+                        directory.toString(),
+                        "-c",
+                        "conda-forge",
+                        condaPackage);
+                new ProcessBuilder(command)
+                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                        .redirectError(ProcessBuilder.Redirect.INHERIT)
+                        .start()
+                        .waitFor();
+            }
         }
         require(Files.isExecutable(program), name + " is not installed, and micromamba could not fetch it");
         return program.toString();

@@ -1,7 +1,6 @@
 package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.namespace.Namespace;
@@ -101,13 +100,12 @@ class CommandProcessTest {
 
     @Test
     void devClusterIsDiscoverableLocksDirectoryAndStopsGracefully() throws Exception {
-        assumeFalse(interruptsAreIgnored(), "this test was started with SIGINT ignored, and so are its processes");
         Map<String, String> runtime = Map.of("XDG_RUNTIME_DIR", directory.toString(), "DAYBOOK_METADATA", "");
         Path data = directory.resolve("data");
         List<String> dev = DaybookProcess.devOnFreePorts("--bookies", "1", "--data", data.toString());
         Path note = directory.resolve("daybook").resolve("dev");
 
-        try (DaybookProcess running = DaybookProcess.start(directory.resolve("dev.log"), runtime, dev)) {
+        try (DaybookProcess running = DaybookProcess.startInterruptible(directory.resolve("dev.log"), runtime, dev)) {
             String ready = running.awaitReady();
             assertThat(data.resolve("endpoints.json")).exists();
             try (DaybookProcess twice = DaybookProcess.start(directory.resolve("twice.log"), runtime, dev)) {
@@ -133,7 +131,7 @@ class CommandProcessTest {
             assertThat(running.errors()).startsWith("the console is at http://").hasLineCount(1);
             assertThat(note).doesNotExist();
             assertThat(data.resolve("endpoints.json")).doesNotExist();
-            try (DaybookProcess again = DaybookProcess.start(directory.resolve("dev.log"), runtime, dev)) {
+            try (DaybookProcess again = DaybookProcess.startInterruptible(directory.resolve("dev.log"), runtime, dev)) {
                 assertThat(again.awaitReady()).isEqualTo(ready);
                 again.kill();
             }
@@ -199,18 +197,5 @@ class CommandProcessTest {
         try (DaybookProcess process = daybook("output", arguments)) {
             return process.output().lines().toList();
         }
-    }
-
-    /**
-     * Returns whether this JVM ignores SIGINT. A shell without job control ignores it for background jobs and their
-     * descendants.
-     */
-    private static boolean interruptsAreIgnored() throws IOException {
-        for (String line : Files.readAllLines(Path.of("/proc/self/status"))) {
-            if (line.startsWith("SigIgn:")) {
-                return (Long.parseUnsignedLong(line.substring(7).strip(), 16) & 0b10) != 0;
-            }
-        }
-        return false;
     }
 }

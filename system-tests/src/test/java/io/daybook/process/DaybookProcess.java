@@ -92,6 +92,14 @@ final class DaybookProcess implements AutoCloseable {
         return start(withOptions(ClassArchive.java(), environment), errors, environment, input, arguments);
     }
 
+    /** Starts a process that receives SIGINT even if the tests ignore it, as the background jobs of a script do. */
+    static DaybookProcess startInterruptible(Path errors, Map<String, String> environment, List<String> arguments)
+            throws IOException {
+        List<String> java = new ArrayList<>(List.of("env", "--default-signal=INT"));
+        java.addAll(ClassArchive.java());
+        return start(withOptions(java, environment), errors, environment, ProcessBuilder.Redirect.PIPE, arguments);
+    }
+
     /** Starts another release of {@code daybook}, whose jars are in the directory {@code jars}. */
     static DaybookProcess startRelease(Path jars, Path errors, List<String> arguments) throws IOException {
         List<String> java =

@@ -3,6 +3,7 @@ package io.daybook.base.exec;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,6 +20,7 @@ public final class Closing {
 
     private final String component;
     private final List<Runnable> parts;
+    private final @Nullable Loop loop;
     private final AtomicBoolean started = new AtomicBoolean();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
@@ -29,6 +31,12 @@ public final class Closing {
      * @param parts the actions that close the parts, which may block
      */
     public Closing(String component, List<Runnable> parts) {
+        this(component, parts, null);
+    }
+
+    /** Creates an instance that also passes unexpected exceptions of its parts to {@link Loop#reportBug}. */
+    public Closing(String component, List<Runnable> parts, @Nullable Loop loop) {
+        this.loop = loop;
         this.component = component;
         this.parts = List.copyOf(parts);
     }
@@ -65,6 +73,9 @@ public final class Closing {
                     part.run();
                 } catch (RuntimeException failure) {
                     LOG.warn("cannot close a part of {}; closing the remaining parts", component, failure);
+                    if (loop != null) {
+                        Bugs.check(loop, failure);
+                    }
                 }
             }
         } finally {

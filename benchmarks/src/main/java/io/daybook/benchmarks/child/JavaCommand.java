@@ -23,7 +23,7 @@ public record JavaCommand(List<String> options, String classPath, String main, L
      * System properties that a child inherits. They say where native libraries are found and where they are unpacked.
      */
     private static final List<String> INHERITED_PROPERTIES =
-            List.of("java.library.path", "ZstdNativePath", "java.io.tmpdir");
+            List.of("java.library.path", "ZstdNativePath", "java.io.tmpdir", "daybook.commit");
 
     /**
      * A shell prefix that makes the child ignore SIGINT. Ctrl-C signals every process of the terminal, but the children

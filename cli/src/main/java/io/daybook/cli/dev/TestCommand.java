@@ -42,7 +42,8 @@ public final class TestCommand implements Callable<Integer> {
     @Option(
             names = "--seed",
             paramLabel = "N",
-            description = "the first seed (default: 1, but a fresh one for soak tests)")
+            description =
+                    "the seed of property tests and kill tests (default: 1), and the first seed of soak tests (default: a fresh one)")
     @Nullable
     Long seed;
 

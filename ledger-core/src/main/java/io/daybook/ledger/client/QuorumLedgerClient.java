@@ -94,7 +94,8 @@ final class QuorumLedgerClient implements LedgerClient {
         closeSteps.add(this::closeConnections);
         closeSteps.add(() -> endHandles(REPAIR_HINTS_TIMEOUT));
         closeSteps.addAll(closeAfter);
-        this.closing = new Closing("a ledger client", closeSteps);
+        this.closing = new Closing(
+                "a ledger client", closeSteps, clientLoops.keySet().iterator().next());
     }
 
     @Override

@@ -61,7 +61,7 @@ final class NamespaceLifecycle {
         List<Runnable> steps =
                 new ArrayList<>(List.of(this::closeHandles, components.clock()::close, this::deregister));
         steps.addAll(closeAfter);
-        this.closing = new Closing("a namespace", steps);
+        this.closing = new Closing("a namespace", steps, mainLoop);
     }
 
     /** Runs a call on the main loop, if its result holds no resources. */

@@ -194,6 +194,7 @@ public final class StreamMetadataHandle {
             try {
                 return mutation.apply(current);
             } catch (RuntimeException broken) {
+                loop.reportBug(broken);
                 // For example, the metadata was restored from a backup and the change does not fit it.
                 throw new StreamException.Corrupt(
                         "cannot apply %s to the metadata of stream %s: %s"
