@@ -98,7 +98,8 @@ class BenchProcessTest {
         // An empty file is enough, because the command is stopped before it runs BookKeeper.
         Path release = Files.createFile(directory.resolve("bookkeeper-server-4.17.3.jar"));
 
-        signalDuringStartup("compare", "--duration", "1h", "--warmup", "0s", "--stock-class-path", release.toString());
+        // A comparison does not start unless the disk has space for its whole duration.
+        signalDuringStartup("compare", "--duration", "5s", "--warmup", "0s", "--stock-class-path", release.toString());
     }
 
     private void signalDuringStartup(String... arguments) throws Exception {
@@ -158,6 +159,7 @@ class BenchProcessTest {
         await().atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofMillis(10))
                 .until(() -> {
+                    assertThat(run.process().isAlive()).as(run.errors()).isTrue();
                     try (Stream<Path> directories = Files.list(data())) {
                         return directories.anyMatch(each -> Files.exists(each.resolve("bookie-1.log")));
                     }
