@@ -32,7 +32,10 @@ with_contracts() {
 set -f
 found=
 for name in $(printf %s "$2" | tr , ' '); do
-    case $name in '!'* | %regex*) continue ;; esac
+    case $name in
+        '!'* | %regex*) continue ;;
+        *'#' | *+ | *'#+'* | *++*) unknown "a method name is missing in '$name'" ;;
+    esac
     class=${name%%[#\$]*}
     class=${class%.java}
     files=$(printf '%s\n' "$classes" | grep -E "/$(wildcards "${class:-*}")\\.java\$") ||

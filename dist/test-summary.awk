@@ -18,6 +18,9 @@ function attribute(name,    text) {
 /<testcase / {
     test = attribute("classname") "." attribute("name")
     ran[tests++] = test
+    # The summary shows CLASS#METHOD, as the command accepts it, and then the case.
+    test = attribute("classname") "#" attribute("name")
+    sub(/\([^)]*\)/, "", test); sub(/\[/, " [", test)
     counted = 0
     # If two engines run a class, its report has the time of only one of them.
     sum += attribute("time")

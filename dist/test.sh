@@ -100,6 +100,12 @@ maven() {
     (cd "$root" && mvn ${DAYBOOK_MAVEN_OPTS:-} "$@")
 }
 
+# Adds CLASS$*#METHOD for each CLASS#METHOD in $1, because Surefire does not look for the method in nested classes.
+with_nested_classes() {
+    # shellcheck disable=SC2016 # the dollar sign is part of the class name
+    printf '%s\n' "$1" | sed -E 's/\.java#/#/g; s/([^,#]+)(#[^,]+)/&,\1$*\2/g'
+}
+
 # Runs the suite $1. Writes its log, its reports and its summary to $results/$1.
 run_suite() {
     suite=$1
@@ -108,7 +114,7 @@ run_suite() {
     mkdir -p "$out/reports" || fail "cannot create $out; run the tests as the owner of the checkout."
     # Maven continues after a failed test, so that one run shows all failures. The reports decide the result.
     set -- -B --no-transfer-progress --fail-at-end -Dmaven.test.failure.ignore "-Dtests.reports=$out/reports"
-    [ -z "$names" ] || set -- "$@" -Dquick -pl "$modules" -am "-Dtest=$names"
+    [ -z "$names" ] || set -- "$@" -Dquick -pl "$modules" -am "-Dtest=$(with_nested_classes "$names")"
     [ -z "$leaks" ] || [ "$suite" = benchmark ] || set -- "$@" "$leaks"
     first_seed=$seed
     settings=
@@ -139,13 +145,16 @@ run_suite() {
     {
         printf '\nThe %s tests%s (reports are in %s)\n' "$suite" "${settings:+, with$settings}" "$out/reports"
         grep '^Soak: ' "$out/maven.log"
+        # Surefire does not report a skipped test factory or argument source.
+        grep -rh '^Missing tool: ' "$out/maven.log" "$out/reports" | sort -u
         if [ -f "$out/misformatted" ]; then
             echo "The check of the format failed; run mvn spotless:apply, or see the errors in $out/maven.log"
             verdict=FAILED
         fi
         # A compiler error or a crashed test JVM is in no report.
         if [ ! -f "$out/built" ] || grep -Eq "$fork_errors" "$out/maven.log"; then
-            echo "The build failed, so some tests did not run; see the errors in $out/maven.log"
+            echo "The build failed or a test JVM crashed, so some tests did not run; see the errors in $out/maven.log"
+            names=
             verdict=FAILED
         fi
         # Maven's own count also covers a report that is missing or was overwritten.

@@ -29,7 +29,9 @@ final class MutantHunt {
     boolean run(long firstSeed, long runs) {
         int found = 0;
         int foundEarly = 0;
-        out.printf("%-16s %-58s %12s %-20s %9s%n", "rule", "planted bug", "found after", "broken", "time");
+        int width = bugs.stream().mapToInt(bug -> bug.description().length()).reduce(58, Math::max);
+        String columns = "%-16s %-" + width + "s %12s %-20s ";
+        out.printf(columns + "%9s%n", "rule", "planted bug", "found after", "broken", "time");
         out.flush();
         for (PlantedBug bug : bugs) {
             long started = clock.nanos();
@@ -39,7 +41,7 @@ final class MutantHunt {
             found += caught ? 1 : 0;
             foundEarly += caught && search.runCount() <= EARLY_RUNS ? 1 : 0;
             out.printf(
-                    "%-16s %-58s %12s %-20s %7.1f s%n",
+                    columns + "%7.1f s%n",
                     bug.rules(),
                     bug.description(),
                     caught ? String.format(Locale.ROOT, "%,d", search.runCount()) : "never",

@@ -127,6 +127,9 @@ public final class Programs {
     /** Skips the test unless its tool was {@code found}. In CI it fails instead, so that a run cannot silently test less. */
     public static void require(boolean found, String problem) {
         assertFalse(!found && System.getenv("CI") != null, problem);
+        if (!found) {
+            System.out.println("Missing tool: " + problem);
+        }
         assumeTrue(found, problem);
     }
 }

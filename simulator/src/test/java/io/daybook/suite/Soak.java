@@ -49,6 +49,7 @@ public final class Soak {
             try {
                 attempt.run(seed);
             } catch (Exception | AssertionError failure) {
+                System.out.printf("Soak: %s failed with --seed %s%n", name, seed);
                 throw new AssertionError(
                         "%s failed; repeat it with --seed %s: %s".formatted(name, seed, failure), failure);
             }

@@ -34,6 +34,11 @@ final class TestScriptTest {
                 @Test @Tag("interop") void lacksATool() { Assumptions.abort("hammer is not installed"); }
                 @Test @Tag("kafka") void crashes() { Runtime.getRuntime().halt(1); }
                 @Test @Tag("benchmark") void measures() {}
+                @Nested class Inner { @Test @Tag("benchmark") void measures() {} }
+                @TestFactory @Tag("interop") DynamicTest generates() {
+                    System.out.println("Missing tool: saw");
+                    return Assumptions.abort();
+                }
                 @Test @Tag("soak") void searches() {
                     System.out.printf("Soak: %s s from %s%n", Long.getLong("daybook.soak.seconds"), Long.getLong("daybook.seed"));
                 }
@@ -70,6 +75,7 @@ final class TestScriptTest {
             SimpleTest                  | no test class matches 'SimpleTest'
             SampleTest SimpleTest       | no test class matches 'SimpleTest'
             SampleTest#passes+pases     | no test of SampleTest matches 'pases'
+            SampleTest#                 | a method name is missing
             --all SampleTest            | only one suite
             """)
     void rejectsBadArgumentsBeforeItBuilds(String arguments, String problem) throws Exception {
@@ -86,8 +92,8 @@ final class TestScriptTest {
         ScriptResult ran = test("--all --duration 2m");
 
         assertThat(ran.output())
-                .contains("Failed: SampleTest.fails", "The build failed", "No test ran.")
-                .containsPattern("Skipped: SampleTest.lacksATool: .*hammer is not installed")
+                .contains("Failed: SampleTest#fails", "The build failed", "No test ran.", "Missing tool: saw")
+                .containsPattern("Skipped: SampleTest#lacksATool: .*hammer is not installed")
                 .containsPattern("(?s)with --duration 120s --seed (\\d{16}).*Soak: 120 s from \\1")
                 .containsSubsequence(
                         "default    passed",
@@ -106,7 +112,7 @@ final class TestScriptTest {
         ScriptResult anySuite = test("'Sam*#passes' SampleTest#measures");
         ScriptResult oneSuite = test("--suite default SampleTest#passes SampleTest#measures");
 
-        assertThat(anySuite.output()).contains("Tests: 2 passed, 0 failed");
+        assertThat(anySuite.output()).contains("Tests: 3 passed, 0 failed");
         assertThat(anySuite.code()).isZero();
         assertThat(oneSuite.output()).contains("Tests: 1 passed, 0 failed", "No test ran for SampleTest#measures");
         assertThat(oneSuite.code()).isEqualTo(1);
