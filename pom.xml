@@ -140,6 +140,7 @@
     <tests.pages>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages</tests.pages>
     <!-- Netty only logs leaks; tests assert on them with SimWorld.heldBytes. Tracking every buffer is left to the soak suite. -->
     <tests.leakDetection>simple</tests.leakDetection>
+    <tests.logLevel>error</tests.logLevel>
     <argLine /><!-- more options for test JVMs, such as a coverage agent -->
     <!-- Most modules lack the test that -Dtest names. The profile check-test-names verifies that one has it. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
@@ -744,7 +745,7 @@
               <!-- Report where a leaked buffer was allocated, without recording a stack trace for each access -->
               <io.netty.leakDetection.targetRecords>0</io.netty.leakDetection.targetRecords>
               <io.netty.tryReflectionSetAccessible>true</io.netty.tryReflectionSetAccessible>
-              <org.slf4j.simpleLogger.defaultLogLevel>error</org.slf4j.simpleLogger.defaultLogLevel>
+              <org.slf4j.simpleLogger.defaultLogLevel>${tests.logLevel}</org.slf4j.simpleLogger.defaultLogLevel>
               <java.io.tmpdir>${project.build.directory}</java.io.tmpdir>
             </systemPropertyVariables>
             <properties>

@@ -115,6 +115,8 @@ run_suite() {
     # Maven continues after a failed test, so that one run shows all failures. The reports decide the result.
     set -- -B --no-transfer-progress --fail-at-end -Dmaven.test.failure.ignore "-Dtests.reports=$out/reports"
     [ -z "$names" ] || set -- "$@" -Dquick -pl "$modules" -am "-Dtest=$(with_nested_classes "$names")"
+    # With several JVMs, a nested class would run twice: with its outer class, and on its own.
+    case $names in *'#'*) set -- "$@" -Dtests.processes=1 ;; esac
     [ -z "$leaks" ] || [ "$suite" = benchmark ] || set -- "$@" "$leaks"
     first_seed=$seed
     settings=

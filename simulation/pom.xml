@@ -17,6 +17,8 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.javadoc.skip>true</maven.javadoc.skip>
     <maven.source.skip>true</maven.source.skip>
+    <!-- The scenarios provoke thousands of errors. A replay prints the events of a failed run. -->
+    <tests.logLevel>off</tests.logLevel>
   </properties>
 
   <dependencies>
