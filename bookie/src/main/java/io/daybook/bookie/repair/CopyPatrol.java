@@ -123,8 +123,11 @@ final class CopyPatrol {
                 complete.add(ledger.value());
                 return loop.completed(null);
             }
-            if (copies.incomplete().isEmpty()) {
+            // The repair covers only the bookies in the mark, so those that did not respond must be checked again.
+            if (!copies.incomplete().containsAll(copies.unchecked().keySet())) {
                 retryLater(ledger);
+            }
+            if (copies.incomplete().isEmpty()) {
                 return loop.completed(null);
             }
             // A suspect bookie has already logged its loss.

@@ -26,6 +26,11 @@ class ClusterSimulationTest {
     }
 
     @Test
+    void rechecksBookieThatWasDownWhenAnotherWasMarkedForRepair() {
+        assertPasses(1_798_397_772_000_031L, 1);
+    }
+
+    @Test
     void releasesWriterCachedUnderFormerStreamName() {
         assertPasses(11_000_389, 1);
     }
