@@ -101,6 +101,8 @@ final class GuidedRuns {
                 "--target_args=" + provider + " " + target.name(),
                 "--instrumentation_includes=io.daybook.**",
                 "--custom_hook_includes=io.daybook.**",
+                // These hooks copy the input at every step of a regular expression, which takes quadratic time.
+                "--disabled_hooks=com.code_intelligence.jazzer.sanitizers.RegexRoadblocks",
                 "--reproducer_path=" + directory,
                 "-artifact_prefix=" + directory.resolve(target.name()) + ".",
                 "-max_total_time=" + seconds,
