@@ -8,6 +8,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /** Chooses ports for servers that cannot report an ephemeral port, and waits until those servers listen. */
 final class LoopbackPorts {
@@ -38,15 +39,25 @@ final class LoopbackPorts {
      * Polls the server's port until it accepts a connection. Fails if the process exits or the start timeout expires.
      */
     static void awaitListening(Child server, int port) throws IOException {
-        for (long tries = START_TIMEOUT_SECONDS * 1000 / POLL_INTERVAL_MILLIS; tries > 0; tries--) {
+        awaitStarted(server, () -> {
             try (Socket socket = new Socket()) {
                 socket.connect(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), port), (int) POLL_INTERVAL_MILLIS);
-                return;
+                return true;
             } catch (IOException notListening) {
-                if (server.waitForExit(POLL_INTERVAL_MILLIS)) {
-                    break;
-                }
+                return false;
+            }
+        });
+    }
+
+    /** Polls until {@code started} is true. Fails if the process exits or the start timeout expires. */
+    static void awaitStarted(Child server, BooleanSupplier started) throws IOException {
+        for (long tries = START_TIMEOUT_SECONDS * 1000 / POLL_INTERVAL_MILLIS; tries > 0; tries--) {
+            if (started.getAsBoolean()) {
+                return;
+            }
+            if (server.waitForExit(POLL_INTERVAL_MILLIS)) {
+                break;
             }
         }
         throw new IOException("%s did not start: %s".formatted(server.name(), server.errorLine()));

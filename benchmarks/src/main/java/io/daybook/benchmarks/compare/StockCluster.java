@@ -6,6 +6,9 @@ import io.daybook.benchmarks.child.Children;
 import io.daybook.benchmarks.child.ExitWithParent;
 import io.daybook.benchmarks.child.JavaCommand;
 import io.daybook.benchmarks.load.Servers;
+import io.daybook.ledger.client.ClientConfig;
+import io.daybook.ledger.client.Cluster;
+import io.daybook.ledger.metadata.MetadataUri;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -42,7 +45,7 @@ public final class StockCluster implements Servers {
         this.jvmOptions = List.copyOf(jvmOptions);
     }
 
-    /** Starts {@code count} bookies that use the metadata at {@code uri}, and waits until they accept connections. */
+    /** Starts {@code count} bookies that use the metadata at {@code uri}, and waits until they are registered. */
     public void start(String uri, int count, Map<String, String> settings) throws IOException {
         List<Integer> ports = LoopbackPorts.free(count);
         String classPath = release.classPath(List.of(ExitWithParent.copyTo(directory.resolve("classes"))));
@@ -72,6 +75,21 @@ public final class StockCluster implements Servers {
         for (int i = 0; i < count; i++) {
             LoopbackPorts.awaitListening(started.get(i), ports.get(i));
         }
+        // A bookie listens before it registers, and clients use only registered bookies.
+        MetadataUri metadata = MetadataUri.parse(uri);
+        try (Cluster cluster = Cluster.open(metadata, ClientConfig.DEFAULT).join()) {
+            for (int i = 0; i < count; i++) {
+                int port = ports.get(i);
+                LoopbackPorts.awaitStarted(started.get(i), () -> isRegistered(cluster, port));
+            }
+        }
+    }
+
+    private static boolean isRegistered(Cluster cluster, int port) {
+        List<String> registered = cluster.store()
+                .children(cluster.uri().root() + "/available", cluster.loops().of(0))
+                .join();
+        return registered != null && registered.stream().anyMatch(id -> id.endsWith(":" + port));
     }
 
     @Override
