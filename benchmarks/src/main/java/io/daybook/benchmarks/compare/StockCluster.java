@@ -1,5 +1,6 @@
 package io.daybook.benchmarks.compare;
 
+import io.daybook.base.exec.Loop;
 import io.daybook.base.file.Directories;
 import io.daybook.benchmarks.child.Child;
 import io.daybook.benchmarks.child.Children;
@@ -8,6 +9,8 @@ import io.daybook.benchmarks.child.JavaCommand;
 import io.daybook.benchmarks.load.Servers;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.client.Cluster;
+import io.daybook.ledger.metadata.BookieRegistry;
+import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.MetadataUri;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -75,21 +78,27 @@ public final class StockCluster implements Servers {
         for (int i = 0; i < count; i++) {
             LoopbackPorts.awaitListening(started.get(i), ports.get(i));
         }
-        // A bookie listens before it registers, and clients use only registered bookies.
-        MetadataUri metadata = MetadataUri.parse(uri);
-        try (Cluster cluster = Cluster.open(metadata, ClientConfig.DEFAULT).join()) {
-            for (int i = 0; i < count; i++) {
+        awaitRegistered(MetadataUri.parse(uri), started, ports);
+    }
+
+    /** Waits until clients can use the bookies, which listen before they register. */
+    private static void awaitRegistered(MetadataUri uri, List<Child> started, List<Integer> ports) throws IOException {
+        try (Cluster cluster = Cluster.open(uri, ClientConfig.DEFAULT).join()) {
+            Loop loop = cluster.loops().of(0);
+            ClusterLayout layout =
+                    ClusterLayout.open(cluster.store(), uri, loop).join();
+            BookieRegistry registry = new BookieRegistry(cluster.store(), layout);
+            for (int i = 0; i < started.size(); i++) {
                 int port = ports.get(i);
-                LoopbackPorts.awaitStarted(started.get(i), () -> isRegistered(cluster, port));
+                LoopbackPorts.awaitStarted(started.get(i), () -> isRegistered(registry, port, loop));
             }
         }
     }
 
-    private static boolean isRegistered(Cluster cluster, int port) {
-        List<String> registered = cluster.store()
-                .children(cluster.uri().root() + "/available", cluster.loops().of(0))
-                .join();
-        return registered != null && registered.stream().anyMatch(id -> id.endsWith(":" + port));
+    private static boolean isRegistered(BookieRegistry registry, int port, Loop loop) {
+        return registry.all(loop).join().stream()
+                .filter(bookie -> bookie.toString().endsWith(":" + port))
+                .anyMatch(bookie -> registry.find(bookie, loop).join() != null);
     }
 
     @Override
