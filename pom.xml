@@ -126,6 +126,7 @@
     <surefire.plugin.version>3.6.1</surefire.plugin.version>
 
     <!-- A tag moves a test from the default run to a suite, which -Dsuite=NAME runs; see docs/testing.md -->
+    <tests.suites>process|interop|kafka|deploy|soak|benchmark</tests.suites>
     <tests.excluded>process,interop,kafka,deploy,soak,benchmark</tests.excluded>
     <groups />
     <tests.included>${groups}</tests.included>
@@ -932,7 +933,7 @@
                   <rules>
                     <requireProperty>
                       <property>suite</property>
-                      <regex>process|interop|kafka|deploy|soak|benchmark</regex>
+                      <regex>${tests.suites}</regex>
                     </requireProperty>
                   </rules>
                 </configuration>
@@ -988,6 +989,40 @@
         <tests.quiet>false</tests.quiet>
         <tests.leakDetection>paranoid</tests.leakDetection>
       </properties>
+    </profile>
+    <profile>
+      <!-- -Dgroups=EXPRESSION: fails if the tag expression names an unknown suite, which would select no test -->
+      <id>check-groups</id>
+      <activation>
+        <property>
+          <name>groups</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>known-groups</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <requireProperty>
+                      <property>tests.included</property>
+                      <regex>(\W|\b(${tests.suites}|any|none)\b)*</regex>
+                      <regexMessage>-Dgroups=${groups} names an unknown suite; use -Dsuite=${tests.suites}</regexMessage>
+                    </requireProperty>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- -Dgroups=long: a deprecated alias for these suites -->

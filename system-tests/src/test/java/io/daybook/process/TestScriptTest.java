@@ -132,13 +132,25 @@ final class TestScriptTest {
     @CsvSource({
         "-Dtest=SimpleTest, matches 'SimpleTest'",
         "-N -Dtest=SampleTest, selected modules",
-        "-Dsuite=kafak, kafak"
+        "-Dsuite=kafak, kafak",
+        "-Dlong -Dgroups=kafak, kafak names an unknown suite"
     })
     void mavenFailsIfANameSelectsNothing(String options, String problem) throws Exception {
         ScriptResult ran = LauncherTest.run(checkout, "mvn -B -q -Dquick %s test 2>&1".formatted(options));
 
         assertThat(ran.output()).contains(problem);
         assertThat(ran.code()).isEqualTo(1);
+    }
+
+    @ParameterizedTest
+    @Tag("process")
+    @CsvSource({"long, searches, 1", "external, searches, 0", "external, lacksATool, 1", "!kafka, passes, 1"})
+    void mavenSelectsSuitesByTagExpressionOrAlias(String groups, String method, int tests) throws Exception {
+        ScriptResult ran = LauncherTest.run(
+                checkout, "mvn -B -Dquick -Dlong '-Dgroups=%s' -Dtest=SampleTest#%s test".formatted(groups, method));
+
+        assertThat(ran.output()).contains("Tests run: %d, Failures: 0, Errors: 0".formatted(tests));
+        assertThat(ran.code()).isZero();
     }
 
     private ScriptResult test(String arguments) throws IOException, InterruptedException {

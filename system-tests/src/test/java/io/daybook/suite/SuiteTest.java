@@ -89,7 +89,10 @@ final class SuiteTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"pom.xml, <tests.excluded>(.*)</", "pom.xml, <regex>(.*)</", "dist/test.sh, all_suites=\"default (.*)\""
+    @CsvSource({
+        "pom.xml, <tests.excluded>(.*)</",
+        "pom.xml, <tests.suites>(.*)</",
+        "dist/test.sh, all_suites=\"default (.*)\""
     })
     void theBuildKnowsExactlyTheseSuites(String file, String list) throws IOException {
         Matcher suites = Pattern.compile(list).matcher(Files.readString(MODULE.resolveSibling(file)));
