@@ -6,6 +6,7 @@ import io.daybook.ledger.LedgerOptions;
 import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.client.ClientConfig;
 import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.ledger.transport.Buffers;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -77,13 +78,18 @@ final class LoadMain {
             case "mark" ->
                 marks.add(loads.stream().mapToInt(OpenLoopWriter::appended).toArray());
             case "heap" -> heapBytes();
-            case "buffers" -> PooledByteBufAllocator.DEFAULT.pinnedDirectMemory();
+            case "buffers" -> bufferBytes();
             case "nanos" -> nanos(Integer.parseInt(words[1]), Integer.parseInt(words[2]), Double.parseDouble(words[3]));
             case "stop" -> loads.stream().mapToInt(OpenLoopWriter::stop).sum();
             case "failures" -> loads.stream().map(OpenLoopWriter::failure).toList();
             case "close" -> Awaiting.real(writer.close()).lastEntry();
             default -> throw new IllegalArgumentException(words[0]);
         };
+    }
+
+    /** Returns the size of the client's buffers and of the payloads, which come from another pool. */
+    private static long bufferBytes() {
+        return Buffers.POOL.pinnedDirectMemory() + PooledByteBufAllocator.DEFAULT.pinnedDirectMemory();
     }
 
     /** Returns a latency quantile of the entries that a load appended between {@code mark} and the next mark. */
