@@ -213,7 +213,7 @@ public final class AppendProtocol<T> {
         Check.state(accepts(), "ledger %s accepts no more entries", ledger);
         long entry = window.next();
         length += payloadBytes;
-        window.push(body, length, waiter);
+        window.push(body, length, waiter, change.failed());
         for (int i = 0; i < replication.writeQuorum(); i++) {
             int slot = replication.slot(entry, i);
             if (!change.failed(slot)) {
@@ -248,6 +248,9 @@ public final class AppendProtocol<T> {
             }
             for (int i = from; i < to; i++) {
                 window.acknowledge(entries[i], slot);
+                if (entries[i] < window.firstTracked()) {
+                    copies.onAddResult(slot, generation, entries[i], true);
+                }
             }
             // Advance only after all acks are counted, because confirming an entry runs callbacks that can change the
             // state.
@@ -255,7 +258,7 @@ public final class AppendProtocol<T> {
             return;
         }
         for (int i = from; i < to; i++) {
-            if (mode == Mode.DEAD || ensemble.generation(slot) != generation) {
+            if (mode == Mode.DEAD || ensemble.generation(slot) != generation || entries[i] < window.firstTracked()) {
                 // An ack from a replaced bookie counts only as a replica in its old fragment (R42).
                 copies.onAddResult(slot, generation, entries[i], stored);
             } else {

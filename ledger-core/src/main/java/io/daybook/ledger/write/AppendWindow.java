@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The window is a ring buffer of arrays, so it allocates no object per entry. After an entry is confirmed, its body
  * is released but its acks are still tracked, so that late acks count. The entry is evicted when its ring position is
  * needed; any slots that have not acknowledged it by then are reported to the {@link MissingCopyListener} (R45). If an
- * add of that entry is still in flight, the ring grows instead, up to {@value #TRACKED_ENTRIES_MAX} entries.
+ * add of that entry is still in flight to a healthy slot, the ring grows instead, up to {@value #TRACKED_ENTRIES_MAX}
+ * entries.
  *
  * <p>The window owns the bodies of pending entries, and releases each when it is confirmed or dropped. Not thread-safe.
  */
@@ -101,14 +102,25 @@ public final class AppendWindow<T> {
 
     /** Adds entry {@link #next()}, and takes ownership of {@code body}. */
     public void push(ByteBuf body, long cumulativeLength, T waiter) {
+        push(body, cumulativeLength, waiter, 0);
+    }
+
+    /**
+     * Adds entry {@link #next()}, and takes ownership of {@code body}.
+     *
+     * @param failedSlots a bit mask of the slots that get no new entries. The ring does not grow for their adds in
+     *     flight, because no lag budget would limit it.
+     */
+    void push(ByteBuf body, long cumulativeLength, T waiter, long failedSlots) {
         if (next - first > mask) {
             grow();
         }
         if (next - firstTracked > mask) {
-            if (slotsInFlight(firstTracked) != 0 && mask + 1 < TRACKED_ENTRIES_MAX) {
+            long inFlight = slotsInFlight(firstTracked);
+            if ((inFlight & ~failedSlots) != 0 && mask + 1 < TRACKED_ENTRIES_MAX) {
                 grow();
             } else {
-                evict(firstTracked);
+                evict(firstTracked, inFlight & failedSlots);
             }
         }
         int index = (int) next & mask;
@@ -253,24 +265,24 @@ public final class AppendWindow<T> {
         for (long entry = firstTracked; entry < first; entry++) {
             int index = ((int) entry & mask) * MASKS_PER_ENTRY;
             long missing = missing(entry) & slots;
-            long stillInFlight = missing & slotMasks[index + IN_FLIGHT];
-            if (stillInFlight != 0) {
-                listener.stillInFlight(entry, stillInFlight);
-            }
-            if (missing != stillInFlight) {
-                listener.missed(entry, missing & ~stillInFlight);
-            }
+            report(entry, missing, missing & slotMasks[index + IN_FLIGHT]);
             slotMasks[index + ACKS] |= missing;
             slotMasks[index + IN_FLIGHT] &= ~missing;
         }
     }
 
-    private void evict(long entry) {
-        long missing = missing(entry);
-        if (missing != 0) {
-            listener.missed(entry, missing);
-        }
+    private void evict(long entry, long stillInFlight) {
+        report(entry, missing(entry), stillInFlight);
         firstTracked++;
+    }
+
+    private void report(long entry, long missing, long stillInFlight) {
+        if (stillInFlight != 0) {
+            listener.stillInFlight(entry, stillInFlight);
+        }
+        if (missing != stillInFlight) {
+            listener.missed(entry, missing & ~stillInFlight);
+        }
     }
 
     private long slotsInFlight(long entry) {

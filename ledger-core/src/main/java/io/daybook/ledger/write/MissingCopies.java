@@ -16,8 +16,8 @@ import java.util.function.Supplier;
  * first (R45).
  *
  * <p>A replica that is definitely missing is recorded as a {@link RepairHint}. A replica is undecided while its add is
- * still in flight to a bookie that has been replaced; the entry's fragment still lists that bookie. Such an add either
- * succeeds or becomes a hint, at the latest when it times out.
+ * still in flight to a bookie that has failed or been replaced; the entry's fragment still lists that bookie. Such an
+ * add either succeeds or becomes a hint, at the latest when it times out.
  *
  * <p>The number of hints is bounded. At the limit, a new range widens the latest hint of its slot, or else evicts the
  * oldest hint. An add in flight costs one bit here; its bytes are held by the connection, within the bookie's budget.
@@ -29,7 +29,7 @@ final class MissingCopies implements AppendWindow.MissingCopyListener {
     private final Ensemble ensemble;
     private final Supplier<LedgerMetadata> metadata;
     private final ArrayDeque<RepairHint> hints = new ArrayDeque<>();
-    // At most one element per replaced bookie.
+    // At most one element per failed or replaced bookie and fragment.
     private final ArrayDeque<InFlightAdds> inFlight = new ArrayDeque<>();
     // Whether the ledger was deleted.
     private boolean deleted;

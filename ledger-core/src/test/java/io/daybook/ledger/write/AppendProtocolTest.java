@@ -406,6 +406,33 @@ final class AppendProtocolTest {
     }
 
     @Test
+    void doesNotGrowTheWindowForAddsInFlightToFailedBookie() {
+        w.spares.clear();
+        w.append();
+        w.append();
+        w.outstanding.put(id("b3"), AppendHarness.BUDGET + 1);
+        w.append();
+        w.ok("b1", 0, 1, 2);
+        w.ok("b2", 0, 1, 2);
+        int capacity = w.protocol.window.capacity();
+
+        for (int i = 0; i < 100; i++) {
+            long entry = w.append();
+            w.ok("b1", entry);
+            w.ok("b2", entry);
+        }
+
+        assertThat(w.sentTo("b3")).containsExactly("e0", "e1", "e2");
+        assertThat(w.protocol.window.capacity()).isEqualTo(capacity);
+        w.ok("b3", 0, 1);
+        w.failAdd("b3", 2);
+        w.protocol.close();
+        w.commit();
+        assertThat(w.protocol.copiesSettled()).isTrue();
+        assertThat(w.protocol.repairHints()).containsExactly(new RepairHint(0, 2, id("b3"), 2, 102));
+    }
+
+    @Test
     void keepsLaggingBookieNeededForAckQuorum() {
         w.spares.clear();
         w.append();
