@@ -8,6 +8,7 @@ import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Status;
 import io.daybook.ledger.protocol.Tag;
 import io.daybook.ledger.transport.Bookies;
+import io.daybook.ledger.transport.Buffers;
 import io.daybook.ledger.transport.UnreachableException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Buffers.</b> The entries of a pass are encoded consecutively into a shared chunk. If a bookie gets a contiguous
  * run of them, its batch is a slice of that chunk. If it gets only some of them (because of striping or different
  * ensembles) or gets resent entries, its batch is a copy. A chunk stays allocated while any of its entries is pending
- * or being sent.
+ * or being sent. A bookie with a backlog therefore gets a compact copy of a batch that fills little of its buffer.
  *
  * <p>Thread safety: confined to one loop.
  */
@@ -43,6 +44,9 @@ public final class AddBatcher {
     private static final int CHUNK_BYTES_MAX = (64 << 10) - 256;
 
     private static final int ENTRIES_MAX = 512;
+
+    /** A bookie has a backlog if more than this is in flight to it. */
+    private static final int BACKLOG_BYTES = 1 << 20;
 
     private final Loop loop;
     private final Bookies bookies;
@@ -276,12 +280,18 @@ public final class AddBatcher {
         private void flush() {
             ByteBuf shared = chunk;
             ByteBuf bytes = to > 0 && shared != null ? shared.retainedSlice(from, to - from) : copies;
+            ByteBuf buffer = to > 0 ? shared : copies;
+            int capacity = buffer == null ? 0 : buffer.capacity();
             Senders sent = senders;
             to = 0;
             copies = null;
             if (bytes != null) {
                 senders = sent.successor();
                 try {
+                    if (bytes.readableBytes() < capacity - capacity / 4
+                            && bookies.outstandingBytes(bookie) > BACKLOG_BYTES) {
+                        bytes = Buffers.compact(bytes, allocator);
+                    }
                     bookies.add(bookie, new Request.GroupAdd(Tag.V2, key, sent.count, bytes), timeout, sent);
                 } catch (RuntimeException error) {
                     // Contain the failure, because other writers share this loop.

@@ -1,5 +1,7 @@
 package io.daybook.ledger.transport;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 
 /**
@@ -28,6 +30,16 @@ public final class Buffers {
             PooledByteBufAllocator.defaultUseCacheForAllThreads());
 
     private Buffers() {}
+
+    /**
+     * Copies the readable bytes of {@code sparse} into a buffer of exactly their size. Releases {@code sparse}, unless
+     * the allocation fails.
+     */
+    public static ByteBuf compact(ByteBuf sparse, ByteBufAllocator allocator) {
+        ByteBuf copy = allocator.directBuffer(sparse.readableBytes()).writeBytes(sparse);
+        sparse.release();
+        return copy;
+    }
 
     /** Returns Netty's default number of arenas, or fewer if memory is scarce. */
     private static int arenas() {

@@ -269,8 +269,12 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
 
     private void flush() {
         ByteBuf rest = chunk;
-        chunk = null;
         if (rest != null) {
+            // Behind a backlog, the chunk would hold its unused capacity for a long time.
+            if (hasBacklog && rest.readerIndex() == 0 && rest.writableBytes() > rest.capacity() / 4) {
+                rest = Buffers.compact(rest, allocator);
+            }
+            chunk = null;
             writeChunk(rest);
         }
         unflushedBytes = 0;

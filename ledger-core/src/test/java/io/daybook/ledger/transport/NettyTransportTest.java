@@ -184,6 +184,38 @@ final class NettyTransportTest extends TransportContract {
     }
 
     @Test
+    void queuesSmallFramesCompactlyForPeerThatDoesNotRead() throws IOException {
+        int frameBytes = 2100;
+        int frames = 200;
+        try (ServerSocket peer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            HostPort address = new HostPort("127.0.0.1", peer.getLocalPort());
+            Conn conn = await(client.connect(address, clientLoop(), new FrameCounter(), Duration.ofSeconds(10)));
+            long backlog = 0;
+            while (backlog < 1 << 20) {
+                backlog = sendInOwnPass(conn, frameBytes);
+            }
+
+            long queued = 0;
+            for (int i = 0; i < frames; i++) {
+                queued = sendInOwnPass(conn, frameBytes);
+            }
+
+            assertThat(queued - backlog).isLessThan(frames * frameBytes * 4L / 3);
+            conn.close();
+        }
+    }
+
+    /** Sends one frame, and returns the size of the send queue after the frame was flushed. */
+    private long sendInOwnPass(Conn conn, int frameBytes) {
+        CompletableFuture<Long> queued = new CompletableFuture<>();
+        clientLoop().execute(() -> {
+            conn.send(Unpooled.wrappedBuffer(new byte[frameBytes]));
+            clientLoop().afterPass(() -> queued.complete(conn.queuedBytes()));
+        });
+        return await(queued);
+    }
+
+    @Test
     void framesOfAllSizesArriveWholeAndInOrder() {
         int[] sizes = {1, 100, 8 << 10, (8 << 10) + 1, 40_000, 500, 3, 1_000_000, 9_000, 9_000, 12};
         var receiver = new FrameCounter();
