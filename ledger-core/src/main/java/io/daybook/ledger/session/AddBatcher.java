@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Buffers.</b> The entries of a pass are encoded consecutively into a shared chunk. If a bookie gets a contiguous
  * run of them, its batch is a slice of that chunk. If it gets only some of them (because of striping or different
  * ensembles) or gets resent entries, its batch is a copy. A chunk stays allocated while any of its entries is pending
- * or being sent. A bookie with a backlog therefore gets a compact copy of a batch that fills little of its buffer.
+ * or being sent. A batch that fills little of its buffer is therefore copied, especially for a bookie with a backlog.
  *
  * <p>Thread safety: confined to one loop.
  */
@@ -277,6 +277,12 @@ public final class AddBatcher {
             return copied != null ? copied.readableBytes() : to > 0 ? to - from : 0;
         }
 
+        /** Returns whether a batch should be copied out of its buffer, which it holds until it has been sent. */
+        private boolean wastesMemory(int batchBytes, int bufferBytes) {
+            return batchBytes < bufferBytes / 8
+                    || batchBytes < bufferBytes / 4 * 3 && bookies.outstandingBytes(bookie) > BACKLOG_BYTES;
+        }
+
         private void flush() {
             ByteBuf shared = chunk;
             ByteBuf bytes = to > 0 && shared != null ? shared.retainedSlice(from, to - from) : copies;
@@ -288,8 +294,7 @@ public final class AddBatcher {
             if (bytes != null) {
                 senders = sent.successor();
                 try {
-                    if (bytes.readableBytes() < capacity - capacity / 4
-                            && bookies.outstandingBytes(bookie) > BACKLOG_BYTES) {
+                    if (wastesMemory(bytes.readableBytes(), capacity)) {
                         bytes = Buffers.compact(bytes, allocator);
                     }
                     bookies.add(bookie, new Request.GroupAdd(Tag.V2, key, sent.count, bytes), timeout, sent);

@@ -216,11 +216,16 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
     private void writeByReference(ByteBuf large) {
         ByteBuf before = chunk;
         if (before != null) {
-            // Write the chunk's current content as a slice, and keep filling the rest of it.
+            // Write the chunk's current content, and keep filling the rest of it.
             int from = before.readerIndex();
             int to = before.writerIndex();
             if (to > from) {
-                write(before.retainedSlice(from, to - from), 0);
+                if (hasBacklog) {
+                    // A slice would hold the whole chunk for a long time.
+                    write(allocator.directBuffer(to - from).writeBytes(before, from, to - from), to - from);
+                } else {
+                    write(before.retainedSlice(from, to - from), 0);
+                }
                 before.readerIndex(to);
             }
         }
@@ -271,7 +276,7 @@ final class NettyConn extends ChannelInboundHandlerAdapter implements Conn, Unse
         ByteBuf rest = chunk;
         if (rest != null) {
             // Behind a backlog, the chunk would hold its unused capacity for a long time.
-            if (hasBacklog && rest.readerIndex() == 0 && rest.writableBytes() > rest.capacity() / 4) {
+            if (hasBacklog && rest.isReadable() && rest.readableBytes() < rest.capacity() / 4 * 3) {
                 rest = Buffers.compact(rest, allocator);
             }
             chunk = null;

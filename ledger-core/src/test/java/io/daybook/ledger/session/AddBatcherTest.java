@@ -21,7 +21,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how much memory a batch holds while it waits for its bookie. */
 final class AddBatcherTest {
@@ -36,20 +37,22 @@ final class AddBatcherTest {
     private final TwoBookies bookies = new TwoBookies();
     private final AddBatcher batcher = new AddBatcher(loop, bookies, Duration.ofSeconds(5), allocator);
 
-    @Test
-    void batchOfSlowBookieDoesNotHoldEntriesOfOtherLedgers() {
+    @ParameterizedTest
+    @CsvSource({"0, 50", "2000000, 1"})
+    void batchOfSlowBookieDoesNotHoldEntriesOfOtherLedgers(long outstandingBytes, int otherEntries) {
+        bookies.outstandingBytes = outstandingBytes;
         for (int pass = 0; pass < 3; pass++) {
             loop.execute(() -> {
                 add(SLOW, 100);
-                for (int i = 0; i < 50; i++) {
-                    add(FAST, 1000);
+                for (int i = 0; i < otherEntries; i++) {
+                    add(FAST, 300);
                 }
             });
             world.runFor(Duration.ofSeconds(1));
         }
 
         assertThat(bookies.backlog).hasSize(3);
-        assertThat(allocator.metric().usedDirectMemory()).isLessThan(3 * 200);
+        assertThat(allocator.metric().usedDirectMemory()).isLessThan(3 * 300);
         bookies.backlog.forEach(Request::release);
         assertThat(allocator.metric().usedDirectMemory()).isZero();
     }
@@ -63,6 +66,7 @@ final class AddBatcherTest {
     /** Sends the batches of {@link #FAST} immediately, and queues those of {@link #SLOW}. Neither bookie responds. */
     private static final class TwoBookies implements Bookies, AddBatcher.Sender {
         final List<Request> backlog = new ArrayList<>();
+        long outstandingBytes;
 
         @Override
         public void add(BookieId bookie, Request.GroupAdd group, Duration timeout, AddListener listener) {
@@ -75,7 +79,7 @@ final class AddBatcherTest {
 
         @Override
         public long outstandingBytes(BookieId bookie) {
-            return bookie.equals(SLOW) ? 2 << 20 : 0;
+            return bookie.equals(SLOW) ? outstandingBytes : 0;
         }
 
         @Override

@@ -31,6 +31,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class NettyTransportTest extends TransportContract {
     private static final int FRAME_SIZE_MAX = 2 << 20;
@@ -183,33 +185,36 @@ final class NettyTransportTest extends TransportContract {
         }
     }
 
-    @Test
-    void queuesSmallFramesCompactlyForPeerThatDoesNotRead() throws IOException {
-        int frameBytes = 2100;
+    @ParameterizedTest
+    @ValueSource(ints = {2_100, 9_000})
+    void queuesFramesCompactlyForPeerThatDoesNotRead(int frameBytes) throws IOException {
         int frames = 200;
         try (ServerSocket peer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             HostPort address = new HostPort("127.0.0.1", peer.getLocalPort());
             Conn conn = await(client.connect(address, clientLoop(), new FrameCounter(), Duration.ofSeconds(10)));
-            long backlog = 0;
-            while (backlog < 1 << 20) {
-                backlog = sendInOwnPass(conn, frameBytes);
-            }
-
+            // Bursts of small frames fill the socket's buffers, and make the connection use its largest chunks.
             long queued = 0;
+            while (queued < 1 << 20) {
+                queued = sendInOnePass(conn, 100, 1_000);
+            }
+            long before = Buffers.POOL.pinnedDirectMemory();
+
             for (int i = 0; i < frames; i++) {
-                queued = sendInOwnPass(conn, frameBytes);
+                sendInOnePass(conn, 1, frameBytes);
             }
 
-            assertThat(queued - backlog).isLessThan(frames * frameBytes * 4L / 3);
+            assertThat(Buffers.POOL.pinnedDirectMemory() - before).isLessThan(frames * frameBytes * 4L / 3);
             conn.close();
         }
     }
 
-    /** Sends one frame, and returns the size of the send queue after the frame was flushed. */
-    private long sendInOwnPass(Conn conn, int frameBytes) {
+    /** Sends frames, and returns the size of the send queue after they were flushed. */
+    private long sendInOnePass(Conn conn, int frames, int frameBytes) {
         CompletableFuture<Long> queued = new CompletableFuture<>();
         clientLoop().execute(() -> {
-            conn.send(Unpooled.wrappedBuffer(new byte[frameBytes]));
+            for (int i = 0; i < frames; i++) {
+                conn.send(Unpooled.wrappedBuffer(new byte[frameBytes]));
+            }
             clientLoop().afterPass(() -> queued.complete(conn.queuedBytes()));
         });
         return await(queued);
