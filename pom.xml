@@ -105,6 +105,7 @@
 
     <!-- Plugins -->
     <assembly.plugin.version>3.8.0</assembly.plugin.version>
+    <build-helper.plugin.version>3.6.1</build-helper.plugin.version>
     <clean.plugin.version>3.5.0</clean.plugin.version>
     <compiler.plugin.version>3.16.0</compiler.plugin.version>
     <dependency.plugin.version>3.9.0</dependency.plugin.version>
@@ -129,7 +130,6 @@
     <tests.suites>process|interop|kafka|deploy|soak|benchmark</tests.suites>
     <tests.excluded>process,interop,kafka,deploy,soak,benchmark</tests.excluded>
     <groups />
-    <tests.included>${groups}</tests.included>
     <tests.reports>${project.build.directory}/surefire-reports</tests.reports>
     <!-- One more than the cores that the time budget assumes, because many tests wait for a timeout or a disk -->
     <tests.processes>3</tests.processes>
@@ -735,7 +735,7 @@
             <reuseForks>true</reuseForks>
             <!-- The same order on every file system, with the slow packages (sim, process) first -->
             <runOrder>reversealphabetical</runOrder>
-            <groups>${tests.included}</groups>
+            <groups>${groups}</groups>
             <excludedGroups>${tests.excluded}</excludedGroups>
             <reportsDirectory>${tests.reports}</reportsDirectory>
             <redirectTestOutputToFile>${tests.quiet}</redirectTestOutputToFile>
@@ -747,6 +747,7 @@
               <io.netty.leakDetection.targetRecords>0</io.netty.leakDetection.targetRecords>
               <io.netty.tryReflectionSetAccessible>true</io.netty.tryReflectionSetAccessible>
               <org.slf4j.simpleLogger.defaultLogLevel>${tests.logLevel}</org.slf4j.simpleLogger.defaultLogLevel>
+              <org.slf4j.simpleLogger.log.io.netty.util.ResourceLeakDetector>error</org.slf4j.simpleLogger.log.io.netty.util.ResourceLeakDetector>
               <java.io.tmpdir>${project.build.directory}</java.io.tmpdir>
             </systemPropertyVariables>
             <properties>
@@ -991,15 +992,63 @@
       </properties>
     </profile>
     <profile>
-      <!-- -Dgroups=EXPRESSION: fails if the tag expression names an unknown suite, which would select no test -->
-      <id>check-groups</id>
+      <!-- -Dgroups=EXPRESSION: expands deprecated tags, and fails if the expression cannot select a test -->
+      <id>groups</id>
       <activation>
         <property>
           <name>groups</name>
         </property>
       </activation>
+      <properties>
+        <groups.selection>${groups};${tests.excluded}</groups.selection>
+      </properties>
       <build>
         <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <configuration>
+                  <groups>${groups.expanded}</groups>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>build-helper-maven-plugin</artifactId>
+            <version>${build-helper.plugin.version}</version>
+            <executions>
+              <execution>
+                <id>expand-long</id>
+                <goals>
+                  <goal>regex-property</goal>
+                </goals>
+                <configuration>
+                  <name>groups.withoutLong</name>
+                  <value>${groups}</value>
+                  <regex>\blong\b</regex>
+                  <replacement>(process|kafka|soak|benchmark)</replacement>
+                  <failIfNoMatch>false</failIfNoMatch>
+                </configuration>
+              </execution>
+              <execution>
+                <id>expand-external</id>
+                <goals>
+                  <goal>regex-property</goal>
+                </goals>
+                <configuration>
+                  <name>groups.expanded</name>
+                  <value>${groups.withoutLong}</value>
+                  <regex>\bexternal\b</regex>
+                  <replacement>(interop|kafka|deploy)</replacement>
+                  <failIfNoMatch>false</failIfNoMatch>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-enforcer-plugin</artifactId>
@@ -1012,9 +1061,15 @@
                 <configuration>
                   <rules>
                     <requireProperty>
-                      <property>tests.included</property>
-                      <regex>(\W|\b(${tests.suites}|any|none)\b)*</regex>
+                      <property>groups</property>
+                      <regex>(\W|\b(${tests.suites}|long|external|any|none)\b)*</regex>
                       <regexMessage>-Dgroups=${groups} names an unknown suite; use -Dsuite=${tests.suites}</regexMessage>
+                    </requireProperty>
+                    <requireProperty>
+                      <!-- Either no suite is excluded, or the expression can match tests without a tag -->
+                      <property>groups.selection</property>
+                      <regex>.*;|.*(!|none).*</regex>
+                      <regexMessage>-Dgroups=${groups} selects no test of the default run; add -Dlong, or use -Dsuite=NAME</regexMessage>
                     </requireProperty>
                   </rules>
                 </configuration>
@@ -1023,32 +1078,6 @@
           </plugin>
         </plugins>
       </build>
-    </profile>
-    <profile>
-      <!-- -Dgroups=long: a deprecated alias for these suites -->
-      <id>long-group</id>
-      <activation>
-        <property>
-          <name>groups</name>
-          <value>long</value>
-        </property>
-      </activation>
-      <properties>
-        <tests.included>process,kafka,soak,benchmark</tests.included>
-      </properties>
-    </profile>
-    <profile>
-      <!-- -Dgroups=external: a deprecated alias for these suites -->
-      <id>external-group</id>
-      <activation>
-        <property>
-          <name>groups</name>
-          <value>external</value>
-        </property>
-      </activation>
-      <properties>
-        <tests.included>interop,kafka,deploy</tests.included>
-      </properties>
     </profile>
     <profile>
       <!-- -Dtest=NAME: runs the named tests, whichever suite they belong to -->

@@ -133,6 +133,7 @@ final class TestScriptTest {
         "-Dtest=SimpleTest, matches 'SimpleTest'",
         "-N -Dtest=SampleTest, selected modules",
         "-Dsuite=kafak, kafak",
+        "-Dgroups=kafka, kafka selects no test",
         "-Dlong -Dgroups=kafak, kafak names an unknown suite"
     })
     void mavenFailsIfANameSelectsNothing(String options, String problem) throws Exception {
@@ -144,7 +145,14 @@ final class TestScriptTest {
 
     @ParameterizedTest
     @Tag("process")
-    @CsvSource({"long, searches, 1", "external, searches, 0", "external, lacksATool, 1", "!kafka, passes, 1"})
+    @CsvSource({
+        "long & !benchmark, searches, 1",
+        "long, searches, 1",
+        "external, searches, 0",
+        "external, lacksATool, 1",
+        "!external, lacksATool, 0",
+        "!kafka, passes, 1"
+    })
     void mavenSelectsSuitesByTagExpressionOrAlias(String groups, String method, int tests) throws Exception {
         ScriptResult ran = LauncherTest.run(
                 checkout, "mvn -B -Dquick -Dlong '-Dgroups=%s' -Dtest=SampleTest#%s test".formatted(groups, method));
