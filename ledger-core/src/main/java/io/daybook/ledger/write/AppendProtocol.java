@@ -123,6 +123,11 @@ public final class AppendProtocol<T> {
         return change.failed(slot);
     }
 
+    /** Returns whether a failed bookie is still working through the adds that it was sent earlier (R46f). */
+    boolean hasBacklog(BookieId bookie) {
+        return lag.hasBacklog(bookie, ensemble, change.failed(), effects::outstandingBytes);
+    }
+
     public long nextEntry() {
         return window.next();
     }

@@ -57,6 +57,20 @@ final class LagWatch {
         return furthestBehind(ensemble, failed, totalBytes) < 0 ? -1 : furthestBehind(ensemble, failed, ownBytes);
     }
 
+    /**
+     * Returns whether a failed bookie still has a backlog. If it got its slot back now, it could fall behind by another
+     * budget, in addition to that backlog.
+     */
+    boolean hasBacklog(BookieId bookie, Ensemble ensemble, long failed, ToLongFunction<BookieId> totalBytes) {
+        long healthyBytes = 0;
+        for (int i = 0; i < ensemble.size(); i++) {
+            if ((failed & 1L << i) == 0) {
+                healthyBytes = Math.max(healthyBytes, totalBytes.applyAsLong(ensemble.member(i)));
+            }
+        }
+        return totalBytes.applyAsLong(bookie) - healthyBytes > budgetBytes / CHECKS_PER_BUDGET;
+    }
+
     private int furthestBehind(Ensemble ensemble, long failed, ToLongFunction<BookieId> totalBytes) {
         long[] inFlight = new long[ensemble.size()];
         long worst = -1;

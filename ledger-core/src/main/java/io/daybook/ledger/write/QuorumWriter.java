@@ -639,7 +639,8 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     @Override
     public boolean hasReturned(BookieId bookie) {
         boolean eligible = clientLoop.candidates().writable().contains(bookie)
-                && !clientLoop.quarantine().contains(bookie);
+                && !clientLoop.quarantine().contains(bookie)
+                && !protocol.hasBacklog(bookie);
         return members.returned(bookie) || eligible;
     }
 

@@ -433,6 +433,19 @@ final class AppendProtocolTest {
     }
 
     @Test
+    void failedBookieHasBacklogUntilItIsLevelWithTheOthers() {
+        w.spares.clear();
+        w.outstanding.put(id("b3"), AppendHarness.BUDGET + 1);
+        w.append();
+        assertThat(w.protocol.failed(2)).isTrue();
+
+        w.outstanding.put(id("b3"), AppendHarness.BUDGET / 2);
+        assertThat(w.protocol.hasBacklog(id("b3"))).isTrue();
+        w.outstanding.put(id("b1"), AppendHarness.BUDGET / 2);
+        assertThat(w.protocol.hasBacklog(id("b3"))).isFalse();
+    }
+
+    @Test
     void keepsLaggingBookieNeededForAckQuorum() {
         w.spares.clear();
         w.append();
