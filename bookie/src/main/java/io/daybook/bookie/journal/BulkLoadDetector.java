@@ -6,7 +6,8 @@ package io.daybook.bookie.journal;
  * <p>The detector examines consecutive windows of written bytes. A window counts as bulk load if all of these hold:
  *
  * <ul>
- *   <li>It filled within a second. At lower rates, the disk has time to write everything twice.
+ *   <li>It filled within a second. At lower rates, the disk has time to write everything twice. Under bulk load
+ *       the limit is two seconds, so that a rate near the threshold does not change the result continually.
  *   <li>Most of its bytes are in long extents of single ledgers. Scattered entries must be sorted by a flush.
  *   <li>Appends were often waiting when a group finished. A lone writer that waits for each append is limited by the
  *       duration of a sync, not by the disk's bandwidth.
@@ -17,6 +18,7 @@ package io.daybook.bookie.journal;
 final class BulkLoadDetector {
     private static final long WINDOW_BYTES_MAX = 8 << 20;
     private static final long WINDOW_NANOS_MAX = 1_000_000_000;
+    private static final long BULK_WINDOW_NANOS_MAX = 2 * WINDOW_NANOS_MAX;
     private static final int BULK_PERCENT_MIN = 75;
     private static final int BACKLOG_PERCENT_MIN = 10;
 
@@ -54,7 +56,7 @@ final class BulkLoadDetector {
      * @param backlog whether more appends are waiting
      */
     void onGroup(int groupBytes, int groupBulkBytes, boolean backlog, long nowNanos) {
-        if (nowNanos - windowStartNanos > WINDOW_NANOS_MAX) {
+        if (nowNanos - windowStartNanos > (bulk ? BULK_WINDOW_NANOS_MAX : WINDOW_NANOS_MAX)) {
             reset(nowNanos);
         }
         bytes += groupBytes;

@@ -62,13 +62,24 @@ final class BulkLoadDetectorTest {
     }
 
     @Test
-    void leavesWhenWindowTakesLongerThanOneSecond() {
-        bulkWindows(2);
+    void entersOnlyIfWindowsFillWithinOneSecond() {
+        groupNanos = 60 * MILLI;
+        bulkWindows(5);
+        assertThat(detector.isBulkLoad()).isFalse();
+
         groupNanos = 50 * MILLI;
         bulkWindows(5);
         assertThat(detector.isBulkLoad()).isTrue();
+    }
 
-        groupNanos = 60 * MILLI;
+    @Test
+    void leavesWhenWindowTakesLongerThanTwoSeconds() {
+        bulkWindows(2);
+        groupNanos = 100 * MILLI;
+        bulkWindows(5);
+        assertThat(detector.isBulkLoad()).isTrue();
+
+        groupNanos = 110 * MILLI;
         bulkWindows(5);
         assertThat(detector.isBulkLoad()).isFalse();
     }
