@@ -12,6 +12,8 @@ import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.LedgerClients;
 import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,22 +42,26 @@ class DiskTrafficTest {
     private static final Duration TICK = Duration.ofMillis(250);
     private static final int ENTRY_BYTES = 64 << 10;
 
+    /** The size of the first three journal files. They are filled with zeros once, which would dominate a short run. */
+    private static final long PREALLOCATED_BYTES_MAX = (64 + 128 + 256) << 20;
+
     @TempDir
     @SuppressWarnings("NullAway.Init") // JUnit sets it
     private Path directory;
 
-    /** Each byte is written once to the journal and once to an entry log. The rest is live data moved by compaction. */
+    /** Each byte is written to the journal, and at most once to an entry log. Compaction moves the live data. */
     @Test
     void amplificationIsLowWhenNineOfTenLedgersAreDeleted() throws Exception {
         assertThat(measureWriteAmplification(
-                        8, 10, (int) (RUN.dividedBy(12).toSeconds() / LEDGER_DURATION.toSeconds())))
+                        8, 10, (int) (RUN.dividedBy(12).toSeconds() / LEDGER_DURATION.toSeconds()), 0))
                 .isLessThanOrEqualTo(2.3);
     }
 
     /** Entries that are deleted before the write cache is flushed are written only to the journal. */
     @Test
     void shortLivedLedgersAreWrittenOnlyToTheJournal() throws Exception {
-        assertThat(measureWriteAmplification(2, Integer.MAX_VALUE, 1)).isLessThanOrEqualTo(1.3);
+        assertThat(measureWriteAmplification(2, Integer.MAX_VALUE, 1, PREALLOCATED_BYTES_MAX))
+                .isLessThanOrEqualTo(1.3);
     }
 
     /**
@@ -63,8 +70,10 @@ class DiskTrafficTest {
      * @param rate the append rate in MiB per second
      * @param keepEvery one in this many ledgers is never deleted
      * @param deleteAfter the number of ledgers that are written before an earlier one is deleted
+     * @param preallocatedMax how much growth of the journal is not counted
      */
-    private double measureWriteAmplification(int rate, int keepEvery, int deleteAfter) throws Exception {
+    private double measureWriteAmplification(int rate, int keepEvery, int deleteAfter, long preallocatedMax)
+            throws Exception {
         try (EmbeddedBookies zooKeeper = EmbeddedBookies.start(0);
                 DaybookProcess bookie = DaybookProcess.bookie(
                         directory.resolve("bookie"),
@@ -75,6 +84,7 @@ class DiskTrafficTest {
                         LedgerClients.connect(zooKeeper.uri().toString()).join()) {
             bookie.awaitReady();
             long before = written(bookie);
+            long journalBefore = journalBytes();
             long appended = 0;
             Deque<LedgerId> toDelete = new ArrayDeque<>();
             long ledgers = RUN.toSeconds() / LEDGER_DURATION.toSeconds();
@@ -89,11 +99,18 @@ class DiskTrafficTest {
                     toDelete.add(writer.ledger());
                 }
             }
-            double amplification = (double) (written(bookie) - before) / appended;
+            long preallocated = Math.min(journalBytes() - journalBefore, preallocatedMax);
+            double amplification = (double) (written(bookie) - before - preallocated) / appended;
             System.out.printf(
-                    "%,d MiB appended to %d ledgers, one of %d kept: %.2f bytes written for each%n",
-                    appended >> 20, ledgers, keepEvery, amplification);
+                    "%,d MiB appended to %d ledgers, one of %d kept: %.2f bytes written for each, not counting %,d MiB of preallocation%n",
+                    appended >> 20, ledgers, keepEvery, amplification, preallocated >> 20);
             return amplification;
+        }
+    }
+
+    private long journalBytes() throws IOException {
+        try (Stream<Path> files = Files.list(directory.resolve("bookie/journal"))) {
+            return files.mapToLong(file -> file.toFile().length()).sum();
         }
     }
 
