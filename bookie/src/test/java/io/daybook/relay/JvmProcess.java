@@ -49,6 +49,8 @@ public final class JvmProcess implements AutoCloseable {
                 "-Xmx768m",
                 "-XX:MaxDirectMemorySize=1g",
                 "-XX:+UseSerialGC",
+                // By default a full collection leaves up to 5% of the old generation as garbage, and counts it as used.
+                "-XX:MarkSweepDeadRatio=0",
                 "-Dio.netty.tryReflectionSetAccessible=true",
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
                 "-Djava.io.tmpdir=" + directory,
