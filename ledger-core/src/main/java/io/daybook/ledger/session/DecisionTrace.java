@@ -39,15 +39,20 @@ public final class DecisionTrace {
         return ledger;
     }
 
+    /** Records a decision, unless it repeats the previous one, so that retries do not push out their cause. */
     public void note(String format, @Nullable Object... values) {
         if (decisionsMax == 0) {
+            return;
+        }
+        String decision = format.formatted(values);
+        if (decision.equals(decisions.peekLast())) {
             return;
         }
         if (decisions.size() == decisionsMax) {
             decisions.removeFirst();
             dropped++;
         }
-        decisions.addLast(format.formatted(values));
+        decisions.addLast(decision);
     }
 
     /** Returns the retained decisions, oldest first. */

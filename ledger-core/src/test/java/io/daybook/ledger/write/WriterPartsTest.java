@@ -239,4 +239,15 @@ final class WriterPartsTest {
         assertThat(trace.decisions()).hasSize(256).startsWith("decision 45").endsWith("decision 300");
         assertThat(trace.toString()).contains("44 earlier decisions").contains("45. decision 45");
     }
+
+    @Test
+    void keepsTheCauseOfARepeatedDecision() {
+        DecisionTrace trace = new DecisionTrace(new LedgerId(7));
+        trace.note("b1 is too far behind");
+        for (int retry = 0; retry < 300; retry++) {
+            trace.note("no replacement for %s", "b1");
+        }
+
+        assertThat(trace.decisions()).containsExactly("b1 is too far behind", "no replacement for b1");
+    }
 }
