@@ -21,7 +21,7 @@ final class CopyThrottle {
     private static final int MAX_ENTRIES_IN_FLIGHT = 256;
     // The window allows this many copies to wait in queues. Without this margin, the window could not grow when
     // capacity becomes free.
-    private static final int QUEUE_MARGIN = 4;
+    private static final int QUEUE_MARGIN = 2;
     // Copying may run this far ahead of the configured rate. Otherwise every entry would need a timer.
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     // The minimum latency is measured in periods of this length. The throttle uses the minimum of the current and the
