@@ -117,7 +117,8 @@ final class CopyThrottle {
         long delayNanos = rateLimitedUntilNanos - loop.clock().nanos();
         if (delayNanos > BURST_NANOS && !rateLimited) {
             rateLimited = true;
-            loop.schedule(delayNanos, () -> {
+            // Resumes early, because time in which no copy completes is lost to the rate.
+            loop.schedule(delayNanos - BURST_NANOS / 2, () -> {
                 rateLimited = false;
                 wakeWaiters();
             });
