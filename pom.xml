@@ -992,7 +992,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- -Dgroups=EXPRESSION: expands deprecated tags, and fails if the expression cannot select a test -->
+      <!-- -Dgroups=EXPRESSION: expands deprecated tags, and rejects unknown or excluded suites -->
       <id>groups</id>
       <activation>
         <property>

@@ -61,7 +61,7 @@ class DiskTrafficTest {
     @Test
     void shortLivedLedgersAreWrittenOnlyToTheJournal() throws Exception {
         assertThat(measureWriteAmplification(2, Integer.MAX_VALUE, 1, PREALLOCATED_BYTES_MAX))
-                .isLessThanOrEqualTo(1.3);
+                .isBetween(0.9, 1.3);
     }
 
     /**
@@ -70,7 +70,7 @@ class DiskTrafficTest {
      * @param rate the append rate in MiB per second
      * @param keepEvery one in this many ledgers is never deleted
      * @param deleteAfter the number of ledgers that are written before an earlier one is deleted
-     * @param preallocatedMax how much growth of the journal is not counted
+     * @param preallocatedMax the journal size up to which its growth is not counted
      */
     private double measureWriteAmplification(int rate, int keepEvery, int deleteAfter, long preallocatedMax)
             throws Exception {
@@ -99,7 +99,7 @@ class DiskTrafficTest {
                     toDelete.add(writer.ledger());
                 }
             }
-            long preallocated = Math.min(journalBytes() - journalBefore, preallocatedMax);
+            long preallocated = Math.max(0, Math.min(journalBytes(), preallocatedMax) - journalBefore);
             double amplification = (double) (written(bookie) - before - preallocated) / appended;
             System.out.printf(
                     "%,d MiB appended to %d ledgers, one of %d kept: %.2f bytes written for each, not counting %,d MiB of preallocation%n",
