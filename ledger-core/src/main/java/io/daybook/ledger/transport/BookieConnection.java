@@ -139,6 +139,10 @@ final class BookieConnection {
         return addBytes;
     }
 
+    boolean hasTimedOutAdds() {
+        return abandonedBytes > 0;
+    }
+
     private void trackAddBytes(long more) {
         addBytes += more;
         metrics.pendingAddBytes.add(more);
@@ -582,6 +586,10 @@ final class BookieConnection {
         if (next != noDeadline) {
             scheduleTimeout(next - now > 0 ? next : now + RECHECK_INTERVAL_NANOS);
         }
+        if (hasTimedOutAdds()) {
+            // Writers send nothing more until these adds are answered (R46f), so no other timeout may follow.
+            scheduleTimeout(now + IDLE_TIMEOUT.toNanos());
+        }
         failUnsent(
                 unsent,
                 conn == null
@@ -596,7 +604,8 @@ final class BookieConnection {
                                     .formatted(bookie, pending.operation, pending.ledgerId),
                             null));
         }
-        boolean silent = !(late.isEmpty() && waiting.isEmpty()) && idleTimer.idleFor(IDLE_TIMEOUT.toNanos(), now);
+        boolean overdue = !late.isEmpty() || !waiting.isEmpty() || hasTimedOutAdds();
+        boolean silent = overdue && idleTimer.idleFor(IDLE_TIMEOUT.toNanos(), now);
         boolean tooManyAbandoned = abandoned > ABANDONED_MAX
                 || abandonedBytes > config.queueSizeMax().bytes();
         if (conn != null && (silent || tooManyAbandoned)) {

@@ -59,6 +59,11 @@ public interface Bookies {
      */
     long outstandingBytes(BookieId bookie);
 
+    /** Returns whether {@link #outstandingBytes} includes adds that have timed out. */
+    default boolean hasTimedOutAdds(BookieId bookie) {
+        return false;
+    }
+
     /**
      * A response, with the connection that carried it.
      *

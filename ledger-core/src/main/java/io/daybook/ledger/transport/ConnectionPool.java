@@ -149,6 +149,12 @@ public final class ConnectionPool implements Bookies, AutoCloseable {
         return pair == null ? 0 : pair.v2.addBytes() + pair.v3.addBytes();
     }
 
+    @Override
+    public boolean hasTimedOutAdds(BookieId bookie) {
+        ConnectionPair pair = bookies.get(bookie);
+        return pair != null && (pair.v2.hasTimedOutAdds() || pair.v3.hasTimedOutAdds());
+    }
+
     /** Closes all connections. Requests in flight fail, and later requests fail without being sent. */
     @Override
     public void close() {

@@ -123,7 +123,12 @@ public final class AppendProtocol<T> {
         return change.failed(slot);
     }
 
-    /** Returns whether a failed bookie is still working through the adds that it was sent earlier (R46f). */
+    /** Returns whether an add of this ledger to a member of the ensemble has neither a response nor timed out. */
+    boolean awaitsResponse(BookieId bookie) {
+        return copies.hasInFlight(bookie) || effects.ownOutstandingBytes(bookie) > 0;
+    }
+
+    /** Returns whether a failed bookie is well behind the healthy ones, counting the adds of all ledgers. */
     boolean hasBacklog(BookieId bookie) {
         return lag.hasBacklog(bookie, ensemble, change.failed(), effects::outstandingBytes);
     }

@@ -97,6 +97,11 @@ final class MissingCopies implements AppendWindow.MissingCopyListener {
         }
     }
 
+    /** Returns whether a tracked add to {@code bookie} is in flight. */
+    boolean hasInFlight(BookieId bookie) {
+        return inFlight.stream().anyMatch(adds -> adds.bookie.equals(bookie));
+    }
+
     /** Returns whether no tracked add is in flight. */
     boolean settled() {
         return inFlight.isEmpty();

@@ -640,8 +640,17 @@ public class QuorumWriter implements LedgerWriter, AddBatcher.Sender, AppendEffe
     public boolean hasReturned(BookieId bookie) {
         boolean eligible = clientLoop.candidates().writable().contains(bookie)
                 && !clientLoop.quarantine().contains(bookie)
-                && !protocol.hasBacklog(bookie);
+                && !isCatchingUp(bookie);
         return members.returned(bookie) || eligible;
+    }
+
+    /**
+     * Returns whether a failed bookie is still working through old adds (R46f). A backlog that consists only of the
+     * current adds of other ledgers does not count, because it can last as long as their load.
+     */
+    private boolean isCatchingUp(BookieId bookie) {
+        return protocol.hasBacklog(bookie)
+                && (protocol.awaitsResponse(bookie) || clientLoop.bookies().hasTimedOutAdds(bookie));
     }
 
     @Override

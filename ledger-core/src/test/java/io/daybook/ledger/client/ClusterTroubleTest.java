@@ -4,6 +4,7 @@ import static io.daybook.ledger.client.ClientWorld.payload;
 import static io.daybook.ledger.client.ClientWorld.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.base.config.DataSize;
 import io.daybook.ledger.BookieId;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.LedgerOptions;
@@ -59,6 +60,48 @@ final class ClusterTroubleTest {
                     .containsKey(19L);
         }
         assertThat(cluster.world.await(writer.close()).lastEntry()).isEqualTo(19);
+    }
+
+    @Test
+    void takesLaggardBackOnlyWhenItHasCaughtUp() {
+        ClientWorld cluster = new ClientWorld(35, 3);
+        LedgerClient client = cluster.client(
+                "c", ClientConfig.builder().bookieBudget(DataSize.kibibytes(64)).build());
+        LedgerWriter writer = cluster.world.await(client.create(LedgerOptions.DEFAULT));
+        FakeBookies.Fake laggard = cluster.bookies.fake("b3");
+        laggard.latencyNanos = Duration.ofMinutes(30).toNanos();
+        for (int i = 0; i < 200; i++) {
+            cluster.world.await(writer.append(payload("x".repeat(1_000))));
+        }
+
+        assertThat(getsAddsLater(cluster, writer, laggard)).isFalse();
+        cluster.world.runFor(Duration.ofMinutes(30));
+        assertThat(getsAddsLater(cluster, writer, laggard)).isTrue();
+    }
+
+    @Test
+    void takesBookieBackWhoseBacklogIsOnlyTheLoadOfOtherLedgers() {
+        ClientWorld cluster = new ClientWorld(36, 3);
+        LedgerWriter writer = cluster.world.await(cluster.client("c").create(LedgerOptions.DEFAULT));
+        FakeBookies.Fake busy = cluster.bookies.fake("b3");
+        busy.silent = true;
+        busy.inFlightBytes = DataSize.mebibytes(8).bytes();
+        busy.hasTimedOutAdds = true;
+        cluster.fill(writer, 1);
+        cluster.world.runFor(Duration.ofSeconds(10));
+        busy.silent = false;
+
+        assertThat(getsAddsLater(cluster, writer, busy)).isFalse();
+        busy.hasTimedOutAdds = false;
+        assertThat(getsAddsLater(cluster, writer, busy)).isTrue();
+    }
+
+    /** Waits for longer than a quarantine, appends an entry, and returns whether it was sent to {@code bookie}. */
+    private static boolean getsAddsLater(ClientWorld cluster, LedgerWriter writer, FakeBookies.Fake bookie) {
+        cluster.world.runFor(Duration.ofMinutes(10));
+        int groups = bookie.groups;
+        cluster.fill(writer, 1);
+        return bookie.groups > groups;
     }
 
     @Test

@@ -71,6 +71,8 @@ public final class FakeBookies {
         public long latencyNanos = LATENCY_NANOS;
         // The bytes of adds that were received and have no response yet.
         public long inFlightBytes;
+        // Whether some of those adds have timed out.
+        boolean hasTimedOutAdds;
         public int reads;
         public int batchReads;
         public int stridedReads;
@@ -446,6 +448,11 @@ public final class FakeBookies {
         @Override
         public long outstandingBytes(BookieId bookie) {
             return fake(bookie).inFlightBytes;
+        }
+
+        @Override
+        public boolean hasTimedOutAdds(BookieId bookie) {
+            return fake(bookie).hasTimedOutAdds;
         }
 
         private UnreachableException unreachable(BookieId bookie, String why) {

@@ -94,6 +94,20 @@ final class AddTimesTest extends PoolFixture {
     }
 
     @Test
+    void closesSilentConnectionThatHasOnlyTimedOutAdds() {
+        bookie.script(null);
+        add(3, 0, Duration.ofMillis(100));
+        until(1);
+        assertThat(onLoopGet(() -> pool.hasTimedOutAdds(BOOKIE))).isTrue();
+
+        world.runFor(Duration.ofSeconds(10));
+
+        assertThat(bookie.closedConnections).isOne();
+        assertThat(onLoopGet(() -> pool.hasTimedOutAdds(BOOKIE))).isFalse();
+        assertThat(onLoopGet(() -> pool.outstandingBytes(BOOKIE))).isZero();
+    }
+
+    @Test
     void countsTimedOutAddAsInFlightUntilLateResponse() {
         bookie.script(null);
         add(3, 0, Duration.ofMillis(100));
