@@ -935,6 +935,7 @@
                     <requireProperty>
                       <property>suite</property>
                       <regex>${tests.suites}</regex>
+                      <regexMessage>-Dsuite=${suite} names no tagged suite; use one of ${tests.suites}, or omit it for the default tests</regexMessage>
                     </requireProperty>
                   </rules>
                 </configuration>

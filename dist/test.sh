@@ -8,7 +8,7 @@ fork_errors="$fork_errors|Error occurred in starting fork|Error while executing 
 test_usage() {
     cat <<'USAGE'
 Usage: daybook test [--suite NAME]... [--all] [--duration TIME] [--seed N] [CLASS[#METHOD]]...
-Builds everything and runs tests. Without arguments, runs the static checks and the default tests.
+Builds the code and runs tests. Without arguments, runs the static checks and the default tests.
 
   --suite NAME      Run this suite instead. May be repeated.
                       default    unit tests, contract tests and simulations
@@ -24,6 +24,8 @@ Builds everything and runs tests. Without arguments, runs the static checks and 
                     (default: a fresh one).
   CLASS[#METHOD]    Run only these tests, without the static checks. * matches any text. They may belong to any
                     suite, unless --suite is given.
+
+Put options for Maven in the environment variable DAYBOOK_MAVEN_OPTS.
 USAGE
 }
 

@@ -3,6 +3,7 @@ package io.daybook.fuzz;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
+import io.daybook.suite.NumberProperty;
 import io.daybook.suite.Soak;
 import java.util.List;
 import java.util.stream.Stream;
@@ -17,8 +18,8 @@ import org.junit.jupiter.api.TestFactory;
  * -Dfuzz.seconds} the duration of the coverage-guided run. {@code -Dfuzz.only} selects one target.
  */
 public abstract class DecoderContract {
-    private static final long SEED = Long.getLong("fuzz.seed", 1);
-    private static final int INPUTS = Integer.getInteger("fuzz.inputs", 5_000);
+    private static final long SEED = NumberProperty.asLong("fuzz.seed", 1);
+    private static final int INPUTS = NumberProperty.asInt("fuzz.inputs", 5_000);
     private static final String ONLY = System.getProperty("fuzz.only", "");
 
     private final Targets targets;
@@ -39,7 +40,8 @@ public abstract class DecoderContract {
         List<Target> chosen = chosen().toList();
         long share =
                 Soak.share(5).toSeconds() * GuidedRuns.PARALLELISM / Math.max(GuidedRuns.PARALLELISM, chosen.size());
-        GuidedRuns runs = new GuidedRuns(targets, chosen, Integer.getInteger("fuzz.seconds", (int) Math.max(1, share)));
+        GuidedRuns runs =
+                new GuidedRuns(targets, chosen, NumberProperty.asInt("fuzz.seconds", (int) Math.max(1, share)));
         return chosen.stream().map(target -> dynamicTest(target.name(), () -> runs.await(target)));
     }
 

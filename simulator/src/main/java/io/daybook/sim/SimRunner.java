@@ -60,7 +60,8 @@ public final class SimRunner {
                 return scenario(bug);
             }
         }
-        throw new IllegalArgumentException("there is no scenario " + name);
+        List<String> names = scenarios().stream().map(Scenario::name).toList();
+        throw new IllegalArgumentException("there is no scenario %s; use one of %s".formatted(name, names));
     }
 
     /** Returns the scenario that must find {@code bug}, loaded in a program that contains the bug. */

@@ -1,5 +1,6 @@
 package io.daybook.fuzz;
 
+import io.daybook.suite.NumberProperty;
 import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.PropagationMode;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
@@ -11,7 +12,7 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
  * in each module that uses the test jar. {@code -Ddaybook.seed} selects another seed.
  */
 public final class FixedPropertySeed implements AroundPropertyHook {
-    static final long SEED = Long.getLong("daybook.seed", 1);
+    static final long SEED = NumberProperty.asLong("daybook.seed", 1);
 
     @Override
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {

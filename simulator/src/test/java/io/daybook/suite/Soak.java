@@ -11,7 +11,8 @@ import java.time.Duration;
  */
 public final class Soak {
     // Seconds since the epoch, with a million seeds for each.
-    private static final long SEED = Long.getLong("daybook.seed", System.currentTimeMillis() / 1000 * 1_000_000);
+    private static final long SEED =
+            NumberProperty.asLong("daybook.seed", System.currentTimeMillis() / 1000 * 1_000_000);
 
     private Soak() {}
 
@@ -28,7 +29,7 @@ public final class Soak {
 
     /** Returns {@code percent} of the duration of this run. */
     public static Duration share(double percent) {
-        return Duration.ofMillis(Math.round(Long.getLong("daybook.soak.seconds", 0) * 10 * percent));
+        return Duration.ofMillis(Math.round(NumberProperty.asLong("daybook.soak.seconds", 0) * 10 * percent));
     }
 
     /** Runs an attempt that takes its size from {@link #share} with the first seed, and prints that seed. */

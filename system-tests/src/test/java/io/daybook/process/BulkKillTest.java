@@ -3,6 +3,7 @@ package io.daybook.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.process.KilledBookie.Moment;
+import io.daybook.suite.NumberProperty;
 import io.daybook.suite.Soak;
 import io.netty.util.ResourceLeakDetector;
 import java.nio.file.Path;
@@ -41,7 +42,7 @@ class BulkKillTest {
     @Tag("process")
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void keepsEveryAcknowledgedEntry() throws Exception {
-        run(Long.getLong("daybook.seed", 1), 10);
+        run(NumberProperty.asLong("daybook.seed", 1), 10);
     }
 
     @Test
@@ -49,7 +50,7 @@ class BulkKillTest {
     @Timeout(value = 1, unit = TimeUnit.DAYS)
     void keepsEveryAcknowledgedEntryThroughManyKills() {
         // A kill takes about four seconds.
-        int kills = Integer.getInteger(
+        int kills = NumberProperty.asInt(
                 "daybook.kills", Math.max(20, (int) Soak.share(7).toSeconds() / 4));
         Soak.once("BulkKillTest", seed -> run(seed, kills));
     }

@@ -11,6 +11,7 @@ import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.LedgerClients;
+import io.daybook.suite.NumberProperty;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -37,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("benchmark")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 class DiskTrafficTest {
-    private static final Duration RUN = Duration.ofMinutes(Long.getLong("daybook.minutes", 3));
+    private static final Duration RUN = Duration.ofMinutes(NumberProperty.asLong("daybook.minutes", 3));
     private static final Duration LEDGER_DURATION = Duration.ofSeconds(5);
     private static final Duration TICK = Duration.ofMillis(250);
     private static final int ENTRY_BYTES = 64 << 10;

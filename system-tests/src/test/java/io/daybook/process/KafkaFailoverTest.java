@@ -8,6 +8,7 @@ import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.namespace.Daybook;
 import io.daybook.namespace.LogReader;
 import io.daybook.stream.ReadRecord;
+import io.daybook.suite.NumberProperty;
 import io.daybook.suite.Soak;
 import io.netty.util.ResourceLeakDetector;
 import java.nio.ByteBuffer;
@@ -94,15 +95,15 @@ final class KafkaFailoverTest {
     @Tag("kafka")
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void losesAndDuplicatesNothingAndResetsNoConsumer() throws Exception {
-        run(Long.getLong("daybook.seed", 1), Fault.values().length, Duration.ZERO);
+        run(NumberProperty.asLong("daybook.seed", 1), Fault.values().length, Duration.ZERO);
     }
 
     @Test
     @Tag("soak")
     @Timeout(value = 1, unit = TimeUnit.DAYS)
     void survivesManyFaults() {
-        Duration duration =
-                Duration.ofSeconds(Long.getLong("daybook.seconds", Soak.share(7).toSeconds()));
+        Duration duration = Duration.ofSeconds(
+                NumberProperty.asLong("daybook.seconds", Soak.share(7).toSeconds()));
         Soak.once("KafkaFailoverTest", seed -> run(seed, 1, duration));
     }
 

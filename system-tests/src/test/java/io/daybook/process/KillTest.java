@@ -4,6 +4,7 @@ import io.daybook.cli.CommandOutcome;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.client.LedgerClients;
 import io.daybook.namespace.Daybook;
+import io.daybook.suite.NumberProperty;
 import io.daybook.suite.Soak;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -88,7 +89,7 @@ class KillTest {
     @Test
     @Tag("process")
     void survivesThirtyKills() throws Exception {
-        run(Long.getLong("daybook.seed", 1), 30);
+        run(NumberProperty.asLong("daybook.seed", 1), 30);
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.daybook.ledger.LedgerOptions;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.LedgerClients;
+import io.daybook.suite.NumberProperty;
 import io.netty.buffer.Unpooled;
 import io.netty.util.ResourceLeakDetector;
 import java.io.IOException;
@@ -37,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("benchmark")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 class ManyLedgersTest {
-    private static final int MANY = Integer.getInteger("daybook.ledgers", 100_000);
+    private static final int MANY = NumberProperty.asInt("daybook.ledgers", 100_000);
     private static final int CHANGES = 1_000;
     private static final int OUTSTANDING = 500;
     private static final Duration MEASURED_DURATION = Duration.ofMinutes(2);

@@ -13,6 +13,7 @@ import io.daybook.ledger.LedgerWriter;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
 import io.daybook.ledger.client.LedgerClients;
+import io.daybook.suite.NumberProperty;
 import io.netty.buffer.Unpooled;
 import io.netty.util.ResourceLeakDetector;
 import java.io.IOException;
@@ -41,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("benchmark")
 @Timeout(value = 1, unit = TimeUnit.HOURS)
 class OverloadTest {
-    private static final Duration RUN = Duration.ofMinutes(Long.getLong("daybook.minutes", 1));
+    private static final Duration RUN = Duration.ofMinutes(NumberProperty.asLong("daybook.minutes", 1));
     private static final Duration TICK = Duration.ofMillis(10);
     // Each ledger is written for this long and then deleted, so that the disk does not fill up.
     private static final Duration ROUND_DURATION = Duration.ofSeconds(20);

@@ -8,6 +8,7 @@ import io.daybook.namespace.LogReader;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StreamWriter;
+import io.daybook.suite.NumberProperty;
 import io.daybook.suite.Soak;
 import io.netty.util.ResourceLeakDetector;
 import java.nio.file.Path;
@@ -98,7 +99,7 @@ class ProxyKillTest {
     @Test
     @Tag("process")
     void killsAndDrainsLoseAndDuplicateNothing() throws Exception {
-        run(Long.getLong("daybook.seed", 1), 10, 10, 1, 1);
+        run(NumberProperty.asLong("daybook.seed", 1), 10, 10, 1, 1);
     }
 
     @Test

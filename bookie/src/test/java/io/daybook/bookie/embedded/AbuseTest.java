@@ -12,6 +12,7 @@ import io.daybook.ledger.client.LedgerClients;
 import io.daybook.ledger.protocol.Request;
 import io.daybook.ledger.protocol.Tag;
 import io.daybook.ledger.transport.Buffers;
+import io.daybook.suite.NumberProperty;
 import io.netty.buffer.Unpooled;
 import io.netty.util.ResourceLeakDetector;
 import java.io.IOException;
@@ -178,7 +179,8 @@ final class AbuseTest {
                 }
             }
             long until = System.nanoTime()
-                    + Duration.ofMinutes(Long.getLong("daybook.minutes", 1)).toNanos();
+                    + Duration.ofMinutes(NumberProperty.asLong("daybook.minutes", 1))
+                            .toNanos();
             while (System.nanoTime() < until) {
                 assertThat(answers(steady, asked++)).isTrue();
                 most = Math.max(most, Buffers.POOL.pinnedDirectMemory() - before);

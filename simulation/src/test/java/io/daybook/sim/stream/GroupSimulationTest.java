@@ -6,11 +6,12 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
+import io.daybook.suite.NumberProperty;
 import org.junit.jupiter.api.Test;
 
 /** Runs group streams under random schedules. {@code ./daybook simulate --scenario groups --seed S} replays one. */
 class GroupSimulationTest {
-    private static final int RUNS = Integer.getInteger("group.runs", 40);
+    private static final int RUNS = NumberProperty.asInt("group.runs", 40);
 
     @Test
     void keepsAllInvariants() {

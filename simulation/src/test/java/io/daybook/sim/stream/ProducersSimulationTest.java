@@ -6,12 +6,13 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
+import io.daybook.suite.NumberProperty;
 import org.junit.jupiter.api.Test;
 
 /** Runs producers that number their records under random schedules. */
 class ProducersSimulationTest {
     private static final Options OPTIONS = new Options(0, false);
-    private static final int RUNS = Integer.getInteger("producers.runs", 30);
+    private static final int RUNS = NumberProperty.asInt("producers.runs", 30);
 
     @Test
     void keepsAllInvariants() {

@@ -6,12 +6,13 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
+import io.daybook.suite.NumberProperty;
 import org.junit.jupiter.api.Test;
 
 /** Runs proxies under random schedules. {@code ./daybook simulate --layer proxy --seed S} replays one schedule. */
 class ProxySimulationTest {
     private static final long FIRST_SEED = 20_270_101;
-    private static final int RUNS = Integer.getInteger("proxy.runs", 150);
+    private static final int RUNS = NumberProperty.asInt("proxy.runs", 150);
 
     @Test
     void noInvariantBreaks() {

@@ -6,12 +6,13 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.sim.Scenario.Options;
 import io.daybook.sim.SimRunner;
 import io.daybook.sim.SimRunner.Summary;
+import io.daybook.suite.NumberProperty;
 import org.junit.jupiter.api.Test;
 
 /** Runs streams under random schedules. {@code ./daybook simulate --layer stream --seed S} replays one schedule. */
 class StreamSimulationTest {
     private static final long FIRST_SEED = 20_260_101;
-    private static final int RUNS = Integer.getInteger("stream.runs", 100);
+    private static final int RUNS = NumberProperty.asInt("stream.runs", 100);
 
     @Test
     void noInvariantBreaks() {
