@@ -21,7 +21,7 @@ final class CopyThrottle {
     private static final int MAX_ENTRIES_IN_FLIGHT = 256;
     // The window allows this many copies to wait in queues. Without this margin, the window could not grow when
     // capacity becomes free.
-    private static final int QUEUE_MARGIN = 2;
+    private static final int QUEUE_MARGIN = 4;
     // Copying may run this far ahead of the configured rate. Otherwise every entry would need a timer.
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     // The minimum latency is measured in periods of this length. The throttle uses the minimum of the current and the
@@ -117,8 +117,7 @@ final class CopyThrottle {
         long delayNanos = rateLimitedUntilNanos - loop.clock().nanos();
         if (delayNanos > BURST_NANOS && !rateLimited) {
             rateLimited = true;
-            // Resumes early, because time in which no copy completes is lost to the rate.
-            loop.schedule(delayNanos - BURST_NANOS / 2, () -> {
+            loop.schedule(delayNanos, () -> {
                 rateLimited = false;
                 wakeWaiters();
             });

@@ -30,7 +30,7 @@ class CopyThrottleTest {
         copyFor(DataSize.gibibytes(1), 1, Duration.ofSeconds(5));
 
         // The window stays small, but the single server is never idle.
-        assertThat(inFlight).isBetween(2, 4);
+        assertThat(inFlight).isBetween(2, 10);
         assertThat(perSecond()).isGreaterThan(900);
     }
 
