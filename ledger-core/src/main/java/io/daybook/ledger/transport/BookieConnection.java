@@ -587,7 +587,7 @@ final class BookieConnection {
             scheduleTimeout(next - now > 0 ? next : now + RECHECK_INTERVAL_NANOS);
         }
         if (hasTimedOutAdds()) {
-            // Writers send nothing more until these adds are answered (R46f), so no other timeout may follow.
+            // A writer sends nothing to a failed bookie (R46f), so no later request may detect a dead connection.
             scheduleTimeout(now + IDLE_TIMEOUT.toNanos());
         }
         failUnsent(

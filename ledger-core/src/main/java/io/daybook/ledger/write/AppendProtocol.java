@@ -123,7 +123,7 @@ public final class AppendProtocol<T> {
         return change.failed(slot);
     }
 
-    /** Returns whether an add of this ledger to a member of the ensemble has neither a response nor timed out. */
+    /** Returns whether this ledger has an add in flight to {@code bookie}, which must be in the ensemble. */
     boolean awaitsResponse(BookieId bookie) {
         return copies.hasInFlight(bookie) || effects.ownOutstandingBytes(bookie) > 0;
     }
