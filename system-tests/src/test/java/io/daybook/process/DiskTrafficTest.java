@@ -43,8 +43,8 @@ class DiskTrafficTest {
     private static final Duration TICK = Duration.ofMillis(250);
     private static final int ENTRY_BYTES = 64 << 10;
 
-    /** The size of the first three journal files. They are filled with zeros once, which would dominate a short run. */
-    private static final long PREALLOCATED_BYTES_MAX = (64 + 128 + 256) << 20;
+    /** The size of the first four journal files. They are filled with zeros once, which would dominate a short run. */
+    private static final long PREALLOCATED_BYTES_MAX = 4 * (64 << 20);
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // JUnit sets it

@@ -55,6 +55,7 @@ public final class Journal implements DurableLog {
     private final GroupBuffer buffer;
     private final JournalMetrics metrics;
     private final BulkHandover handover = new BulkHandover();
+    private final JournalFileSizer sizer = new JournalFileSizer();
     // Null if the store cannot adopt files.
     private final @Nullable BulkLoadDetector detector;
 
@@ -157,7 +158,7 @@ public final class Journal implements DurableLog {
         Promise<Journal> promise = loop.promise();
         files.execute(() -> JournalDirectory.open(config, target, disk, entropy, files, replayed)
                 .thenAccept(directory -> loop.execute(() -> directory
-                        .prepare(0, false, loop)
+                        .prepare(JournalFileSizer.FILE_BYTES_MIN, 0, false, loop)
                         .thenAccept(first -> promise.complete(new Journal(
                                         config,
                                         loop,
@@ -294,8 +295,11 @@ public final class Journal implements DurableLog {
             if (failed != null) {
                 loop.execute(() -> stop("the mark could not be moved to " + position, failed));
             } else {
-                // The release may have freed disk space or a file to recycle.
-                loop.execute(this::prepareNext);
+                loop.execute(() -> {
+                    sizer.onRelease(position);
+                    // The release may have freed disk space or a file to recycle.
+                    prepareNext();
+                });
             }
         });
         return promise;
@@ -613,7 +617,7 @@ public final class Journal implements DurableLog {
             return;
         }
         long nanos = diskFull || file.isQuarterFull() ? 0 : previousFileNanos / 4;
-        awaitNextFile(directory.prepare(nanos, isBulkLoad(), loop));
+        awaitNextFile(directory.prepare(sizer.nextFileBytes(), nanos, isBulkLoad(), loop));
     }
 
     private void awaitNextFile(Promise<JournalFile> preparation) {
@@ -648,6 +652,9 @@ public final class Journal implements DurableLog {
         long now = loop.clock().nanos();
         previousFileNanos = now - fileStartNanos;
         fileStartNanos = now;
+        if (!file.isBulk()) {
+            sizer.onFileFinished(file.position());
+        }
         handover.onRoll(file, mask, to);
         metrics.bulk.set(to.isBulk() ? 1 : 0);
         bulkFileRequested = false;

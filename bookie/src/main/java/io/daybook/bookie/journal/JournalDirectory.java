@@ -51,9 +51,6 @@ import org.slf4j.LoggerFactory;
 final class JournalDirectory {
     private static final Logger log = LoggerFactory.getLogger(JournalDirectory.class);
 
-    /** The size of the first file. The size doubles with each file in use, up to the configured maximum. */
-    static final long FIRST_FILE_BYTES = 64 << 20;
-
     /** The minimum size of the file that is created when the bookie starts on a nearly full disk. */
     private static final long STARTUP_FILE_BYTES_MIN = 1 << 20;
 
@@ -287,14 +284,15 @@ final class JournalDirectory {
     /**
      * Prepares the next file and opens it for {@code caller}.
      *
+     * @param bytes the wanted size of a zero-filled file, which the configured maximum and the free space limit
      * @param nanos the duration over which to spread the writes until {@link #speedUp} is called, or 0 for full speed
      * @param bulk whether to prepare a bulk file if that is possible
      * @return a promise that completes on {@code caller}, or fails with {@link NoSpaceException} if a retry may succeed
      */
-    Promise<JournalFile> prepare(long nanos, boolean bulk, Loop caller) {
+    Promise<JournalFile> prepare(long bytes, long nanos, boolean bulk, Loop caller) {
         Promise<PreparedFile> promise = caller.promise();
         urgent = false;
-        loop.execute(() -> promise.follow(prepareNext(nanos, bulk)));
+        loop.execute(() -> promise.follow(prepareNext(bytes, nanos, bulk)));
         return promise.thenCompose(ready -> open(ready, caller));
     }
 
@@ -311,7 +309,8 @@ final class JournalDirectory {
                     Promise<PreparedFile> replaced = caller.promise();
                     loop.execute(() -> replaced.follow(canReplace(old)
                             .thenCompose(possible -> possible
-                                    ? withdraw(old).thenCompose(withdrawn -> prepareNext(0, !old.bulk()))
+                                    ? withdraw(old)
+                                            .thenCompose(withdrawn -> prepareNext(old.capacity(), 0, !old.bulk()))
                                     : CompletableFuture.completedFuture(old))));
                     return replaced;
                 })
@@ -370,7 +369,7 @@ final class JournalDirectory {
         stopped = true;
     }
 
-    private CompletableFuture<PreparedFile> prepareNext(long nanos, boolean bulk) {
+    private CompletableFuture<PreparedFile> prepareNext(long bytes, long nanos, boolean bulk) {
         boolean first = !fileRequested;
         fileRequested = true;
         PreparedFile waiting = unused.poll();
@@ -381,7 +380,7 @@ final class JournalDirectory {
         if (standbyCapacity > 0) {
             return bulk ? prepareBulkFile(number) : activateStandby(number);
         }
-        long size = Math.min(config.fileSizeMax().bytes(), FIRST_FILE_BYTES << Math.min(20, inUse.size()));
+        long size = Math.min(config.fileSizeMax().bytes(), bytes);
         long wanted = Math.min(size, sizeLimit) / JournalFormat.BLOCK * JournalFormat.BLOCK;
         Long spare = spares.poll();
         Path path = spare == null

@@ -191,6 +191,14 @@ final class JournalFilesTest {
     }
 
     @Test
+    void idleJournalPreallocatesTwoFilesOfTheMinimumSize() {
+        var node = new JournalNode(8, config(DataSize.mebibytes(512))).started();
+        node.world.runFor(Duration.ofSeconds(5));
+
+        assertThat(node.node.disk().usedBytes()).isBetween(128L << 20, 129L << 20);
+    }
+
+    @Test
     void keepsNoReleasedFilesWhileSpaceIsLow() {
         JournalNode node = slowlyWrittenJournal(6, DataSize.mebibytes(1));
         node.checkpoint();
