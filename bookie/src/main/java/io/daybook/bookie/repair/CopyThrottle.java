@@ -9,9 +9,10 @@ import java.util.concurrent.TimeUnit;
 /**
  * Throttles the copying of entries by all repairs on one bookie, so that clients keep their share of disks and network.
  *
- * <p>There are two limits. The configured copy rate limits the bytes per second. An adaptive window limits the number
- * of copies in flight: if the average copy takes longer than the fastest recent one, requests are queuing somewhere,
- * and the window shrinks.
+ * <p>The configured copy rate limits the bytes per second. If copies take longer than the fastest recent one, requests
+ * are queuing somewhere, which has two effects. The window, which limits the number of copies in flight, shrinks. And
+ * copying pauses in proportion to the delay, because even a small window would keep the bottleneck busy all the time.
+ * The copies that start together after a pause share network writes and journal syncs, so each costs less.
  *
  * <p>Thread safety: confined to its loop.
  */
@@ -21,7 +22,14 @@ final class CopyThrottle {
     private static final int MAX_ENTRIES_IN_FLIGHT = 256;
     // The window allows this many copies to wait in queues. Without this margin, the window could not grow when
     // capacity becomes free.
-    private static final int QUEUE_MARGIN = 4;
+    private static final int QUEUE_MARGIN = 32;
+    // The first window is small, because the size of the entries is not known yet.
+    private static final int INITIAL_WINDOW = 4;
+    // A window of copies takes at least this multiple of their average queuing delay. If a bottleneck serves one copy
+    // at a time, that delay is half of its busy time, so it stays idle for about half of the time.
+    private static final int QUEUING_DELAY_FACTOR = 4;
+    // Longer delays count as this much, so that a timeout in one repair does not stall the others.
+    private static final long QUEUING_DELAY_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     // Copying may run this far ahead of the configured rate. Otherwise every entry would need a timer.
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     // The minimum latency is measured in periods of this length. The throttle uses the minimum of the current and the
@@ -32,7 +40,7 @@ final class CopyThrottle {
     private final double nanosPerByte;
     private final Deque<Runnable> waiters = new ArrayDeque<>();
 
-    private double window = QUEUE_MARGIN;
+    private double window = INITIAL_WINDOW;
     private int inFlight;
     private long rateLimitedUntilNanos;
     private boolean rateLimited;
@@ -76,7 +84,6 @@ final class CopyThrottle {
      */
     void copied(long bytes, long nanos) {
         long now = loop.clock().nanos();
-        rateLimitedUntilNanos = Math.max(now, rateLimitedUntilNanos) + (long) (bytes * nanosPerByte);
         copied++;
         copiedBytes += bytes;
         copiedNanos += nanos;
@@ -86,6 +93,9 @@ final class CopyThrottle {
             minLatencyNanos = nanos;
         }
         minLatencyNanos = Math.min(minLatencyNanos, nanos);
+        long queuingNanos = Math.min(QUEUING_DELAY_MAX_NANOS, nanos - baseLatencyNanos());
+        double costNanos = Math.max(bytes * nanosPerByte, QUEUING_DELAY_FACTOR * queuingNanos / window);
+        rateLimitedUntilNanos = Math.max(now, rateLimitedUntilNanos) + (long) costNanos;
         if (copied >= window) {
             resizeWindow();
         }
@@ -103,14 +113,18 @@ final class CopyThrottle {
      * margin.
      */
     private void resizeWindow() {
-        double withoutQueuing =
-                window * Math.min(minLatencyNanos, previousMinLatencyNanos) * copied / Math.max(1, copiedNanos);
+        double withoutQueuing = window * baseLatencyNanos() * copied / Math.max(1, copiedNanos);
         double limit =
                 Math.min(MAX_ENTRIES_IN_FLIGHT, (double) MAX_BYTES_IN_FLIGHT * copied / Math.max(1, copiedBytes));
         window = Math.max(1, Math.min(limit, (window + withoutQueuing + QUEUE_MARGIN) / 2));
         copied = 0;
         copiedBytes = 0;
         copiedNanos = 0;
+    }
+
+    /** Returns the latency of a copy that waits in no queue. */
+    private long baseLatencyNanos() {
+        return Math.min(minLatencyNanos, previousMinLatencyNanos);
     }
 
     private boolean hasCapacity() {

@@ -6,6 +6,7 @@ import io.daybook.base.config.DataSize;
 import io.daybook.sim.SimLoop;
 import io.daybook.sim.SimWorld;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class CopyThrottleTest {
@@ -16,6 +17,7 @@ class CopyThrottleTest {
     private final SimLoop loop = world.node("b1").loop("loop-0");
     private long completedCopies;
     private int inFlight;
+    private int mostInFlight;
 
     @Test
     void windowGrowsWhileCopiesDoNotQueue() {
@@ -26,12 +28,28 @@ class CopyThrottleTest {
     }
 
     @Test
-    void windowStaysSmallWhenCopiesQueue() {
+    void leavesCapacityToClientsWhenCopiesQueue() {
         copyFor(DataSize.gibibytes(1), 1, Duration.ofSeconds(5));
 
-        // The window stays small, but the single server is never idle.
-        assertThat(inFlight).isBetween(2, 10);
-        assertThat(perSecond()).isGreaterThan(900);
+        // The single server could complete 1,000 copies per second.
+        assertThat(perSecond()).isBetween(350L, 600L);
+        assertThat(mostInFlight).isBetween(2, 40);
+    }
+
+    @Test
+    void copyThatTimedOutDoesNotStallOthers() {
+        CopyThrottle throttle = new CopyThrottle(DataSize.gibibytes(1), loop);
+        loop.execute(() -> {
+            for (Duration latency : List.of(Duration.ofMillis(1), Duration.ofSeconds(30))) {
+                assertThat(throttle.tryAcquire(() -> {})).isTrue();
+                throttle.copied(ENTRY_BYTES, latency.toNanos());
+            }
+            copy(throttle, new long[1]);
+        });
+
+        world.runFor(Duration.ofMillis(200));
+
+        assertThat(completedCopies).isPositive();
     }
 
     @Test
@@ -57,7 +75,7 @@ class CopyThrottleTest {
 
     private void copy(CopyThrottle throttle, long[] serverFreeAtNanos) {
         while (throttle.tryAcquire(() -> copy(throttle, serverFreeAtNanos))) {
-            inFlight++;
+            mostInFlight = Math.max(mostInFlight, ++inFlight);
             long startNanos = loop.clock().nanos();
             int server = 0;
             for (int i = 1; i < serverFreeAtNanos.length; i++) {
