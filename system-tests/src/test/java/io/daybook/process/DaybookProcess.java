@@ -177,7 +177,7 @@ final class DaybookProcess implements AutoCloseable {
         }
     }
 
-    /** Sends SIGINT, as Ctrl-C does. */
+    /** Sends SIGINT, as Ctrl-C does, to a process from {@link #startInterruptible}. */
     void interrupt() throws IOException, InterruptedException {
         signal("INT");
     }

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,8 +38,9 @@ class JanitorProcessTest {
             try (LogWriter writer = client.openWriter("orders")) {
                 writer.append("one");
             }
-            try (DaybookProcess janitor = DaybookProcess.start(
+            try (DaybookProcess janitor = DaybookProcess.startInterruptible(
                     directory.resolve("errors"),
+                    Map.of(),
                     List.of("cluster", "janitor", "--metadata", cluster.uri().toString(), "-o", "json"))) {
                 String admin = janitor.line().split("\"admin\":\"")[1].split("\"")[0];
 

@@ -252,8 +252,9 @@ class StockToolsTest {
     }
 
     private static DaybookProcess startProxy(String port, String key, String origin) throws IOException {
-        return DaybookProcess.start(
+        return DaybookProcess.startInterruptible(
                 directory.resolve("proxy.log"),
+                Map.of(),
                 List.of(
                         "proxy",
                         "start",
