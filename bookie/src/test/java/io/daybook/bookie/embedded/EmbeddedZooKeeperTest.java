@@ -13,11 +13,14 @@ import io.daybook.ledger.metadata.zookeeper.ZooKeeperMetaStore;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.lang.reflect.Field;
 import java.net.Socket;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Iterator;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -121,14 +124,28 @@ final class EmbeddedZooKeeperTest {
         }
     }
 
-    /** Kills the server's acceptor thread, as an error such as OutOfMemoryError would. */
-    @SuppressWarnings({"deprecation", "removal"})
-    static void endAcceptor(HostPort address) throws IOException {
-        Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> thread.getName().startsWith("NIOServerCxnFactory.AcceptThread"))
-                .forEach(Thread::stop);
-        // Wake the thread from its select call.
+    /** Kills the server's acceptor thread with an error, which it throws when it picks a selector for a connection. */
+    static void endAcceptor(HostPort address) throws IOException, ReflectiveOperationException {
+        Iterator<Object> failing = Stream.generate(() -> {
+                    throw new OutOfMemoryError("injected by the test");
+                })
+                .iterator();
+        // Load the class by name, because it is private.
+        Class<?> acceptor = Class.forName("org.apache.zookeeper.server.NIOServerCnxnFactory$AcceptThread");
+        for (Thread thread : Thread.getAllStackTraces().keySet()) {
+            if (acceptor.isInstance(thread)
+                    && field(acceptor, "acceptSocket").get(thread) instanceof ServerSocketChannel channel
+                    && channel.socket().getLocalPort() == address.port()) {
+                field(acceptor, "selectorIterator").set(thread, failing);
+            }
+        }
         new Socket(address.host(), address.port()).close();
+    }
+
+    private static Field field(Class<?> owner, String name) throws NoSuchFieldException {
+        Field field = owner.getDeclaredField(name);
+        field.setAccessible(true);
+        return field;
     }
 
     private static ZooKeeperMetaStore open(EmbeddedZooKeeper server, ThreadLoop loop) throws Exception {
