@@ -169,7 +169,8 @@ run_micro() {
         fail "the build failed; the full log is $log"
     fi
     unlock
-    exec "$java" -cp "$parts/classes:$parts/micro-lib/*" org.openjdk.jmh.Main "$@"
+    # Like the launcher, let Netty use Unsafe, which it avoids by default on Java 25. JMH's forks inherit the option.
+    exec "$java" -Dio.netty.noUnsafe=false -cp "$parts/classes:$parts/micro-lib/*" org.openjdk.jmh.Main "$@"
 }
 
 # Copies the sources to the directory $1, without earlier build output and with uniform permissions, which jars record.

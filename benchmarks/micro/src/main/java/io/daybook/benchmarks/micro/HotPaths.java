@@ -44,6 +44,8 @@ final class HotPaths {
                         "-Xbatch",
                         LoopThreads.OPEN_NIO,
                         LoopThreads.NETTY_REFLECTION,
+                        // Like the launcher, let Netty use Unsafe, which it avoids by default on Java 25.
+                        "-Dio.netty.noUnsafe=false",
                         // Leak detection allocates.
                         "-Dio.netty.leakDetection.level=disabled",
                         "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
