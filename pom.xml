@@ -748,6 +748,8 @@
               <io.netty.tryReflectionSetAccessible>true</io.netty.tryReflectionSetAccessible>
               <org.slf4j.simpleLogger.defaultLogLevel>${tests.logLevel}</org.slf4j.simpleLogger.defaultLogLevel>
               <org.slf4j.simpleLogger.log.io.netty.util.ResourceLeakDetector>error</org.slf4j.simpleLogger.log.io.netty.util.ResourceLeakDetector>
+              <!-- Netty passes each TLS key through a key store in memory, whose encryption is slow by design -->
+              <keystore.pkcs12.keyPbeIterationCount>1</keystore.pkcs12.keyPbeIterationCount>
               <java.io.tmpdir>${project.build.directory}</java.io.tmpdir>
             </systemPropertyVariables>
             <properties>

@@ -7,6 +7,8 @@ import org.jspecify.annotations.Nullable;
 /** The content of a simulated file. Pages are allocated on the first write; a missing page reads as zeros. */
 final class SimBytes {
     private static final int PAGE_BYTES = 4 << 10;
+    // Copying this is much faster than ByteBuf.writeZero, which writes eight bytes at a time.
+    private static final byte[] ZERO_PAGE = new byte[PAGE_BYTES];
 
     private byte[] @Nullable [] pages = new byte[4][];
     private long size;
@@ -39,11 +41,7 @@ final class SimBytes {
             int n = Math.min(length - done, PAGE_BYTES - inPage);
             int index = (int) (at / PAGE_BYTES);
             byte[] page = index < pages.length ? pages[index] : null;
-            if (page == null) {
-                into.writeZero(n);
-            } else {
-                into.writeBytes(page, inPage, n);
-            }
+            into.writeBytes(page == null ? ZERO_PAGE : page, inPage, n);
             done += n;
         }
     }

@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -71,7 +72,11 @@ class ProxyTlsTest {
 
     @AfterAll
     static void stop() {
-        proxies.forEach(ProxyServer::close);
+        // Close them concurrently, because Armeria waits two seconds for each server's acceptor thread.
+        proxies.stream()
+                .map(proxy -> CompletableFuture.runAsync(proxy::close, task -> new Thread(task).start()))
+                .toList()
+                .forEach(CompletableFuture::join);
     }
 
     /** Starts a proxy without a namespace. It responds with "starting" to any client that completes the handshake. */
