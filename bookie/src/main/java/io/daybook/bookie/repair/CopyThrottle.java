@@ -17,14 +17,15 @@ import java.util.concurrent.TimeUnit;
  * <p>Thread safety: confined to its loop.
  */
 final class CopyThrottle {
+    /** The number of copies in flight while the size of their entries is unknown. */
+    static final int INITIAL_WINDOW = 4;
+
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long MAX_BYTES_IN_FLIGHT = 4 << 20;
     private static final int MAX_ENTRIES_IN_FLIGHT = 256;
     // The window allows this many copies to wait in queues. Without this margin, the window could not grow when
     // capacity becomes free.
     private static final int QUEUE_MARGIN = 32;
-    // The first window is small, because the size of the entries is not known yet.
-    private static final int INITIAL_WINDOW = 4;
     // A window of copies takes at least this multiple of their average queuing delay. If a bottleneck serves one copy
     // at a time, that delay is half of its busy time, so it stays idle for about half of the time.
     private static final int QUEUING_DELAY_FACTOR = 4;
@@ -94,11 +95,15 @@ final class CopyThrottle {
         }
         minLatencyNanos = Math.min(minLatencyNanos, nanos);
         long queuingNanos = Math.min(QUEUING_DELAY_MAX_NANOS, nanos - baseLatencyNanos());
-        double costNanos = Math.max(bytes * nanosPerByte, QUEUING_DELAY_FACTOR * queuingNanos / window);
+        // Large entries keep the window below the margin. Their delay is mostly transfer time, so it counts less.
+        double pauseNanos = QUEUING_DELAY_FACTOR * queuingNanos / Math.max(window, QUEUE_MARGIN);
+        double costNanos = Math.max(bytes * nanosPerByte, pauseNanos);
         rateLimitedUntilNanos = Math.max(now, rateLimitedUntilNanos) + (long) costNanos;
         if (copied >= window) {
             resizeWindow();
         }
+        // More entries of this size may follow, so do not wait for the average to rise.
+        window = Math.max(1, Math.min(window, (double) MAX_BYTES_IN_FLIGHT / Math.max(1, bytes)));
         release(1);
     }
 

@@ -168,6 +168,9 @@ final class FragmentCopy {
             List<BookieId> lacking = lacking(next);
             if (lacking.isEmpty()) {
                 next++;
+            } else if (copied == 0 && permitsHeld >= CopyThrottle.INITIAL_WINDOW) {
+                // The throttle's window may be sized for the smaller entries of another ledger.
+                return;
             } else if (throttle.tryAcquire(this::onPermitAvailable)) {
                 permitsHeld++;
                 entriesInFlight.add(next);

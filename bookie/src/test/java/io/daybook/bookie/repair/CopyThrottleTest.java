@@ -53,6 +53,28 @@ class CopyThrottleTest {
     }
 
     @Test
+    void largeEntryAfterSmallOnesShrinksTheWindowWithoutALongPause() {
+        CopyThrottle throttle = new CopyThrottle(DataSize.gibibytes(1), loop);
+        loop.execute(() -> {
+            for (int i = 0; i < 1_000; i++) {
+                assertThat(throttle.tryAcquire(() -> {})).isTrue();
+                throttle.copied(ENTRY_BYTES, 1_000_000);
+            }
+        });
+
+        for (int i = 0; i < 3; i++) {
+            loop.execute(() -> {
+                assertThat(throttle.tryAcquire(() -> {})).isTrue();
+                throttle.copied(4 << 20, 100_000_000);
+            });
+            world.runFor(Duration.ofMillis(20));
+        }
+
+        assertThat(throttle.tryAcquire(() -> {})).isTrue();
+        assertThat(throttle.tryAcquire(() -> {})).isFalse();
+    }
+
+    @Test
     void staysWithinTheConfiguredRate() {
         copyFor(DataSize.mebibytes(1), 1_000, Duration.ofSeconds(5));
 
