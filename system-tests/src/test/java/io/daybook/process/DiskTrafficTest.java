@@ -100,6 +100,11 @@ class DiskTrafficTest {
                     toDelete.add(writer.ledger());
                 }
             }
+            if (preallocatedMax > 0) {
+                assertThat(journalFileSizes())
+                        .as("journal files under light load")
+                        .allMatch(size -> size <= 64 << 20);
+            }
             long preallocated = Math.max(0, Math.min(journalBytes(), preallocatedMax) - journalBefore);
             double amplification = (double) (written(bookie) - before - preallocated) / appended;
             System.out.printf(
@@ -110,8 +115,12 @@ class DiskTrafficTest {
     }
 
     private long journalBytes() throws IOException {
+        return journalFileSizes().stream().mapToLong(Long::longValue).sum();
+    }
+
+    private List<Long> journalFileSizes() throws IOException {
         try (Stream<Path> files = Files.list(directory.resolve("bookie/journal"))) {
-            return files.mapToLong(file -> file.toFile().length()).sum();
+            return files.map(file -> file.toFile().length()).toList();
         }
     }
 
