@@ -44,7 +44,7 @@ for name in $(printf %s "$2" | tr , ' '); do
     for method in $methods; do
         # shellcheck disable=SC2086 # the paths are relative to the root, and have no spaces
         with_contracts $files | grep -E "(void|boolean|ArchRule|>) $(wildcards "${method%%[[(]*}") ?[(=]" >/dev/null ||
-            unknown "no test of $class matches '$method'"
+            unknown "no test${class:+ of $class} matches '$method'"
     done
     found="$found $files"
 done

@@ -23,7 +23,7 @@ Builds the code and runs tests. Without arguments, runs the static checks and th
   --seed N          The seed of property tests and kill tests (default: 1), and the first seed of soak tests
                     (default: a fresh one).
   CLASS[#METHOD]    Run only these tests, without the static checks. * matches any text. They may belong to any
-                    suite, unless --suite is given.
+                    suite, unless --suite is given, which then cannot be repeated.
 
 Put options for Maven in the environment variable DAYBOOK_MAVEN_OPTS.
 USAGE
@@ -45,7 +45,7 @@ add_suite() {
 
 parse_duration() {
     printf '%s\n' "$1" | grep -Eqx '[1-9][0-9]{0,5}[smh]' ||
-        bad_usage "invalid duration '$1'; use a positive number and a unit, such as 90s, 30m or 8h."
+        bad_usage "invalid duration '$1'; use a positive whole number and s, m or h, such as 90s, 30m or 8h."
     case $1 in
         *s) seconds=${1%s} ;;
         *m) seconds=$((${1%m} * 60)) ;;

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.TestFactory;
  * -Dfuzz.seconds} the duration of the coverage-guided run. {@code -Dfuzz.only} selects one target.
  */
 public abstract class DecoderContract {
-    private static final long SEED = NumberProperty.asLong("fuzz.seed", 1);
+    private static final long SEED = NumberProperty.asSeed("fuzz.seed", 1);
     private static final int INPUTS = NumberProperty.asInt("fuzz.inputs", 5_000);
     private static final String ONLY = System.getProperty("fuzz.only", "");
 

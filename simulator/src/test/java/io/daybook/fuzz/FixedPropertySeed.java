@@ -12,7 +12,7 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
  * in each module that uses the test jar. {@code -Ddaybook.seed} selects another seed.
  */
 public final class FixedPropertySeed implements AroundPropertyHook {
-    static final long SEED = NumberProperty.asLong("daybook.seed", 1);
+    static final long SEED = NumberProperty.asSeed("daybook.seed", 1);
 
     @Override
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {

@@ -4,7 +4,8 @@ package io.daybook.suite;
 public final class NumberProperty {
     private NumberProperty() {}
 
-    public static long asLong(String name, long defaultValue) {
+    /** Reads a seed, which may be any integer. */
+    public static long asSeed(String name, long defaultValue) {
         String value = System.getProperty(name);
         try {
             return value == null ? defaultValue : Long.parseLong(value);
@@ -13,6 +14,16 @@ public final class NumberProperty {
         }
     }
 
+    /** Reads a size. A negative one is rejected, because the test would pass without doing its work. */
+    public static long asLong(String name, long defaultValue) {
+        long value = asSeed(name, defaultValue);
+        if (value < 0) {
+            throw new IllegalArgumentException("-D%s=%d is negative; use a positive size".formatted(name, value));
+        }
+        return value;
+    }
+
+    /** Reads a size that fits 32 bits. */
     public static int asInt(String name, int defaultValue) {
         long value = asLong(name, defaultValue);
         if (value != (int) value) {

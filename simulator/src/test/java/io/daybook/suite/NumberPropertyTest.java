@@ -22,6 +22,13 @@ class NumberPropertyTest {
     }
 
     @Test
+    void onlyASeedMayBeNegative() {
+        System.setProperty(NAME, "-1");
+        assertThat(NumberProperty.asSeed(NAME, 5)).isEqualTo(-1);
+        assertThatThrownBy(() -> NumberProperty.asInt(NAME, 5)).hasMessageContaining(NAME + "=-1 is negative");
+    }
+
+    @Test
     void rejectsMalformedAndOversizedValues() {
         System.setProperty(NAME, "1e6");
         assertThatThrownBy(() -> NumberProperty.asLong(NAME, 5)).hasMessageContaining(NAME + "=1e6 is invalid");

@@ -12,7 +12,7 @@ import java.time.Duration;
 public final class Soak {
     // Seconds since the epoch, with a million seeds for each.
     private static final long SEED =
-            NumberProperty.asLong("daybook.seed", System.currentTimeMillis() / 1000 * 1_000_000);
+            NumberProperty.asSeed("daybook.seed", System.currentTimeMillis() / 1000 * 1_000_000);
 
     private Soak() {}
 

@@ -42,7 +42,7 @@ class BulkKillTest {
     @Tag("process")
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void keepsEveryAcknowledgedEntry() throws Exception {
-        run(NumberProperty.asLong("daybook.seed", 1), 10);
+        run(NumberProperty.asSeed("daybook.seed", 1), 10);
     }
 
     @Test

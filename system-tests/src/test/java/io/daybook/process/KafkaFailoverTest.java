@@ -95,7 +95,7 @@ final class KafkaFailoverTest {
     @Tag("kafka")
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void losesAndDuplicatesNothingAndResetsNoConsumer() throws Exception {
-        run(NumberProperty.asLong("daybook.seed", 1), Fault.values().length, Duration.ZERO);
+        run(NumberProperty.asSeed("daybook.seed", 1), Fault.values().length, Duration.ZERO);
     }
 
     @Test

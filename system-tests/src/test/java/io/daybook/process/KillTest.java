@@ -89,7 +89,7 @@ class KillTest {
     @Test
     @Tag("process")
     void survivesThirtyKills() throws Exception {
-        run(NumberProperty.asLong("daybook.seed", 1), 30);
+        run(NumberProperty.asSeed("daybook.seed", 1), 30);
     }
 
     @Test

@@ -99,7 +99,7 @@ class ProxyKillTest {
     @Test
     @Tag("process")
     void killsAndDrainsLoseAndDuplicateNothing() throws Exception {
-        run(NumberProperty.asLong("daybook.seed", 1), 10, 10, 1, 1);
+        run(NumberProperty.asSeed("daybook.seed", 1), 10, 10, 1, 1);
     }
 
     @Test
