@@ -75,7 +75,7 @@ final class TestScriptTest {
             SimpleTest                  | no test class matches 'SimpleTest'
             SampleTest SimpleTest       | no test class matches 'SimpleTest'
             SampleTest#passes+pases     | no test of SampleTest matches 'pases'
-            SampleTest #pases           | no test matches 'pases'
+            SampleTest "#pases"         | no test matches 'pases'
             SampleTest#                 | a method name is missing
             --all SampleTest            | only one suite
             """)

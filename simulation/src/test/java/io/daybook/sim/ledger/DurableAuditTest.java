@@ -87,20 +87,22 @@ final class DurableAuditTest {
     @Test
     void restartsRefillAfterSecondWipe() {
         RepairTestCluster cluster = new RepairTestCluster(3);
-        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 20);
-        cluster.repair(new RepairConfig(true, LONG_WAIT, DataSize.bytes(10), false));
+        LedgerId ledger = cluster.closedLedger(Replication.DEFAULT, 200);
+        cluster.repair(new RepairConfig(true, LONG_WAIT, DataSize.bytes(100), false));
         cluster.world.runFor(SHORT_WAIT);
         wipe(cluster, B2);
         cluster.world.runFor(Duration.ofSeconds(1));
-        assertThat(cluster.world.runUntil(() -> cluster.entries(B2, ledger).size() == 5, LONG_WAIT))
-                .isTrue();
+        cluster.world.runUntil(() -> cluster.entries(B2, ledger).size() >= 5, LONG_WAIT);
+        // Copies are sent in groups. Let this one finish, so that the wipe falls into the pause before the next.
+        cluster.world.runFor(Duration.ofSeconds(1));
+        assertThat(cluster.entries(B2, ledger)).hasSizeBetween(5, 100);
 
         // Expire the old registration immediately, so that the slow copy does not notice the restart.
         cluster.world.metadata().expireSession(B2.value());
         wipe(cluster, B2);
         cluster.world.runFor(Duration.ofMinutes(10));
 
-        assertThat(cluster.entries(B2, ledger)).hasSize(20);
+        assertThat(cluster.entries(B2, ledger)).hasSize(200);
         assertThat(cluster.marked()).isEmpty();
     }
 
