@@ -20,8 +20,10 @@ final class CopyThrottle {
     /** The number of copies in flight while the size of their entries is unknown. */
     static final int INITIAL_WINDOW = 4;
 
+    /** The window shrinks so that about this many bytes are in flight. */
+    static final long MAX_BYTES_IN_FLIGHT = 4 << 20;
+
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long MAX_BYTES_IN_FLIGHT = 4 << 20;
     private static final int MAX_ENTRIES_IN_FLIGHT = 256;
     // The window allows this many copies to wait in queues. Without this margin, the window could not grow when
     // capacity becomes free.

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Copies the entries of one fragment to the bookies that lack them. For each entry it reads any copy with a valid
  * checksum, and writes the same bytes to the destinations. It completes only when all copies are durable (R73). The
- * {@link CopyThrottle} limits the number of entries in flight.
+ * {@link CopyThrottle} and a {@link FragmentWindow} limit the number of entries in flight.
  *
  * <p>Thread safety: an instance is used once, and is confined to its loop.
  */
@@ -66,6 +66,7 @@ final class FragmentCopy {
     private final Predicate<BookieId> isLostBookie;
     private final UnreadableEntries unreadable;
     private final TreeSet<Long> entriesInFlight = new TreeSet<>();
+    private final FragmentWindow window = new FragmentWindow();
 
     // The last entry to copy. It is lowered when too many entries are unreadable.
     private long end;
@@ -168,8 +169,8 @@ final class FragmentCopy {
             List<BookieId> lacking = lacking(next);
             if (lacking.isEmpty()) {
                 next++;
-            } else if (copied == 0 && permitsHeld >= CopyThrottle.INITIAL_WINDOW) {
-                // The throttle's window may be sized for the smaller entries of another ledger.
+            } else if (permitsHeld >= window.size()) {
+                // The next copy that finishes continues this loop.
                 return;
             } else if (throttle.tryAcquire(this::onPermitAvailable)) {
                 permitsHeld++;
@@ -360,6 +361,7 @@ final class FragmentCopy {
 
         private void write(ByteBuf copy) {
             int size = copy.readableBytes();
+            window.onEntryRead(size);
             int[] pendingWrites = {lacking.size()};
             // The destinations whose write failed and should be retried.
             List<BookieId> refusing = new ArrayList<>();
