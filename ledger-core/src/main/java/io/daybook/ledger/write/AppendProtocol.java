@@ -326,11 +326,16 @@ public final class AppendProtocol<T> {
         long returnedSlots = mode == Mode.RUN ? change.returnedSlots(effects::hasReturned) : 0;
         if (returnedSlots != 0) {
             trace.note("available again: %s", change.describe(returnedSlots));
-            window.settle(returnedSlots);
-            change.restore(returnedSlots);
-            busy.resetAll(returnedSlots);
-            window.withdrawAll(returnedSlots, this::send);
+            restore(returnedSlots);
         }
+    }
+
+    /** Gives failed slots back to their bookies, and resends the pending entries to them. */
+    private void restore(long slots) {
+        window.settle(slots);
+        change.restore(slots);
+        busy.resetAll(slots);
+        window.withdrawAll(slots, this::send);
     }
 
     /**
@@ -566,6 +571,7 @@ public final class AppendProtocol<T> {
     private void replaceLaggard() {
         int slot = lag.laggard(ensemble, change.failed(), effects::outstandingBytes, effects::ownOutstandingBytes);
         if (slot >= 0 && ensemble.keepsAckQuorum(change.failed() | 1L << slot)) {
+            change.markLagging(slot);
             onSlotFailed(slot, "is too far behind");
         }
     }
@@ -581,6 +587,13 @@ public final class AppendProtocol<T> {
             return;
         }
         EnsembleChange.Plan plan = change.plan(effects::pick);
+        if (plan.verdict() == EnsembleChange.Verdict.TOO_FEW && change.lagging() != 0) {
+            // The window now limits the laggards' backlog, because no entry is confirmed without them (R45).
+            trace.note("needed for the ack quorum: %s", change.describe(change.lagging()));
+            restore(change.lagging());
+            maybeChange();
+            return;
+        }
         String replacements = plan.replacements().explained();
         switch (plan.verdict()) {
             case TOO_FEW -> {

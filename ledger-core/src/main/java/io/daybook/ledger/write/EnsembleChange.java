@@ -28,6 +28,10 @@ public final class EnsembleChange {
     @SlotBits
     private long failed;
 
+    // The failed slots whose bookies were only too slow.
+    @SlotBits
+    private long lagging;
+
     public EnsembleChange(Ensemble ensemble) {
         this.ensemble = ensemble;
         this.reasons = new String[ensemble.size()];
@@ -41,6 +45,16 @@ public final class EnsembleChange {
         failed |= 1L << slot;
         reasons[slot] = why;
         return true;
+    }
+
+    /** Records that the bookie in {@code slot} fails only because it is too slow, and could still store entries. */
+    void markLagging(int slot) {
+        lagging |= 1L << slot;
+    }
+
+    /** Returns the failed slots whose bookies were only too slow, as a bit mask. */
+    long lagging() {
+        return lagging;
     }
 
     public boolean failed(int slot) {
@@ -129,6 +143,7 @@ public final class EnsembleChange {
     public long install(List<BookieId> next) {
         long replaced = ensemble.install(next);
         failed &= ~replaced;
+        lagging &= ~replaced;
         return replaced;
     }
 
@@ -145,6 +160,7 @@ public final class EnsembleChange {
     void restore(long slots) {
         ensemble.renew(slots);
         failed &= ~slots;
+        lagging &= ~slots;
     }
 
     /** Describes the bookies of all failed slots and their failure reasons, for messages. */

@@ -80,6 +80,25 @@ final class ClusterTroubleTest {
     }
 
     @Test
+    void continuesOnLaggardWhenAnotherBookieFails() {
+        ClientWorld cluster = new ClientWorld(37, 3);
+        LedgerClient client = cluster.client(
+                "c", ClientConfig.builder().bookieBudget(DataSize.kibibytes(64)).build());
+        LedgerWriter writer = cluster.world.await(client.create(LedgerOptions.DEFAULT));
+        FakeBookies.Fake laggard = cluster.bookies.fake("b3");
+        laggard.latencyNanos = Duration.ofSeconds(2).toNanos();
+        for (int i = 0; i < 200; i++) {
+            cluster.world.await(writer.append(payload("x".repeat(1_000))));
+        }
+        assertThat(cluster.world.await(writer.decisions())).contains("b3 is too far behind");
+
+        cluster.bookies.fake("b2").silent = true;
+        cluster.fill(writer, 3);
+
+        assertThat(cluster.world.await(writer.close()).lastEntry()).isEqualTo(202);
+    }
+
+    @Test
     void takesBookieBackWhoseBacklogIsOnlyTheLoadOfOtherLedgers() {
         ClientWorld cluster = new ClientWorld(36, 3);
         LedgerWriter writer = cluster.world.await(cluster.client("c").create(LedgerOptions.DEFAULT));

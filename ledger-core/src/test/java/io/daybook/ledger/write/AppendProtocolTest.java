@@ -446,6 +446,24 @@ final class AppendProtocolTest {
     }
 
     @Test
+    void takesLaggardBackOnceWhenItIsNeededForTheAckQuorum() {
+        w.spares.clear();
+        w.outstanding.put(id("b3"), AppendHarness.BUDGET + 1);
+        w.append();
+        w.ok("b1", 0);
+
+        w.failAdd("b2", 0);
+
+        assertThat(w.protocol.failed(2)).isFalse();
+        assertThat(w.sentTo("b3")).containsExactly("e0", "e0");
+        assertThat(w.protocol.mode()).isEqualTo(Mode.RUN);
+
+        w.failAdd("b3", 0);
+
+        assertThat(w.protocol.mode()).isEqualTo(Mode.DEAD);
+    }
+
+    @Test
     void keepsLaggingBookieNeededForAckQuorum() {
         w.spares.clear();
         w.append();
