@@ -1069,10 +1069,10 @@
                       <regexMessage>-Dgroups=${groups} names an unknown suite; use -Dsuite=${tests.suites}</regexMessage>
                     </requireProperty>
                     <requireProperty>
-                      <!-- Either no suite is excluded, or the expression can match tests without a tag -->
+                      <!-- No suite is excluded, or the expression negates each tag, or it asks for tests without one -->
                       <property>groups.selection</property>
-                      <regex>.*;|.*(!|none).*</regex>
-                      <regexMessage>-Dgroups=${groups} selects no test of the default run; add -Dlong, or use -Dsuite=NAME</regexMessage>
+                      <regex>.*;|(!\s*\w+|!\s*\([^)]*\)|\W)*;.*|.*none.*</regex>
+                      <regexMessage>-Dgroups=${groups} selects tests that the default run excludes; add -Dlong, or use -Dsuite=NAME</regexMessage>
                     </requireProperty>
                   </rules>
                 </configuration>

@@ -14,11 +14,11 @@ public final class NumberProperty {
         }
     }
 
-    /** Reads a size. A negative one is rejected, because the test would pass without doing its work. */
+    /** Reads a size. It must be positive, because the test would otherwise pass without doing its work. */
     public static long asLong(String name, long defaultValue) {
         long value = asSeed(name, defaultValue);
-        if (value < 0) {
-            throw new IllegalArgumentException("-D%s=%d is negative; use a positive size".formatted(name, value));
+        if (value <= 0 && System.getProperty(name) != null) {
+            throw new IllegalArgumentException("-D%s=%d is too small; use a positive size".formatted(name, value));
         }
         return value;
     }

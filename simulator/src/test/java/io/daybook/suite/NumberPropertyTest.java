@@ -22,10 +22,12 @@ class NumberPropertyTest {
     }
 
     @Test
-    void onlyASeedMayBeNegative() {
+    void onlyASeedMayBeZeroOrNegative() {
         System.setProperty(NAME, "-1");
         assertThat(NumberProperty.asSeed(NAME, 5)).isEqualTo(-1);
-        assertThatThrownBy(() -> NumberProperty.asInt(NAME, 5)).hasMessageContaining(NAME + "=-1 is negative");
+        assertThatThrownBy(() -> NumberProperty.asInt(NAME, 5)).hasMessageContaining(NAME + "=-1 is too small");
+        System.setProperty(NAME, "0");
+        assertThatThrownBy(() -> NumberProperty.asInt(NAME, 5)).hasMessageContaining(NAME + "=0 is too small");
     }
 
     @Test

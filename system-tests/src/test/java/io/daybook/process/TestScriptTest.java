@@ -134,7 +134,8 @@ final class TestScriptTest {
         "-Dtest=SimpleTest, matches 'SimpleTest'",
         "-N -Dtest=SampleTest, selected modules",
         "-Dsuite=kafak, kafak",
-        "-Dgroups=kafka, kafka selects no test",
+        "-Dgroups=kafka, kafka selects tests that the default run excludes",
+        "-Dgroups='long & !benchmark', the default run excludes",
         "-Dlong -Dgroups=kafak, kafak names an unknown suite"
     })
     void mavenFailsIfANameSelectsNothing(String options, String problem) throws Exception {
