@@ -6,7 +6,9 @@ import io.daybook.base.config.DataSize;
 import io.daybook.sim.SimLoop;
 import io.daybook.sim.SimWorld;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.PriorityQueue;
 import org.junit.jupiter.api.Test;
 
 class CopyThrottleTest {
@@ -44,7 +46,7 @@ class CopyThrottleTest {
                 assertThat(throttle.tryAcquire(() -> {})).isTrue();
                 throttle.copied(ENTRY_BYTES, latency.toNanos());
             }
-            copy(throttle, new long[1]);
+            copy(throttle, idleServers(1));
         });
 
         world.runFor(Duration.ofMillis(200));
@@ -84,27 +86,28 @@ class CopyThrottleTest {
     /** Simulates copying for {@code time}. Each entry occupies one of the {@code servers} for a millisecond. */
     private void copyFor(DataSize rate, int servers, Duration time) {
         CopyThrottle throttle = new CopyThrottle(rate, loop);
-        long[] serverFreeAtNanos = new long[servers];
+        PriorityQueue<Long> serverFreeAtNanos = idleServers(servers);
         loop.execute(() -> copy(throttle, serverFreeAtNanos));
         world.runFor(time);
         completedCopies = 0;
         world.runFor(SECOND);
     }
 
+    private static PriorityQueue<Long> idleServers(int count) {
+        return new PriorityQueue<>(Collections.nCopies(count, 0L));
+    }
+
     private long perSecond() {
         return completedCopies;
     }
 
-    private void copy(CopyThrottle throttle, long[] serverFreeAtNanos) {
+    private void copy(CopyThrottle throttle, PriorityQueue<Long> serverFreeAtNanos) {
         while (throttle.tryAcquire(() -> copy(throttle, serverFreeAtNanos))) {
             mostInFlight = Math.max(mostInFlight, ++inFlight);
             long startNanos = loop.clock().nanos();
-            int server = 0;
-            for (int i = 1; i < serverFreeAtNanos.length; i++) {
-                server = serverFreeAtNanos[i] < serverFreeAtNanos[server] ? i : server;
-            }
-            serverFreeAtNanos[server] = Math.max(serverFreeAtNanos[server], startNanos) + 1_000_000;
-            loop.schedule(serverFreeAtNanos[server] - startNanos, () -> {
+            long endNanos = Math.max(serverFreeAtNanos.remove(), startNanos) + 1_000_000;
+            serverFreeAtNanos.add(endNanos);
+            loop.schedule(endNanos - startNanos, () -> {
                 inFlight--;
                 completedCopies++;
                 throttle.copied(ENTRY_BYTES, loop.clock().nanos() - startNanos);
