@@ -127,8 +127,8 @@
     <surefire.plugin.version>3.6.1</surefire.plugin.version>
 
     <!-- A tag moves a test from the default run to a suite, which -Dsuite=NAME runs; see docs/testing.md -->
-    <tests.suites>process|interop|kafka|deploy|soak|benchmark</tests.suites>
-    <tests.excluded>process,interop,kafka,deploy,soak,benchmark</tests.excluded>
+    <tests.suites>cli|process|interop|kafka|deploy|soak|benchmark</tests.suites>
+    <tests.excluded>cli,process,interop,kafka,deploy,soak,benchmark</tests.excluded>
     <groups />
     <tests.reports>${project.build.directory}/surefire-reports</tests.reports>
     <!-- One more than the cores that the time budget assumes, because many tests wait for a timeout or a disk -->
@@ -1033,7 +1033,7 @@
                   <name>groups.withoutLong</name>
                   <value>${groups}</value>
                   <regex>\blong\b</regex>
-                  <replacement>(process|kafka|soak|benchmark)</replacement>
+                  <replacement>(cli|process|kafka|soak|benchmark)</replacement>
                   <failIfNoMatch>false</failIfNoMatch>
                 </configuration>
               </execution>

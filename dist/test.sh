@@ -1,7 +1,7 @@
 # Sourced by build.sh. Implements `./daybook test`, which docs/testing.md describes.
 # shellcheck shell=sh disable=SC2154
 
-all_suites="default process interop kafka deploy soak benchmark"
+all_suites="default cli process interop kafka deploy soak benchmark"
 fork_errors='The forked VM terminated|There was an error in the forked process|There was a timeout in the fork'
 fork_errors="$fork_errors|Error occurred in starting fork|Error while executing forked tests"
 
@@ -12,6 +12,7 @@ Builds the code and runs tests. Without arguments, runs the static checks and th
 
   --suite NAME      Run this suite instead. May be repeated.
                       default    unit tests, contract tests and simulations
+                      cli        commands against a cluster, the launcher and this script
                       process    servers as processes, kills, ensembles and real timeouts
                       interop    BookKeeper, earlier releases, browsers, shells, HTTP and gRPC tools
                       kafka      Kafka's clients and tools, permissions and failover

@@ -15,12 +15,14 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Follows the steps of docs/proxy-access.md. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
+@Tag("cli")
 class AccessCommandsTest {
 
     @Test

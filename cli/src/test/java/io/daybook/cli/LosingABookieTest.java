@@ -17,12 +17,14 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the commands for a bookie that has lost its disks: {@code rejoin} with the same id, and {@code replace}. */
 @Timeout(120)
+@Tag("cli")
 class LosingABookieTest {
     @TempDir
     @SuppressWarnings("NullAway.Init") // JUnit sets it

@@ -15,12 +15,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests metadata that is protected by ZooKeeper ACLs. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
+@Tag("cli")
 class MetadataAccessTest {
 
     @Test

@@ -12,10 +12,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that commands and Java clients apply {@code metadata.tls.*}. */
+@Tag("cli")
 class MetadataTlsTest {
     @Test
     void connectsWithTheRightAuthorityAndNamesAWrongOne(@TempDir Path directory) {

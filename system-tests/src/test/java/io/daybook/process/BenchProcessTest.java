@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
 @SuppressWarnings("NullAway.Init") // JUnit sets them
-@Tag("process")
+@Tag("cli")
 class BenchProcessTest {
     @TempDir
     private Path directory;

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs commands as separate processes, to test what happens when they are killed, interrupted or run twice. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @SuppressWarnings("NullAway.Init") // JUnit sets them
-@Tag("process")
+@Tag("cli")
 class CommandProcessTest {
     private static EmbeddedBookies cluster;
     private static String uri;

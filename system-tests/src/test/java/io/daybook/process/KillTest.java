@@ -67,6 +67,7 @@ class KillTest {
     }
 
     @Test
+    @Tag("process")
     void survivesKillOfOwnerBookieAndZooKeeper() throws Exception {
         startCluster();
         try (LedgerClient client = LedgerClients.connect(metadata).join();

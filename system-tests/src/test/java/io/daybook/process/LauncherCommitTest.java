@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how the launcher identifies the commit, in a fake checkout with a Git repository. */
-@Tag("process")
+@Tag("cli")
 final class LauncherCommitTest {
     // The fake java prints the commit that it is given, with HEAD for the current one. The fake mvn builds nothing.
     private static final String SETUP = """

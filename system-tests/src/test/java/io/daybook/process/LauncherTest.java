@@ -14,6 +14,7 @@ import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the launcher script in a fake source checkout. The checkout looks already built, and its only jar refers to the
  * tests' class path. Test scripts run in its parent directory.
  */
+@Tag("cli")
 class LauncherTest {
 
     @TempDir

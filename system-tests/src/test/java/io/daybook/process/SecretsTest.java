@@ -44,6 +44,7 @@ import org.slf4j.LoggerFactory;
  * plants a marker in valid and invalid inputs of a bookie, a proxy and the commands, which all log at TRACE level.
  */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
+@Tag("cli")
 class SecretsTest {
     private static final String MARKER = "canary".repeat(6);
     private static final Map<String, String> TRACE_LOGGING = Map.of("DAYBOOK_LOG_LEVEL", "TRACE");
@@ -83,7 +84,6 @@ class SecretsTest {
 
     /** Also covers what a command logs while its JVM starts and stops. */
     @Test
-    @Tag("process")
     void noSecretOrRecordIsDisclosedByCommandProcesses() throws Exception {
         commandsAreProcesses = true;
         plantAndSearch();

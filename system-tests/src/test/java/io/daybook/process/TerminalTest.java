@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the launcher under a pseudo-terminal, which the {@code script} program of util-linux provides. */
-@Tag("process")
+@Tag("cli")
 class TerminalTest {
     @Test
     void drawsBarsOnlyOnATerminalAndDespiteRedirectedInput(@TempDir Path directory) throws Exception {

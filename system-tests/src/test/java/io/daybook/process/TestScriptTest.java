@@ -88,7 +88,7 @@ final class TestScriptTest {
     }
 
     @Test
-    @Tag("process")
+    @Tag("cli")
     void runsAllSuitesDespiteFailuresAndReportsEach() throws Exception {
         ScriptResult ran = test("--all --duration 2m");
 
@@ -98,6 +98,7 @@ final class TestScriptTest {
                 .containsPattern("(?s)with --duration 120s --seed (\\d{16}).*Soak: 120 s from \\1")
                 .containsSubsequence(
                         "default    passed",
+                        "cli        FAILED",
                         "process    FAILED",
                         "interop    passed",
                         "kafka      FAILED",
@@ -108,7 +109,7 @@ final class TestScriptTest {
     }
 
     @Test
-    @Tag("process")
+    @Tag("cli")
     void runsNamedTestsOfAnySuiteUnlessOneIsGiven() throws Exception {
         ScriptResult anySuite = test("'Sam*#passes' SampleTest#measures");
         ScriptResult oneSuite = test("--suite default SampleTest#passes SampleTest#measures");
@@ -120,7 +121,7 @@ final class TestScriptTest {
     }
 
     @Test
-    @Tag("process")
+    @Tag("cli")
     void failsTheDefaultRunIfASourceIsNotFormatted() throws Exception {
         ScriptResult ran = LauncherTest.run(checkout, "DAYBOOK_MAVEN_OPTS= ./daybook test");
 
@@ -129,7 +130,7 @@ final class TestScriptTest {
     }
 
     @ParameterizedTest
-    @Tag("process")
+    @Tag("cli")
     @CsvSource({
         "-Dtest=SimpleTest, matches 'SimpleTest'",
         "-N -Dtest=SampleTest, selected modules",
@@ -146,7 +147,7 @@ final class TestScriptTest {
     }
 
     @ParameterizedTest
-    @Tag("process")
+    @Tag("cli")
     @CsvSource({
         "long & !benchmark, searches, 1",
         "long, searches, 1",

@@ -27,7 +27,7 @@ final class SuiteRules {
     /**
      * The tags that move a test from the default run to a suite. {@code tests.excluded} in the parent POM lists the same tags.
      */
-    static final Set<String> TAGS = Set.of("process", "interop", "kafka", "deploy", "soak", "benchmark");
+    static final Set<String> TAGS = Set.of("cli", "process", "interop", "kafka", "deploy", "soak", "benchmark");
 
     private static final Set<String> TEST_ANNOTATIONS = Set.of(
             "org.junit.jupiter.api.Test",
