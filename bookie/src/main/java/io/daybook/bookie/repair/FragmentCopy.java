@@ -66,7 +66,7 @@ final class FragmentCopy {
     private final Predicate<BookieId> isLostBookie;
     private final UnreadableEntries unreadable;
     private final TreeSet<Long> entriesInFlight = new TreeSet<>();
-    private final FragmentWindow window = new FragmentWindow();
+    private final FragmentWindow window;
 
     // The last entry to copy. It is lowered when too many entries are unreadable.
     private long end;
@@ -142,6 +142,7 @@ final class FragmentCopy {
         this.client = client;
         this.loop = client.loop();
         this.throttle = throttle;
+        this.window = new FragmentWindow(metadata.length() / Math.max(1, metadata.lastEntry() + 1));
         this.digest = EntryDigest.of(metadata.digestType(), metadata.password());
         this.masterKey = LedgerKeys.masterKey(metadata.password());
         this.result = loop.promise();

@@ -8,7 +8,7 @@ class FragmentWindowTest {
     private static final int SMALL_BYTES = 100;
     private static final int LARGE_BYTES = 5 << 20;
 
-    private final FragmentWindow window = new FragmentWindow();
+    private final FragmentWindow window = new FragmentWindow(0);
 
     @Test
     void isSmallUntilAnEntryHasBeenRead() {
@@ -25,6 +25,15 @@ class FragmentWindowTest {
             window.onEntryRead(i % 5 == 0 ? LARGE_BYTES : SMALL_BYTES);
             assertThat(window.size()).isOne();
         }
+    }
+
+    @Test
+    void staysSmallIfOnlyTheFirstEntriesOfALedgerAreSmall() {
+        FragmentWindow mostlyLarge = new FragmentWindow(LARGE_BYTES);
+
+        mostlyLarge.onEntryRead(SMALL_BYTES);
+
+        assertThat(mostlyLarge.size()).isOne();
     }
 
     @Test
