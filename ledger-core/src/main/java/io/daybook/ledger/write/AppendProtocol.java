@@ -429,6 +429,9 @@ public final class AppendProtocol<T> {
             trace.note("the ensemble change is postponed: %s", why);
             ledgerState.stop();
             mode = Mode.RUN;
+            while (change.lagging() != 0 && !ensemble.keepsAckQuorum(change.failed())) {
+                restoreOneLaggard();
+            }
             retries.schedule();
             advance();
         } else {
@@ -576,6 +579,13 @@ public final class AppendProtocol<T> {
         }
     }
 
+    /** Takes a laggard back because the ack quorum needs it (R46f). The window then limits its backlog (R45). */
+    private void restoreOneLaggard() {
+        long slots = Long.lowestOneBit(change.lagging());
+        trace.note("needed for the ack quorum: %s", change.describe(slots));
+        restore(slots);
+    }
+
     // ---- ensemble change (R46)
 
     private void maybeChange() {
@@ -588,9 +598,7 @@ public final class AppendProtocol<T> {
         }
         EnsembleChange.Plan plan = change.plan(effects::pick);
         if (plan.verdict() == EnsembleChange.Verdict.TOO_FEW && change.lagging() != 0) {
-            // The window now limits the laggards' backlog, because no entry is confirmed without them (R45).
-            trace.note("needed for the ack quorum: %s", change.describe(change.lagging()));
-            restore(change.lagging());
+            restoreOneLaggard();
             maybeChange();
             return;
         }

@@ -464,6 +464,21 @@ final class AppendProtocolTest {
     }
 
     @Test
+    void takesLaggardBackWhileItsReplacementIsPostponed() {
+        w.outstanding.put(id("b3"), AppendHarness.BUDGET + 1);
+        w.append();
+        w.protocol.onMetadataUnavailable("unreachable", null);
+        w.ok("b1", 0);
+        assertThat(w.protocol.failed(2)).isTrue();
+
+        w.failAdd("b2", 0);
+        w.protocol.onMetadataUnavailable("unreachable", null);
+        w.ok("b3", 0);
+
+        assertThat(w.acknowledged).containsExactly("e0");
+    }
+
+    @Test
     void keepsLaggingBookieNeededForAckQuorum() {
         w.spares.clear();
         w.append();
