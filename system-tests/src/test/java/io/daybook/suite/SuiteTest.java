@@ -38,8 +38,6 @@ final class SuiteTest {
             "io.daybook.base.time.SystemClockTest.",
             // Delays traffic on request.
             "io.daybook.relay.BookieRelay.",
-            // Uses timestamps to distinguish the records of a new owner from those of the killed owner.
-            "io.daybook.process.OwnedStream.",
             // Dates tokens and their revocation.
             "io.daybook.proxy.kafka.server.SecuredPort.token(",
             "io.daybook.proxy.kafka.server.ConnectionAccessTest.deniesOnlyTheTopic",

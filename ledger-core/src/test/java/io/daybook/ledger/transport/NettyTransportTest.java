@@ -194,7 +194,8 @@ final class NettyTransportTest extends TransportContract {
             Conn conn = await(client.connect(address, clientLoop(), new FrameCounter(), Duration.ofSeconds(10)));
             // Bursts of small frames fill the socket's buffers, and make the connection use its largest chunks.
             long queued = 0;
-            while (queued < 1 << 20) {
+            for (int pass = 0; queued < 1 << 20; pass++) {
+                assertThat(pass).as("passes until the queue fills").isLessThan(10_000);
                 queued = sendInOnePass(conn, 100, 1_000);
             }
             long before = Buffers.POOL.pinnedDirectMemory();
