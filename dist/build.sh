@@ -217,10 +217,13 @@ make_packages() {
     resources=$sources/base/src/main/resources/io/daybook/base/config
     { copy_sources "$sources" && mkdir -p "$resources" && printf '%s\n' "$commit" >"$resources/commit"; } ||
         fail "cannot copy the sources to $sources."
+    # Maven stages a repository's metadata in ~/.m2 under the repository's id, so each checkout needs its own id.
+    repository=$(printf '%s\n' "$root" | cksum)
+    repository=daybook-${repository%% *}
     # shellcheck disable=SC2086
     if ! (cd "$root" && TZ=UTC mvn -q -B -f "$sources/pom.xml" -pl '!system-tests' -DskipTests -Dquick -Dpackages -Drocksdb.classifier= \
         "-Dproject.build.outputTimestamp=${SOURCE_DATE_EPOCH:-${commit_time:-$(date +%s)}}" "-Dpackages.folder=$packages" \
-        -Dmaven.install.skip "-DaltDeploymentRepository=daybook::file://$packages/repository" \
+        -Dmaven.install.skip "-DaltDeploymentRepository=$repository::file://$packages/repository" \
         ${DAYBOOK_MAVEN_OPTS:-} deploy) >"$log" 2>&1 </dev/null; then
         grep '^\[ERROR\]' "$log" | head -n 20 >&2
         fail "the packages cannot be built; the full log is $log"
