@@ -36,6 +36,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the ownership, format and maintenance of one group stream. {@link GroupSimulationTest} adds random faults. */
 class GroupLogsTest {
@@ -147,6 +149,35 @@ class GroupLogsTest {
 
         assertThat(sim.runUntil(() -> first.current == null, Duration.ofSeconds(7)))
                 .isTrue();
+    }
+
+    /** The successor truncates the records that the paused owner has not read yet. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6, 8, 10, 15})
+    void aReplacedOwnerDoesNotLoadAPartialState(int millisBeforePause) {
+        policy = new SnapshotPolicy(0, 1_000);
+        Proxy first = owner("http://a");
+        first.commit("x=1");
+        Proxy second = new Proxy("http://b");
+        sim.runFor(Duration.ofSeconds(5));
+        world.await(second.owned.transfers().drain());
+        first.reacquire();
+        world.await(second.owned.transfers().resume());
+
+        CompletableFuture<List<GroupRecord>> loaded = first.log().load();
+        sim.runFor(Duration.ofMillis(millisBeforePause));
+        sim.node(first.name).pause(Duration.ofSeconds(5));
+        sim.metadata().expireSession(first.name);
+        second.awaitState(Duration.ofSeconds(3));
+        second.commit("y=1", "y=2", "y=3", "y=4", "y=5", "y=6", "y=7", "y=8");
+
+        sim.runFor(Duration.ofSeconds(10));
+        assertThat(world.await(stream().describe()).head()).isPositive();
+        if (loaded.isCompletedExceptionally()) {
+            assertThat(failureOf(loaded)).isInstanceOf(StreamException.class);
+        } else {
+            assertThat(texts(world.await(loaded))).contains("x=1");
+        }
     }
 
     @Test
@@ -333,11 +364,17 @@ class GroupLogsTest {
             return texts(world.await(log().load()));
         }
 
-        List<String> reload() {
+        void reacquire() {
             log().abandon();
             assertThat(sim.runUntil(() -> current == null, Duration.ofSeconds(1)))
                     .isTrue();
-            return awaitState(Duration.ofSeconds(5));
+            assertThat(sim.runUntil(() -> current != null, Duration.ofSeconds(5)))
+                    .isTrue();
+        }
+
+        List<String> reload() {
+            reacquire();
+            return texts(world.await(log().load()));
         }
 
         void commit(String... changes) {

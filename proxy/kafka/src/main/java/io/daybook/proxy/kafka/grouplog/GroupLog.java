@@ -88,7 +88,16 @@ public final class GroupLog {
                 () -> loop.<Long>adopt(writer.barrier())
                         .thenCompose(tail -> new GroupLogScan(stream, fold, loop)
                                 .readUntil(() -> fold.nextOffset() >= tail || ended.isDone()))
-                        .thenApply(read -> onLoaded(fold))));
+                        .thenCompose(read -> checkOwnershipAfterGap(fold))
+                        .thenApply(owned -> onLoaded(fold))));
+    }
+
+    /** Missing records are lost only if this proxy still owns the stream. A successor may have truncated them. */
+    private Promise<Void> checkOwnershipAfterGap(GroupLogFold fold) {
+        if (fold.isComplete() || ended.isDone()) {
+            return loop.completed(null);
+        }
+        return loop.<Long>adopt(writer.barrier()).thenRun(() -> {});
     }
 
     private List<GroupRecord> onLoaded(GroupLogFold fold) {
