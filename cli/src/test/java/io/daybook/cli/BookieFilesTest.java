@@ -22,19 +22,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the offline tools on the files of a crashed bookie, first intact and then damaged. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
-@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @SuppressWarnings("NullAway.Init") // JUnit sets them
 @Tag("cli")
 class BookieFilesTest {
@@ -42,17 +38,17 @@ class BookieFilesTest {
             IntStream.range(0, 300).mapToObj(i -> i + "x".repeat(1000) + "\n").collect(Collectors.joining());
 
     @TempDir
-    private static Path directory;
+    private Path directory;
 
-    private static EmbeddedBookies cluster;
+    private EmbeddedBookies cluster;
     // The id of a ledger whose entries are in an entry log.
-    private static String flushed;
+    private String flushed;
     // The id of a ledger whose entries are only in the journal.
-    private static String journalled;
-    private static CommandOutcome running;
+    private String journalled;
+    private CommandOutcome running;
 
-    @BeforeAll
-    static void crash() {
+    @BeforeEach
+    void crash() {
         cluster = EmbeddedBookies.start(Options.of(1).in(directory));
         flushed = append();
         cluster.stop(0);
@@ -62,12 +58,12 @@ class BookieFilesTest {
         cluster.crash(0);
     }
 
-    @AfterAll
-    static void stop() {
+    @AfterEach
+    void stop() {
         cluster.close();
     }
 
-    private static String append() {
+    private String append() {
         return CommandOutcome.daybook(
                         LINES.getBytes(StandardCharsets.UTF_8),
                         "ledger",
@@ -83,11 +79,11 @@ class BookieFilesTest {
                 .strip();
     }
 
-    private static CommandOutcome inspect(String what, String... more) {
+    private CommandOutcome inspect(String what, String... more) {
         return run(List.of("bookie", "inspect", what), more);
     }
 
-    private static CommandOutcome run(List<String> command, String... more) {
+    private CommandOutcome run(List<String> command, String... more) {
         List<String> words = new ArrayList<>(command);
         Path home = directory.resolve("bookie-0");
         words.addAll(List.of("--journal", home.resolve("journal").toString()));
@@ -98,7 +94,6 @@ class BookieFilesTest {
     }
 
     @Test
-    @Order(1)
     void reportsTheContentsOfAnIntactBookie() throws IOException {
         running.assertFailed(ExitCode.CONFLICT, "running");
         TreeMap<String, Long> before = files();
@@ -121,7 +116,6 @@ class BookieFilesTest {
     }
 
     @Test
-    @Order(2)
     void suggestsTheCommandThatStartsABookieWithItsOldId() {
         assertThat(inspect("identity", "--port", "1").assertSucceeded(0).text()).contains("all agree");
         CommandOutcome renamed = inspect("identity", "--set", "bookie.id=other");
@@ -146,7 +140,6 @@ class BookieFilesTest {
     }
 
     @Test
-    @Order(3)
     void distinguishesATornWriteFromDataLoss() throws IOException {
         List<String> lines = inspect("journal").assertSucceeded(0).lines();
         String[] end = lines.get(lines.size() - 1).split(" +");
@@ -167,7 +160,6 @@ class BookieFilesTest {
     }
 
     @Test
-    @Order(4)
     void salvagesTheIntactEntriesOfADamagedBookie() throws IOException {
         // Corrupt the second block.
         flip(directory.resolve("bookie-0/data/entries/entries-000000000001.log"), 100_000);
@@ -206,7 +198,7 @@ class BookieFilesTest {
         assertThat(old.text()).contains("old copy");
     }
 
-    private static CommandOutcome read(String ledger, String... more) {
+    private CommandOutcome read(String ledger, String... more) {
         List<String> words = new ArrayList<>(
                 List.of("ledger", "read", ledger, "--metadata", cluster.uri().toString()));
         words.addAll(Arrays.asList(more));
@@ -214,7 +206,7 @@ class BookieFilesTest {
     }
 
     /** Returns the modification time of each of the bookie's files. */
-    private static TreeMap<String, Long> files() throws IOException {
+    private TreeMap<String, Long> files() throws IOException {
         TreeMap<String, Long> files = new TreeMap<>();
         try (Stream<Path> all = Files.walk(directory.resolve("bookie-0"))) {
             for (Path file : all.toList()) {

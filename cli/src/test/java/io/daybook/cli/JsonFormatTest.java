@@ -13,13 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,27 +26,25 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>In the expected lines, {@code #} stands for an integer and {@code *} for the content of a string.
  */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
-@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @SuppressWarnings("NullAway.Init") // JUnit sets the fields
 @Tag("cli")
 final class JsonFormatTest {
     @TempDir
-    private static Path directory;
+    private Path directory;
 
-    private static EmbeddedBookies cluster;
+    private EmbeddedBookies cluster;
 
-    @BeforeAll
-    static void start() {
+    @BeforeEach
+    void start() {
         cluster = EmbeddedBookies.start(EmbeddedBookies.Options.of(1).in(directory));
     }
 
-    @AfterAll
-    static void stop() {
+    @AfterEach
+    void stop() {
         cluster.close();
     }
 
     @Test
-    @Order(1)
     void ledgerCommandsKeepTheirFormat() {
         check(run("a\n", "ledger append --replication 1/1/1 --no-close"), """
                 {"ledger":0,"state":"OPEN","lastEntry":0}""");
@@ -67,7 +62,6 @@ final class JsonFormatTest {
     }
 
     @Test
-    @Order(2)
     void streamCommandsKeepTheirFormat() {
         check(run("stream defaults --replication 1/1/1"), """
                 {"replication":"1/1/1","segmentSize":"*","retention":"until truncated"}""");
@@ -86,7 +80,7 @@ final class JsonFormatTest {
                 {"name":"s","id":"*","head":0,"tail":3,"replication":"1/1/1","retention":"until truncated","epoch":#,\
                 "owner":"none","sealed":false,"created":"*",\
                 "segments":[{"sequence":#,"ledger":#,"state":"CLOSED","start":0,"end":3,"bytes":#}]}""");
-        assertThat(run("ledger info 1").text())
+        assertThat(run("ledger info 0").text())
                 .matches(".*" + pattern("\"repairHints\":[],\"stream\":\"s\",\"namespace\":\"*\",\"segment\":#}\n"));
         check(run("stream list"), """
                 {"name":"s"}""");
@@ -102,7 +96,6 @@ final class JsonFormatTest {
     }
 
     @Test
-    @Order(3)
     void administrativeCommandsKeepTheirFormat() {
         check(run("cluster init"), """
                 {"root":"/ledgers","instanceId":"*"}""");
@@ -130,8 +123,8 @@ final class JsonFormatTest {
     }
 
     @Test
-    @Order(4)
     void offlineToolsKeepTheirFormat() throws IOException {
+        run("a\n", "ledger append --replication 1/1/1").assertSucceeded(0);
         cluster.stop(0);
         String files = " --journal %1$s/journal --data %1$s/data".formatted(directory.resolve("bookie-0"));
         checkEachOccurs(run("bookie inspect journal" + files), """
@@ -178,11 +171,11 @@ final class JsonFormatTest {
                 {"token":"*","id":"*","principal":"alice","ends":"*"}""");
     }
 
-    private static CommandOutcome run(String command) {
+    private CommandOutcome run(String command) {
         return run("", command);
     }
 
-    private static CommandOutcome run(String input, String command) {
+    private CommandOutcome run(String input, String command) {
         return CommandOutcome.daybook(input.getBytes(UTF_8), arguments(command + " --metadata " + cluster.uri()));
     }
 
