@@ -83,7 +83,10 @@ parse_test_options() {
                 ;;
             -h | --help) test_usage && exit 0 ;;
             -* | "") bad_usage "unknown option '$option' for test; see daybook test --help." ;;
-            *) names=${names:+$names,}$option ;;
+            *)
+                case " $all_suites " in *" $option "*) bad_usage "'$option' is a suite; use --suite $option." ;; esac
+                names=${names:+$names,}$option
+                ;;
         esac
     done
     case "$suites " in

@@ -53,7 +53,10 @@ final class MutantHunt {
             }
             out.flush();
         }
-        out.printf("found %d of %d within %,d, %d within %,d%n", found, bugs.size(), runs, foundEarly, EARLY_RUNS);
+        out.printf("found %d of %d within %,d runs, %d within %,d%n", found, bugs.size(), runs, foundEarly, EARLY_RUNS);
+        if (found < bugs.size()) {
+            out.println("raise --runs; if a bug is still not found, its scenario needs another fault or invariant");
+        }
         boolean earlyEnough = 5 * foundEarly >= 4 * bugs.size();
         if (found == bugs.size() && !earlyEnough) {
             out.printf("at least 80%% of the bugs must be found within %,d runs%n", EARLY_RUNS);

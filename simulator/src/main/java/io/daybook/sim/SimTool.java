@@ -128,7 +128,15 @@ public final class SimTool implements ToolProvider {
                 .filter(bug -> selects(name, bug.scenario()) || name.equals(bug.toString()))
                 .toList();
         if (bugs.isEmpty()) {
-            err.println("no planted bug matches --layer " + layer + " and --scenario " + name);
+            err.println("no planted bug matches --layer " + layer + " and --scenario " + name
+                    + "; these scenarios have planted bugs: "
+                    + String.join(
+                            ", ",
+                            PlantedBug.all().stream()
+                                    .map(PlantedBug::scenario)
+                                    .distinct()
+                                    .sorted()
+                                    .toList()));
             return NOT_FOUND;
         }
         return new MutantHunt(bugs, threads, clock, out).run(firstSeed, runs) ? 0 : PROBLEMS;

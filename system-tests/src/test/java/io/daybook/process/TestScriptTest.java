@@ -67,6 +67,7 @@ final class TestScriptTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             --suite kafak               | unknown suite 'kafak'
+            kafka                       | use --suite kafka
             --suite                     | --suite needs a value
             --suit kafka                | unknown option '--suit'
             --suite soak --duration 10  | invalid duration '10'
