@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.bookie.embedded.StockProcess;
 import io.daybook.cli.support.ExitCode;
+import io.daybook.suite.TestPorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -67,8 +68,8 @@ final class StockMigrationTest {
         }
     }
 
-    private static List<String> addresses() throws IOException {
-        return StockProcess.freePorts(BOOKIES).stream()
+    private static List<String> addresses() {
+        return TestPorts.reserve(BOOKIES).stream()
                 .map(port -> "127.0.0.1:" + port)
                 .toList();
     }

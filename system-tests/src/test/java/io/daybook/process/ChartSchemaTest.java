@@ -9,8 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.daybook.suite.Programs;
-import java.net.InetAddress;
-import java.net.ServerSocket;
+import io.daybook.suite.TestPorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -66,14 +65,8 @@ class ChartSchemaTest {
         Path key = directory.resolve("accounts.key");
         Tool.of("openssl", "genrsa", "-out").run(key.toString()).succeeded();
         // Neither program reports which port it has chosen for port 0.
-        InetAddress loopback = InetAddress.getByName("127.0.0.1");
-        int port;
-        String store;
-        try (ServerSocket first = new ServerSocket(0, 1, loopback);
-                ServerSocket second = new ServerSocket(0, 1, loopback)) {
-            port = first.getLocalPort();
-            store = "http://127.0.0.1:" + second.getLocalPort();
-        }
+        int port = TestPorts.reserve();
+        String store = "http://127.0.0.1:" + TestPorts.reserve();
         Files.writeString(config, """
                 apiVersion: v1
                 kind: Config

@@ -2,6 +2,7 @@ package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.suite.TestPorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,8 +12,8 @@ import java.util.List;
 final class KafkaProxyProcess implements AutoCloseable {
     private final Path log;
     private final String metadata;
-    private String httpAddress = "127.0.0.1:0";
-    private String kafkaAddress = "127.0.0.1:0";
+    private String httpAddress = "127.0.0.1:" + TestPorts.reserve();
+    private String kafkaAddress = "127.0.0.1:" + TestPorts.reserve();
     private DaybookProcess process;
 
     KafkaProxyProcess(Path log, String metadata) throws IOException {

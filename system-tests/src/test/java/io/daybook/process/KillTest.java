@@ -6,6 +6,7 @@ import io.daybook.ledger.client.LedgerClients;
 import io.daybook.namespace.Daybook;
 import io.daybook.suite.NumberProperty;
 import io.daybook.suite.Soak;
+import io.daybook.suite.TestPorts;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -115,7 +116,7 @@ class KillTest {
     }
 
     private void startCluster() throws Exception {
-        servers.add(startZooKeeper("0"));
+        servers.add(startZooKeeper(Integer.toString(TestPorts.reserve())));
         metadata = servers.get(0).awaitReady().replaceAll(".*metadata=(\\S+).*", "$1");
         CommandOutcome.daybook("cluster", "init", "--metadata", metadata).assertSucceeded(1);
         for (int i = 1; i <= BOOKIES; i++) {

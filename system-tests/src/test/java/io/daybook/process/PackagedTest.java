@@ -4,9 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.config.Release;
 import io.daybook.process.LauncherTest.ScriptResult;
+import io.daybook.suite.TestPorts;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -74,8 +73,8 @@ class PackagedTest {
         assertThat(manual.find()).isTrue();
         String commands = manual.group(1)
                 .replaceAll("(?m)^ {4}(.*) &$", "start $1")
-                .replace("318", Integer.toString(freePort() / 10))
-                .replace("2181", Integer.toString(freePort()));
+                .replace("318", Integer.toString(TestPorts.reservePrefix()))
+                .replace("2181", Integer.toString(TestPorts.reserve()));
 
         ScriptResult ran =
                 LauncherTest.run(directory, """
@@ -194,12 +193,6 @@ class PackagedTest {
                         .toList();
 
         assertThat(sources).as("the sourceFileIncludes in dist/pom.xml").containsExactlyInAnyOrderElementsOf(api);
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return probe.getLocalPort();
-        }
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StreamWriter;
 import io.daybook.suite.NumberProperty;
 import io.daybook.suite.Soak;
+import io.daybook.suite.TestPorts;
 import io.netty.util.ResourceLeakDetector;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -120,7 +121,7 @@ class ProxyKillTest {
                 AutoCloseable _proxies = this::stopProxies) {
             // The proxies are stopped first, while the cluster is still running.
             for (int i = 0; i < PROXIES; i++) {
-                proxies.add(start(cluster, "0", i));
+                proxies.add(start(cluster, Integer.toString(TestPorts.reserve()), i));
             }
             try (Daybook daybook = Daybook.connect("daybook://" + String.join(",", addresses))) {
                 List<Load> loads = new ArrayList<>();

@@ -10,8 +10,8 @@ import io.daybook.stream.Codec;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
+import io.daybook.suite.TestPorts;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -55,8 +55,9 @@ class RestoreProcessTest {
 
     @Test
     void restoresAllAcknowledgedRecordsOfKnownStreams() throws Exception {
+        String port = Integer.toString(TestPorts.reserve());
         DaybookProcess zooKeeper =
-                start("zookeeper", "--data", directory.resolve("lost").toString(), "--port", "0");
+                start("zookeeper", "--data", directory.resolve("lost").toString(), "--port", port);
         metadata = zooKeeper.awaitReady().split("metadata=")[1].split(" ")[0];
         cluster("init");
         List<DaybookProcess> bookies = List.of(startBookie(0), startBookie(1), startBookie(2));
@@ -83,7 +84,6 @@ class RestoreProcessTest {
             zooKeeper.kill();
             bookies.get(2).kill();
 
-            String port = Integer.toString(URI.create(metadata).getPort());
             start("zookeeper", "--data", directory.resolve("empty").toString(), "--port", port)
                     .awaitReady();
             cluster("restore", file, "--yes", "--load-only");

@@ -12,6 +12,7 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamWriter;
+import io.daybook.suite.TestPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -62,7 +63,7 @@ class RollingUpgradeTest {
     private final class Server {
         private final String name;
         private final List<String> arguments;
-        private String port = "0";
+        private final String port = Integer.toString(TestPorts.reserve());
         private @Nullable DaybookProcess process;
 
         Server(String name, String... arguments) {
@@ -78,9 +79,7 @@ class RollingUpgradeTest {
                     Stream.concat(arguments.stream(), Stream.of("--port", port)).toList();
             Path log = directory.resolve(name + ".log");
             process = current ? DaybookProcess.start(log, all) : DaybookProcess.startRelease(earlier, log, all);
-            String ready = process.awaitReady();
-            port = ready.replaceFirst(".*?127\\.0\\.0\\.1:(\\d+).*", "$1");
-            return ready;
+            return process.awaitReady();
         }
 
         void stop() throws InterruptedException {

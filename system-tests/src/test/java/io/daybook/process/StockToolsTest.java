@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.exec.Awaiting;
 import io.daybook.suite.Programs;
+import io.daybook.suite.TestPorts;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -175,7 +175,7 @@ class StockToolsTest {
         String nginx = Programs.fetched("nginx", "nginx");
         Path home = Files.createDirectories(directory.resolve("web"));
         String manual = Files.readString(ROOT.resolve("docs/http-events.md"));
-        List<Integer> ports = freePorts(3);
+        List<Integer> ports = TestPorts.reserve(3);
         String origin = "http://localhost:" + ports.get(0);
         String withRecipe = "https://localhost:" + ports.get(1) + "/v1/streams/followed";
         String withoutRecipe = "https://localhost:" + ports.get(2) + "/v1/streams/followed";
@@ -287,21 +287,6 @@ class StockToolsTest {
     private static void await(WebDriverWait wait, String condition) {
         wait.withMessage(condition)
                 .until(browser -> ((ChromeDriver) browser).executeScript("return Boolean(" + condition + ")"));
-    }
-
-    /** Finds free ports in advance, because nginx cannot listen on port 0. */
-    private static List<Integer> freePorts(int count) throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        try {
-            while (sockets.size() < count) {
-                sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-            }
-            return sockets.stream().map(ServerSocket::getLocalPort).toList();
-        } finally {
-            for (ServerSocket socket : sockets) {
-                socket.close();
-            }
-        }
     }
 
     private static boolean accepts(int port) {

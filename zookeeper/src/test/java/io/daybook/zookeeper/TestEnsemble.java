@@ -4,18 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.daybook.base.config.ConfigTree;
-import io.daybook.base.seam.HostPort;
+import io.daybook.base.net.PortReservations;
+import io.daybook.suite.TestPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
-import java.util.Set;
 import java.util.TreeMap;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
@@ -27,14 +25,6 @@ final class TestEnsemble implements AutoCloseable {
     private static final int MEMBERS_MAX = 5;
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    // Below the range from which the system assigns ports, because a member's ports are often unbound for a while.
-    private static final int PORT_MIN = 10_000;
-    private static final int PORT_MAX = 30_000;
-
-    // Seeded by the process id, so that concurrent test JVMs try different ports.
-    private static final Random PORTS = new Random(ProcessHandle.current().pid());
-
-    private final Set<Integer> ports = new HashSet<>();
     private final Path directory;
     private final List<String> entries = new ArrayList<>();
     private final Map<Integer, ZooKeeperNode> running = new TreeMap<>();
@@ -42,23 +32,7 @@ final class TestEnsemble implements AutoCloseable {
     TestEnsemble(Path directory) {
         this.directory = directory;
         for (int id = 1; id <= MEMBERS_MAX; id++) {
-            entries.add("%d=localhost:%d:%d".formatted(id, unusedPort(), unusedPort()));
-        }
-    }
-
-    private int unusedPort() {
-        return PORTS.ints(PORT_MIN, PORT_MAX)
-                .filter(port -> ports.add(port) && isFree(port))
-                .findFirst()
-                .orElseThrow();
-    }
-
-    private static boolean isFree(int port) {
-        try {
-            ClientPort.checkFree(new HostPort("127.0.0.1", port));
-            return true;
-        } catch (MetadataServerException.Refused inUse) {
-            return false;
+            entries.add("%d=localhost:%d:%d".formatted(id, TestPorts.reserve(), TestPorts.reserve()));
         }
     }
 
@@ -109,7 +83,7 @@ final class TestEnsemble implements AutoCloseable {
             // ZooKeeper does not wait for the thread that accepts followers, which holds the port until it wakes up.
             await().atMost(TIMEOUT)
                     .pollDelay(Duration.ZERO)
-                    .until(() -> isFree(address(id).quorumPort()));
+                    .until(() -> PortReservations.isFree(address(id).quorumPort()));
         }
     }
 

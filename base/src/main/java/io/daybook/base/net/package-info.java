@@ -1,4 +1,4 @@
-/** Checks of the networking library that the application provides. */
+/** Reservations of local ports, and checks of the networking library that the application provides. */
 @NullMarked
 package io.daybook.base.net;
 

@@ -6,6 +6,7 @@ import io.daybook.base.error.Check;
 import io.daybook.base.error.DaybookException;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.ThreadLoop;
+import io.daybook.base.net.PortReservations;
 import io.daybook.base.seam.Entropy;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.JvmHost;
@@ -35,6 +36,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -59,6 +61,7 @@ public final class EmbeddedBookies implements AutoCloseable {
     // The number of files that each bookie may have open.
     private final long filesPerServer;
     private final List<Member> members = new ArrayList<>();
+    private final PortReservations reservedPorts = new PortReservations();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     private EmbeddedBookies(
@@ -84,8 +87,8 @@ public final class EmbeddedBookies implements AutoCloseable {
      * @param folder the directory for all data; null for a temporary directory that is deleted on close
      * @param zooKeeperPort the port of ZooKeeper; 0 reuses the port of the last run in this directory if it is free,
      *     and otherwise selects a free port
-     * @param bookiePort the port of bookie 0, which is incremented for each further bookie; 0 reuses the ports of the
-     *     last run in this directory, or selects free ports for new bookies
+     * @param bookiePort the port of bookie 0, which is incremented for each further bookie; 0 reuses each bookie's
+     *     port of the last run in this directory if it is free, and otherwise selects a free port
      * @param tune applied to each bookie's configuration after all defaults
      * @param standing for each bookie number, a function that replaces the bookie's disk, network or metadata store,
      *     for example to inject faults
@@ -195,7 +198,6 @@ public final class EmbeddedBookies implements AutoCloseable {
     public static EmbeddedBookies start(Options options, @Nullable TlsConfig zooKeeperTls) {
         Path folder = options.folder() == null ? createTemporaryDirectory() : options.folder();
         for (int k = 0; k < options.bookies() && options.bookiePort() != 0; k++) {
-            // Check all ports before any bookie starts, because a bookie's port must not change after its first start.
             EmbeddedZooKeeper.checkFree("bookie " + k, options.bookiePort() + k);
         }
         // ZooKeeper gets the same share of file descriptors as each bookie.
@@ -210,9 +212,13 @@ public final class EmbeddedBookies implements AutoCloseable {
         try {
             lastZooKeeperAddress(folder).save(zooKeeper.address());
             cluster.initialise();
+            // Reserve all ports first, because a starting bookie opens other sockets too.
+            int[] ports = IntStream.range(0, options.bookies())
+                    .map(cluster::choosePort)
+                    .toArray();
             List<CompletableFuture<BookieProcess>> starting = new ArrayList<>();
-            for (int k = 0; k < options.bookies(); k++) {
-                starting.add(cluster.startBookie(k, cluster.portOf(k)));
+            for (int k = 0; k < ports.length; k++) {
+                starting.add(cluster.startBookie(k, ports[k]));
             }
             cluster.awaitStarted(starting);
             return cluster;
@@ -342,8 +348,7 @@ public final class EmbeddedBookies implements AutoCloseable {
      */
     public int add() {
         int k = members.size();
-        int port = options.bookiePort() == 0 ? 0 : options.bookiePort() + k;
-        BookieProcess process = await(startBookie(k, port), "starting bookie " + k);
+        BookieProcess process = await(startBookie(k, choosePort(k)), "starting bookie " + k);
         members.add(new Member(k, process));
         lastAddress(k).save(process.address());
         return k;
@@ -363,6 +368,7 @@ public final class EmbeddedBookies implements AutoCloseable {
             stopping.forEach(stopped -> await(stopped, "stopping a bookie"));
         } finally {
             zooKeeper.close();
+            reservedPorts.close();
             if (options.folder() == null) {
                 delete(folder);
             }
@@ -416,10 +422,11 @@ public final class EmbeddedBookies implements AutoCloseable {
                 : lastZooKeeperAddress(folder).freePort();
     }
 
-    private int portOf(int k) {
+    /** A bookie keeps its id if it gets another port, and clients find the new address in its registration. */
+    private int choosePort(int k) {
         return options.bookiePort() != 0
                 ? options.bookiePort() + k
-                : lastAddress(k).port();
+                : reservedPorts.reserve(lastAddress(k).port());
     }
 
     private void initialise() {

@@ -1,6 +1,7 @@
 package io.daybook.bookie.embedded;
 
 import io.daybook.base.exec.Futures;
+import io.daybook.base.net.PortReservations;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.JvmHost;
 import io.daybook.base.tls.TlsConfig;
@@ -10,9 +11,6 @@ import io.daybook.ledger.metadata.LedgerTree;
 import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.zookeeper.MetadataServerException;
 import io.daybook.zookeeper.StandaloneServer;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -139,21 +137,10 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
 
     /** Fails early if a port is in use. ZooKeeper's own startup would only time out. */
     static void checkFree(String serverName, int port) {
-        if (!isPortFree(port)) {
+        if (!PortReservations.isFree(port)) {
             throw new BookieException.Refused(
                     "%s cannot listen on %s:%s: the port is in use; choose another one, or 0 for any free one"
                             .formatted(serverName, LOOPBACK, port));
-        }
-    }
-
-    /** Returns whether {@code port} is free at the moment. */
-    static boolean isPortFree(int port) {
-        try (ServerSocket probe = new ServerSocket()) {
-            probe.setReuseAddress(true);
-            probe.bind(new InetSocketAddress(LOOPBACK, port));
-            return true;
-        } catch (IOException inUse) {
-            return false;
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.daybook.bookie.embedded;
 
+import io.daybook.base.net.PortReservations;
 import io.daybook.base.seam.HostPort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,7 +25,7 @@ public final class LastAddress {
     }
 
     /** Returns the recorded port, or 0 if there is none. */
-    int port() {
+    public int port() {
         try {
             return Files.exists(file)
                     ? HostPort.parse(Files.readString(file).strip()).port()
@@ -40,7 +41,7 @@ public final class LastAddress {
     /** Returns the recorded port if it is still free, and otherwise 0, which selects any free port. */
     public int freePort() {
         int last = port();
-        return last != 0 && EmbeddedZooKeeper.isPortFree(last) ? last : 0;
+        return last != 0 && PortReservations.isFree(last) ? last : 0;
     }
 
     /** Records {@code address}. An unchanged file is not rewritten, so that a restart works on a full disk. */

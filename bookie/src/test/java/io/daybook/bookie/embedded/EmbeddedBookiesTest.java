@@ -5,7 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.base.exec.Awaiting;
 import io.daybook.bookie.BookieException;
+import io.daybook.ledger.BookieId;
+import io.daybook.suite.TestPorts;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class EmbeddedBookiesTest {
     @Test
@@ -19,6 +26,25 @@ final class EmbeddedBookiesTest {
 
             assertThat(cluster.address(0)).isEqualTo(first);
             assertThat(cluster.bookie(1).id()).isEqualTo(cluster.id(1));
+        }
+    }
+
+    @Test
+    void aBookieKeepsItsIdIfItsLastPortIsInUse(@TempDir Path directory) throws IOException {
+        EmbeddedBookies.Options options = EmbeddedBookies.Options.of(1).in(directory);
+        int port = TestPorts.reserve();
+        BookieId id;
+        try (EmbeddedBookies first = EmbeddedBookies.start(options.ports(0, port))) {
+            id = first.id(0);
+        }
+        try (EmbeddedBookies second = EmbeddedBookies.start(options)) {
+            assertThat(second.address(0).port()).isEqualTo(port);
+        }
+
+        try (ServerSocket other = new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
+                EmbeddedBookies third = EmbeddedBookies.start(options)) {
+            assertThat(third.address(0).port()).isNotEqualTo(other.getLocalPort());
+            assertThat(third.id(0)).isEqualTo(id);
         }
     }
 

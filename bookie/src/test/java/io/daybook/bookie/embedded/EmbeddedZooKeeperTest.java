@@ -10,6 +10,7 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.base.time.SystemClock;
 import io.daybook.bookie.BookieException;
 import io.daybook.ledger.metadata.zookeeper.ZooKeeperMetaStore;
+import io.daybook.suite.TestPorts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -35,11 +36,10 @@ final class EmbeddedZooKeeperTest {
 
     @Test
     void keepsItsDataAcrossARestartOnTheSamePort() throws Exception {
-        int port;
-        try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory, 0);
+        int port = TestPorts.reserve();
+        try (EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory, port);
                 ThreadLoop loop = ThreadLoop.start("db-test", SystemClock.INSTANCE);
                 MetaStore store = open(server, loop)) {
-            port = server.address().port();
             store.create("/kept", "x".getBytes(StandardCharsets.UTF_8), MetaStore.Mode.PERSISTENT, loop)
                     .get(10, TimeUnit.SECONDS);
         }
@@ -96,7 +96,7 @@ final class EmbeddedZooKeeperTest {
 
     @Test
     void reportsThatItStoppedWhenItsDiskFails(@TempDir Path elsewhere) throws Exception {
-        EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory, 0);
+        EmbeddedZooKeeper server = EmbeddedZooKeeper.start(directory, TestPorts.reserve());
         int port = server.address().port();
         Files.move(directory.resolve("data/version-2"), elsewhere.resolve("lost"));
         Files.createFile(directory.resolve("data/version-2"));

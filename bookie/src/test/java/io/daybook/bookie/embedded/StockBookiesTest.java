@@ -24,6 +24,7 @@ import io.daybook.ledger.client.LedgerClients;
 import io.daybook.ledger.metadata.zookeeper.ZooKeeperMetaStore;
 import io.daybook.ledger.transport.NettyLoops;
 import io.daybook.ledger.transport.NettyTransport;
+import io.daybook.suite.TestPorts;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -65,7 +66,7 @@ final class StockBookiesTest {
     static void start() throws Exception {
         cluster = EmbeddedBookies.start(OURS);
         List<String> arguments = new ArrayList<>(List.of(cluster.uri().toString(), directory.toString()));
-        for (int port : StockProcess.freePorts(STOCK)) {
+        for (int port : TestPorts.reserve(STOCK)) {
             arguments.add("" + port);
             stockIds.add(new BookieId("127.0.0.1:" + port));
         }

@@ -6,8 +6,6 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,21 +61,6 @@ public final class StockProcess implements AutoCloseable {
         Process process =
                 new ProcessBuilder(command).redirectError(errors.toFile()).start();
         return new StockProcess(process, errors);
-    }
-
-    /** Returns ports that are currently free. A stock bookie needs a fixed port, because the port is part of its id. */
-    public static List<Integer> freePorts(int n) throws IOException {
-        List<ServerSocket> taken = new ArrayList<>();
-        List<Integer> ports = new ArrayList<>();
-        for (int i = 0; i < n; i++) {
-            ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-            taken.add(socket);
-            ports.add(socket.getLocalPort());
-        }
-        for (ServerSocket socket : taken) {
-            socket.close();
-        }
-        return ports;
     }
 
     private static void compile(String main, Path into) throws IOException {

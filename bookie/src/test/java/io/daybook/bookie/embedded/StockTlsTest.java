@@ -8,6 +8,7 @@ import io.daybook.base.tls.TlsMode;
 import io.daybook.base.tls.TlsSettings;
 import io.daybook.bookie.server.SecurityConfig;
 import io.daybook.ledger.client.ClientConfig;
+import io.daybook.suite.TestPorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -81,7 +82,7 @@ final class StockTlsTest {
                 StockProcess other = StockProcess.start(
                         directory, "StockTls", List.of(metadata.uri().toString(), directory.toString()))) {
             Path its = authority.issueForMachine("stock-bookie");
-            int port = StockProcess.freePorts(1).get(0);
+            int port = TestPorts.reserve();
             other.say("bookie %s %s %s %d".formatted(its, its, authority.file(), port));
             assertThat(other.line()).as(other.errors()).isEqualTo("READY");
             TlsConfig files = authority.peer("client/app").withOldVersions(true);

@@ -4,6 +4,7 @@ import io.daybook.admin.bookie.BookieAdmin;
 import io.daybook.base.config.ConfigTree;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.file.FileTrees;
+import io.daybook.base.net.PortReservations;
 import io.daybook.base.seam.HostPort;
 import io.daybook.bookie.embedded.EmbeddedBookies;
 import io.daybook.bookie.embedded.LastAddress;
@@ -130,8 +131,8 @@ public final class DevCommand implements Callable<Integer> {
         boolean temporary = data == null;
         Path directory = data == null ? Files.createTempDirectory("daybook-dev-") : data.toAbsolutePath();
         try (ShutdownSignal shutdown = new ShutdownSignal()) {
-            try {
-                run(shutdown, directory, clientSettings);
+            try (PortReservations ports = new PortReservations()) {
+                run(shutdown, directory, clientSettings, ports);
             } finally {
                 if (temporary) {
                     FileTrees.delete(directory);
@@ -153,7 +154,9 @@ public final class DevCommand implements Callable<Integer> {
         return PortChoice.of(settings.containsKey(setting) ? Integer.valueOf(0) : requested, standardPort);
     }
 
-    private void run(ShutdownSignal shutdown, Path directory, ClientOptions.Settings clientSettings) throws Exception {
+    private void run(
+            ShutdownSignal shutdown, Path directory, ClientOptions.Settings clientSettings, PortReservations ports)
+            throws Exception {
         DevCertificates certificates = tls ? DevCertificates.openOrCreate(directory.resolve("certificates")) : null;
         PortChoice zooKeeperChoice = PortChoice.of(zooKeeperPort, ZOOKEEPER_PORT);
         PortChoice proxyChoice = chooseProxyPort(httpPort, "proxy.port", PROXY_PORT);
@@ -172,8 +175,8 @@ public final class DevCommand implements Callable<Integer> {
         LastAddress lastKafkaAddress = new LastAddress(directory.resolve("kafka-endpoint"));
         ProxyConfig proxyConfig = proxyConfig(
                 directory,
-                proxyChoice.port() != 0 ? proxyChoice.port() : lastAddress.freePort(),
-                kafkaChoice.port() != 0 ? kafkaChoice.port() : lastKafkaAddress.freePort());
+                proxyChoice.port() != 0 ? proxyChoice.port() : ports.reserve(lastAddress.port()),
+                kafkaChoice.port() != 0 ? kafkaChoice.port() : ports.reserve(lastKafkaAddress.port()));
         try (AdminServers admins = new AdminServers();
                 EmbeddedBookies cluster = EmbeddedBookies.start(
                         options.tuned(admins::listen), certificates == null ? null : certificates.zooKeeperFiles());

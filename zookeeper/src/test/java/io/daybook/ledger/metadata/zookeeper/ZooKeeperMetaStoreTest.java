@@ -26,6 +26,7 @@ import io.daybook.ledger.metadata.MetadataUri;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.metadata.repair.RepairLocks;
 import io.daybook.ledger.metadata.repair.RepairMarks;
+import io.daybook.suite.TestPorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -138,7 +139,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
     @Test
     void reportsWhichAddressDidNotRespond(@TempDir Path elsewhere) {
         HostPort silent;
-        try (LoopbackServer gone = LoopbackServer.start(elsewhere, 0)) {
+        try (LoopbackServer gone = LoopbackServer.start(elsewhere, TestPorts.reserve())) {
             silent = gone.address();
         }
         MetadataUri uri = new MetadataUri(List.of(silent), null, "/ledgers");
@@ -199,7 +200,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
 
     @Test
     void waitsDuringAnOutageAndThenReportsThatNoServerResponds(@TempDir Path elsewhere) {
-        LoopbackServer first = LoopbackServer.start(elsewhere, 0);
+        LoopbackServer first = LoopbackServer.start(elsewhere, TestPorts.reserve());
         int port = first.address().port();
         try (ZooKeeperMetaStore client = Awaiting.real(ZooKeeperMetaStore.open(first.uri(), SESSION_TIMEOUT, loop))) {
             await(client.ensure("/a/b", loop));
@@ -237,7 +238,7 @@ final class ZooKeeperMetaStoreTest extends MetaStoreContract {
 
     @Test
     void opensANewSessionWhenTheServerWasRestoredFromABackup(@TempDir Path newer, @TempDir Path older) {
-        LoopbackServer first = LoopbackServer.start(newer, 0);
+        LoopbackServer first = LoopbackServer.start(newer, TestPorts.reserve());
         int port = first.address().port();
         try (ZooKeeperMetaStore client = await(ZooKeeperMetaStore.open(first.uri(), Duration.ofMinutes(1), loop))) {
             await(client.ensure("/a/b/c/d/e/f", loop));

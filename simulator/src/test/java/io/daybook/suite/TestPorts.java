@@ -1,0 +1,33 @@
+package io.daybook.suite;
+
+import io.daybook.base.net.PortReservations;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * Ports for servers that cannot listen on port 0, or that a test restarts at the same address. The ports stay reserved
+ * until the JVM exits, so that concurrent tests do not get them.
+ */
+public final class TestPorts {
+    private static final PortReservations RESERVATIONS = new PortReservations();
+
+    private TestPorts() {}
+
+    public static int reserve() {
+        return RESERVATIONS.reserve(0);
+    }
+
+    public static List<Integer> reserve(int count) {
+        return IntStream.range(0, count).mapToObj(i -> reserve()).toList();
+    }
+
+    /** Reserves ten ports that differ only in their last digit, and returns their other digits. */
+    public static int reservePrefix() {
+        while (true) {
+            int prefix = reserve() / 10;
+            if (IntStream.range(10 * prefix, 10 * prefix + 10).allMatch(port -> RESERVATIONS.reserve(port) == port)) {
+                return prefix;
+            }
+        }
+    }
+}
