@@ -89,18 +89,22 @@ public final class Ensemble {
      * Returns whether every write set still has an ack quorum without the slots in the bit mask {@code failed} (R46).
      */
     public boolean keepsAckQuorum(long failed) {
+        return writeSetsWithoutAckQuorum(failed) == 0;
+    }
+
+    /** Returns the slots of all write sets that have no ack quorum without the slots {@code failed}, as a bit mask. */
+    public long writeSetsWithoutAckQuorum(long failed) {
+        long slots = 0;
         for (int start = 0; start < members.length; start++) {
-            int healthy = 0;
+            long writeSet = 0;
             for (int i = 0; i < replication.writeQuorum(); i++) {
-                if ((failed & 1L << (start + i) % members.length) == 0) {
-                    healthy++;
-                }
+                writeSet |= 1L << (start + i) % members.length;
             }
-            if (healthy < replication.ackQuorum()) {
-                return false;
+            if (Long.bitCount(writeSet & ~failed) < replication.ackQuorum()) {
+                slots |= writeSet;
             }
         }
-        return true;
+        return slots;
     }
 
     @Override

@@ -429,7 +429,7 @@ public final class AppendProtocol<T> {
             trace.note("the ensemble change is postponed: %s", why);
             ledgerState.stop();
             mode = Mode.RUN;
-            while (change.lagging() != 0 && !ensemble.keepsAckQuorum(change.failed())) {
+            while (neededLaggards() != 0) {
                 restoreOneLaggard();
             }
             retries.schedule();
@@ -579,9 +579,14 @@ public final class AppendProtocol<T> {
         }
     }
 
+    /** Returns the slots of the laggards in write sets that have no ack quorum. */
+    private long neededLaggards() {
+        return change.lagging() & ensemble.writeSetsWithoutAckQuorum(change.failed());
+    }
+
     /** Takes a laggard back because the ack quorum needs it (R46f). The window then limits its backlog (R45). */
     private void restoreOneLaggard() {
-        long slots = Long.lowestOneBit(change.lagging());
+        long slots = Long.lowestOneBit(neededLaggards());
         trace.note("needed for the ack quorum: %s", change.describe(slots));
         restore(slots);
     }
@@ -597,7 +602,7 @@ public final class AppendProtocol<T> {
             return;
         }
         EnsembleChange.Plan plan = change.plan(effects::pick);
-        if (plan.verdict() == EnsembleChange.Verdict.TOO_FEW && change.lagging() != 0) {
+        if (plan.verdict() == EnsembleChange.Verdict.TOO_FEW && neededLaggards() != 0) {
             restoreOneLaggard();
             maybeChange();
             return;

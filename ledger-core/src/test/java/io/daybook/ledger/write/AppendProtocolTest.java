@@ -464,6 +464,22 @@ final class AppendProtocolTest {
     }
 
     @Test
+    void takesOnlyTheLaggardBackWhoseWriteSetNeedsIt() {
+        AppendHarness wide = new AppendHarness(new Replication(7, 3, 2), "b1", "b2", "b3", "b4", "b5", "b6", "b7");
+        wide.outstanding.put(id("b1"), AppendHarness.BUDGET + 1);
+        wide.outstanding.put(id("b4"), AppendHarness.BUDGET + 1);
+        for (int i = 0; i < 3; i++) {
+            wide.append();
+        }
+        assertThat(wide.protocol.failed(3)).isTrue();
+
+        wide.failAdd("b5", 2);
+
+        assertThat(wide.protocol.failed(0)).isTrue();
+        assertThat(wide.protocol.failed(3)).isFalse();
+    }
+
+    @Test
     void takesLaggardBackWhileItsReplacementIsPostponed() {
         w.outstanding.put(id("b3"), AppendHarness.BUDGET + 1);
         w.append();
