@@ -51,7 +51,7 @@ function selected(name,    i) {
 
 END {
     for (n = split(names, wanted, / *, */); n > 0; n--) {
-        if (wanted[n] !~ /^[!%]/ && !selected(wanted[n])) missing = missing "No test ran for " wanted[n] "; check its name, or omit --suite to search every suite.\n"
+        if (wanted[n] !~ /^[!%]/ && !selected(wanted[n])) missing = missing "No test ran for " wanted[n] "; check its name" (suite_name == "selected" ? "" : ", or omit --suite to search every suite") ".\n"
     }
     if (!tests && missing == "") missing = "No test ran.\n"
     if (tests) print "Slowest test classes:"

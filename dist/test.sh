@@ -170,7 +170,7 @@ run_suite() {
             verdict=FAILED
         fi
         find "$out/reports" -name 'TEST-*.xml' -exec cat {} + |
-            LC_ALL=C awk -v "names=$names" -f "$root/dist/test-summary.awk" || verdict=FAILED
+            LC_ALL=C awk -v "names=$names" -v "suite_name=$suite" -f "$root/dist/test-summary.awk" || verdict=FAILED
     } >"$out/summary"
     verdicts=$verdicts$(printf '\n%-10s %s in %d:%02d' "$suite" $verdict $((elapsed / 60)) $((elapsed % 60)))
     [ $verdict = passed ]

@@ -137,6 +137,7 @@ final class TestScriptTest {
         "-N -Dtest=SampleTest, selected modules",
         "-Dsuite=kafak, kafak",
         "-Dgroups=kafka, kafka selects tests that the default run excludes",
+        "-Dgroups='!(soak) & (kafka)', the default run excludes",
         "-Dgroups='long & !benchmark', the default run excludes",
         "-Dlong -Dgroups=kafak, kafak names an unknown suite"
     })
