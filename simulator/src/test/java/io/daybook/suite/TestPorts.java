@@ -14,7 +14,7 @@ public final class TestPorts {
     private TestPorts() {}
 
     public static int reserve() {
-        return RESERVATIONS.reserve(0);
+        return RESERVATIONS.reserve();
     }
 
     public static List<Integer> reserve(int count) {
@@ -24,8 +24,10 @@ public final class TestPorts {
     /** Reserves ten ports that differ only in their last digit, and returns their other digits. */
     public static int reservePrefix() {
         while (true) {
-            int prefix = reserve() / 10;
-            if (IntStream.range(10 * prefix, 10 * prefix + 10).allMatch(port -> RESERVATIONS.reserve(port) == port)) {
+            int first = reserve();
+            int prefix = first / 10;
+            if (IntStream.range(10 * prefix, 10 * prefix + 10)
+                    .allMatch(port -> port == first || RESERVATIONS.reserveIfFree(port) == port)) {
                 return prefix;
             }
         }

@@ -73,8 +73,9 @@ class PackagedTest {
         assertThat(manual.find()).isTrue();
         String commands = manual.group(1)
                 .replaceAll("(?m)^ {4}(.*) &$", "start $1")
+                .replace("2181", "ZOOKEEPER_PORT")
                 .replace("318", Integer.toString(TestPorts.reservePrefix()))
-                .replace("2181", Integer.toString(TestPorts.reserve()));
+                .replace("ZOOKEEPER_PORT", Integer.toString(TestPorts.reserve()));
 
         ScriptResult ran =
                 LauncherTest.run(directory, """

@@ -5,8 +5,8 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Reserves loopback ports for servers that have not started yet, or that restart. Without a reservation, the operating
@@ -21,28 +21,41 @@ import java.util.List;
 public final class PortReservations implements AutoCloseable {
     private static final String LOOPBACK = "127.0.0.1";
 
-    private final List<Socket> sockets = new ArrayList<>();
+    private final Map<Integer, Socket> sockets = new TreeMap<>();
 
-    /**
-     * Reserves a port until {@link #close}.
-     *
-     * @param preferred the port to reserve if it is free, or 0 for any free port
-     * @return {@code preferred}, or another port if that one is in use
-     */
-    public synchronized int reserve(int preferred) {
+    /** Reserves any free port until {@link #close}, and returns it. */
+    public synchronized int reserve() {
         try {
-            Socket socket = new Socket();
-            sockets.add(socket);
-            socket.setReuseAddress(true);
-            socket.bind(new InetSocketAddress(LOOPBACK, isFree(preferred) ? preferred : 0));
-            int port = socket.getLocalPort();
-            if (!isFree(port)) {
-                socket.close();
-            }
-            return port;
+            return bind(0);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot reserve a port on %s: %s".formatted(LOOPBACK, e.getMessage()), e);
         }
+    }
+
+    /** Reserves {@code port} and returns it. Returns 0 if the port is 0, in use, or already reserved by this object. */
+    public synchronized int reserveIfFree(int port) {
+        try {
+            return port == 0 || sockets.containsKey(port) ? 0 : bind(port);
+        } catch (IOException inUse) {
+            return 0;
+        }
+    }
+
+    private int bind(int requested) throws IOException {
+        Socket socket = new Socket();
+        try {
+            socket.setReuseAddress(true);
+            socket.bind(new InetSocketAddress(LOOPBACK, requested));
+        } catch (IOException e) {
+            socket.close();
+            throw e;
+        }
+        int port = socket.getLocalPort();
+        sockets.put(port, socket);
+        if (!isFree(port)) {
+            socket.close();
+        }
+        return port;
     }
 
     /** Returns whether a server can listen on {@code port} at the moment. */
@@ -60,7 +73,7 @@ public final class PortReservations implements AutoCloseable {
     @Override
     public synchronized void close() {
         try {
-            for (Socket socket : sockets) {
+            for (Socket socket : sockets.values()) {
                 socket.close();
             }
         } catch (IOException e) {

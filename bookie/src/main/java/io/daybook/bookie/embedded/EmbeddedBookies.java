@@ -212,10 +212,7 @@ public final class EmbeddedBookies implements AutoCloseable {
         try {
             lastZooKeeperAddress(folder).save(zooKeeper.address());
             cluster.initialise();
-            // Reserve all ports first, because a starting bookie opens other sockets too.
-            int[] ports = IntStream.range(0, options.bookies())
-                    .map(cluster::choosePort)
-                    .toArray();
+            int[] ports = cluster.choosePorts(0, options.bookies());
             List<CompletableFuture<BookieProcess>> starting = new ArrayList<>();
             for (int k = 0; k < ports.length; k++) {
                 starting.add(cluster.startBookie(k, ports[k]));
@@ -348,7 +345,7 @@ public final class EmbeddedBookies implements AutoCloseable {
      */
     public int add() {
         int k = members.size();
-        BookieProcess process = await(startBookie(k, choosePort(k)), "starting bookie " + k);
+        BookieProcess process = await(startBookie(k, choosePorts(k, k + 1)[0]), "starting bookie " + k);
         members.add(new Member(k, process));
         lastAddress(k).save(process.address());
         return k;
@@ -422,11 +419,21 @@ public final class EmbeddedBookies implements AutoCloseable {
                 : lastZooKeeperAddress(folder).freePort();
     }
 
-    /** A bookie keeps its id if it gets another port, and clients find the new address in its registration. */
-    private int choosePort(int k) {
-        return options.bookiePort() != 0
-                ? options.bookiePort() + k
-                : reservedPorts.reserve(lastAddress(k).port());
+    /**
+     * Chooses the ports of the bookies {@code from} to {@code to} - 1. A bookie whose last port is in use gets another
+     * one. It keeps its id, and clients find the new address in its registration.
+     */
+    private int[] choosePorts(int from, int to) {
+        if (options.bookiePort() != 0) {
+            return IntStream.range(from, to).map(k -> options.bookiePort() + k).toArray();
+        }
+        // Reserve all last ports first, so that the system does not assign one of them to another bookie.
+        int[] lastPorts = IntStream.range(from, to)
+                .map(k -> reservedPorts.reserveIfFree(lastAddress(k).port()))
+                .toArray();
+        return IntStream.of(lastPorts)
+                .map(last -> last != 0 ? last : reservedPorts.reserve())
+                .toArray();
     }
 
     private void initialise() {

@@ -175,8 +175,8 @@ public final class DevCommand implements Callable<Integer> {
         LastAddress lastKafkaAddress = new LastAddress(directory.resolve("kafka-endpoint"));
         ProxyConfig proxyConfig = proxyConfig(
                 directory,
-                proxyChoice.port() != 0 ? proxyChoice.port() : ports.reserve(lastAddress.port()),
-                kafkaChoice.port() != 0 ? kafkaChoice.port() : ports.reserve(lastKafkaAddress.port()));
+                proxyChoice.port() != 0 ? proxyChoice.port() : ports.reserveIfFree(lastAddress.port()),
+                kafkaChoice.port() != 0 ? kafkaChoice.port() : ports.reserveIfFree(lastKafkaAddress.port()));
         try (AdminServers admins = new AdminServers();
                 EmbeddedBookies cluster = EmbeddedBookies.start(
                         options.tuned(admins::listen), certificates == null ? null : certificates.zooKeeperFiles());

@@ -20,22 +20,22 @@ class PortReservationsTest {
     @Test
     void aReservedPortRefusesConnectionsUntilAServerListens() throws IOException {
         try (PortReservations reservations = new PortReservations()) {
-            int port = reservations.reserve(0);
+            int port = reservations.reserve();
 
             assertThatThrownBy(() -> new Socket(LOOPBACK, port).close()).isInstanceOf(ConnectException.class);
             try (ServerSocket server = new ServerSocket(port, 1, LOOPBACK);
                     Socket client = new Socket(LOOPBACK, port)) {
                 assertThat(client.getPort()).isEqualTo(server.getLocalPort());
             }
-            assertThat(reservations.reserve(port)).isEqualTo(port);
         }
     }
 
     @Test
-    void reservesAnotherPortIfThePreferredOneIsInUse() throws IOException {
+    void doesNotReserveAPortThatIsInUseOrReserved() throws IOException {
         try (PortReservations reservations = new PortReservations();
                 ServerSocket other = new ServerSocket(0, 1, LOOPBACK)) {
-            assertThat(reservations.reserve(other.getLocalPort())).isPositive().isNotEqualTo(other.getLocalPort());
+            assertThat(reservations.reserveIfFree(other.getLocalPort())).isZero();
+            assertThat(reservations.reserveIfFree(reservations.reserve())).isZero();
         }
     }
 
@@ -45,7 +45,7 @@ class PortReservationsTest {
         try (PortReservations reservations = new PortReservations()) {
             Set<Integer> reserved = new HashSet<>();
             for (int i = 0; i < 100; i++) {
-                reserved.add(reservations.reserve(0));
+                reserved.add(reservations.reserve());
             }
 
             // Without reservations, more than ten of these servers would get one of the ports.
