@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -53,15 +54,21 @@ final class ClosingClientTest {
     @Test
     void waitsUntilEachCopyHasArrived() {
         slow.heal();
-        slow.delay(Match.requests().of(Operation.ADD), Duration.ofMillis(300));
-
-        // The add timeout also determines how long closing waits, so a stall of the machine cannot end that wait.
-        LedgerId ledger = writeAndClose(
-                ClientConfig.builder().addTimeout(Duration.ofMinutes(1)).build());
 
         try (ClientSession reading = ClientSession.open(cluster.uri(), ClientConfig.DEFAULT, Map.of());
                 CopyReader copies = new CopyReader(
                         reading.transport(), reading.loops().loops().of(0), cluster.address(0))) {
+            // The add timeout also determines how long closing waits, so a stall of the machine cannot end that wait.
+            ClientConfig config =
+                    ClientConfig.builder().addTimeout(Duration.ofMinutes(1)).build();
+            LedgerId ledger = writeAndClose(config, created -> {
+                // A bookie that looks a ledger up for the first time after its close refuses the adds.
+                Awaiting.until(
+                        "the slow bookie has the first entry",
+                        () -> copies.copies(created, 0).get(0));
+                slow.delay(Match.requests().of(Operation.ADD), Duration.ofMillis(300));
+            });
+
             assertThat(copies.copies(ledger, ENTRIES - 1).cardinality()).isEqualTo(ENTRIES);
             assertThat(Awaiting.real(reading.client().repairHints(ledger))).isEmpty();
         }
@@ -72,7 +79,7 @@ final class ClosingClientTest {
         slow.heal();
         slow.hold(Match.requests().of(Operation.ADD));
 
-        LedgerId ledger = writeAndClose(ClientConfig.DEFAULT);
+        LedgerId ledger = writeAndClose(ClientConfig.DEFAULT, created -> {});
 
         try (ClientSession reading = ClientSession.open(cluster.uri(), ClientConfig.DEFAULT, Map.of())) {
             List<RepairHint> hints = Awaiting.real(reading.client().repairHints(ledger));
@@ -84,13 +91,15 @@ final class ClosingClientTest {
         }
     }
 
-    private static LedgerId writeAndClose(ClientConfig config) {
+    private static LedgerId writeAndClose(ClientConfig config, Consumer<LedgerId> afterFirstEntry) {
         try (ClientSession writing =
                 ClientSession.open(cluster.uri(), config, new LinkedHashMap<>(Map.of(slow.bookie(), slow.address())))) {
             LedgerWriter writer = Awaiting.real(
                     writing.client().create(LedgerOptions.DEFAULT.withReplication(new Replication(3, 3, 2))));
+            Awaiting.real(writer.append(RelayPayloads.of(0, PAYLOAD)));
+            afterFirstEntry.accept(writer.ledger());
             List<CompletableFuture<Long>> appends = new ArrayList<>();
-            for (int entry = 0; entry < ENTRIES; entry++) {
+            for (int entry = 1; entry < ENTRIES; entry++) {
                 appends.add(writer.append(RelayPayloads.of(entry, PAYLOAD)));
             }
             appends.forEach(Awaiting::real);
