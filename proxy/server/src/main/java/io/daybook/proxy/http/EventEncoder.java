@@ -53,10 +53,12 @@ final class EventEncoder {
 
     /**
      * Returns a position event. It has a data field because some clients, such as the npm package eventsource, ignore
-     * the id of an event without data.
+     * the id of an event without data. In the default format the field is empty and has no colon, which the standard
+     * allows, so that every line with "data:" is a record until a gap, a failure or the end.
      */
     private String positionEvent() {
-        return idField() + "event: position\ndata: {\"next\":" + next + "}\n\n";
+        return idField() + "event: position\n" + (format == IdFormat.FULL ? "data: {\"next\":" + next + "}" : "data")
+                + "\n\n";
     }
 
     /** Returns the events of a page, or a heartbeat if it has none. */

@@ -60,6 +60,10 @@ final class Negotiation {
                 return offered.get(0);
             }
         }
+        if (best == null && ranges.stream().noneMatch(range -> OTHER_API_TYPES.contains(range.type()))) {
+            // The header is not about this API, such as the default of an HTTP library or a browser.
+            return offered.get(0);
+        }
         throw new HttpProblem(
                 HttpStatus.NOT_ACCEPTABLE,
                 "the Accept header allows none of this resource's media types: %s (text is always UTF-8)"

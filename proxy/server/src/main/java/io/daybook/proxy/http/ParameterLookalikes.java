@@ -26,7 +26,6 @@ final class ParameterLookalikes {
             "header",
             "headers",
             "records",
-            "timestamp",
             "next",
             "head",
             "tail",
@@ -41,7 +40,6 @@ final class ParameterLookalikes {
             "fromTime",
             "fromCursor",
             "position",
-            "time",
             "to",
             "until",
             "end",
@@ -102,7 +100,36 @@ final class ParameterLookalikes {
     private static final Set<String> OTHERS =
             normalize(Stream.of(BODY_FIELDS, SYNONYMS, SettingsJson.FIELDS).flatMap(List::stream));
 
+    /** The usual names of parameters that only defeat caches. No request acts differently because one is ignored. */
+    private static final Set<String> CACHE_BUSTERS = Set.of(
+            "",
+            "t",
+            "ts",
+            "time",
+            "timestamp",
+            "now",
+            "date",
+            "v",
+            "r",
+            "cb",
+            "cachebust",
+            "cachebuster",
+            "nocache",
+            "rand",
+            "random",
+            "rnd",
+            "nonce");
+
+    /** Further such names, which would be conditions in a request that changes something. */
+    private static final Set<String> READ_CACHE_BUSTERS = Set.of("epoch", "seq");
+
     private ParameterLookalikes() {}
+
+    static boolean isCacheBuster(String name, Route route) {
+        String normalized = normalize(name);
+        return (CACHE_BUSTERS.contains(normalized) && (!normalized.isEmpty() || name.startsWith("_")))
+                || (route.isSafe() && READ_CACHE_BUSTERS.contains(normalized));
+    }
 
     static boolean contains(String name) {
         String normalized = normalize(name);

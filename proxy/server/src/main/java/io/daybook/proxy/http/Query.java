@@ -38,7 +38,9 @@ final class Query {
                 if (values.put(parameter, equals < 0 ? "" : decode(pair.substring(equals + 1))) != null) {
                     throw new StreamException.Invalid("query parameter '%s' is repeated; send it once".formatted(name));
                 }
-            } else if (!pair.isEmpty() && (route.rejectsUnknownParameters() || ParameterLookalikes.contains(name))) {
+            } else if (!pair.isEmpty()
+                    && !ParameterLookalikes.isCacheBuster(name, route)
+                    && (route.rejectsUnknownParameters() || ParameterLookalikes.contains(name))) {
                 throw new StreamException.Invalid(
                         "query parameter '%s' does not apply to this request, which accepts %s"
                                 .formatted(name, names(route.parameters())));

@@ -63,17 +63,18 @@ class EventStreamTest {
         Event block() throws IOException {
             String name = "message";
             String id = lastEventId;
-            StringBuilder data = new StringBuilder();
+            StringBuilder data = null;
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 if (line.isEmpty()) {
                     lastEventId = id;
-                    return new Event(name, id, data.toString());
+                    return new Event(name, id, data == null ? null : data.toString());
                 }
                 String[] field = line.split(": ?", 2);
                 switch (field[0]) {
                     case "event" -> name = field[1];
                     case "id" -> id = field[1];
-                    case "data" -> data.append(field[1]);
+                    case "data" ->
+                        data = (data == null ? new StringBuilder() : data).append(field.length == 1 ? "" : field[1]);
                     case "retry" -> retry = field[1];
                     default -> assertThat(line).startsWith(":");
                 }
@@ -84,7 +85,7 @@ class EventStreamTest {
         List<Event> remaining() throws IOException {
             List<Event> events = new ArrayList<>();
             for (Event event = block(); event != null; event = block()) {
-                if (!event.data().isEmpty()) {
+                if (event.data() != null) {
                     events.add(event);
                 }
             }
@@ -181,7 +182,7 @@ class EventStreamTest {
                     .extracting(event -> event.name() + " " + event.id().replace(stream, "S"))
                     .containsExactly(
                             "position -1@S", "message 0", "position 0@S", "message 1", "position 1@S", "end 1@S");
-            assertThat(events.get(2).data()).isEqualTo("{\"next\":1}");
+            assertThat(events.get(2).data()).isEmpty();
         }
     }
 

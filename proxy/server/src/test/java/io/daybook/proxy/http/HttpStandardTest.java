@@ -139,7 +139,7 @@ class HttpStandardTest {
         assertThat(axios.body()).contains("\"next\":3");
         assertThat(header(axios, "Vary")).contains("Accept");
         assertThat(header(axios, "Cache-Control")).isEqualTo("no-store");
-        assertProblem(get("abc/records", "Accept", "application/xml"), 406, NDJSON);
+        assertProblem(get("abc/records", "Accept", "application/octet-stream"), 406, NDJSON);
     }
 
     @Test

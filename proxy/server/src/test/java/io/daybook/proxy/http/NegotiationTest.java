@@ -38,8 +38,9 @@ class NegotiationTest {
             text/html;note="a,text/plain,b", application/json;q=0.1 | application/json
             text/html,application/xml;q=0.9,*/*;q=0.8               | application/json
             text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2    | application/json
-            application/xml                                         | 406
-            text/plainer                                            | 406
+            application/xml                                         | application/json
+            application/octet-stream                                | 406
+            text/plainer                                            | application/json
             application/json;q=0                                    | 406
             */*;q=0                                                 | 406
             text/plain;charset=utf-16                               | 406
@@ -60,6 +61,6 @@ class NegotiationTest {
         assertThat(choose(Route.APPEND_RECORDS, "text/plain")).isEqualTo("application/json");
         assertThat(choose(Route.APPEND_RECORDS, "text/plain, application/json;q=0"))
                 .isEqualTo("406");
-        assertThat(choose(Route.APPEND_RECORDS, "application/xml")).isEqualTo("406");
+        assertThat(choose(Route.APPEND_RECORDS, "application/xml")).isEqualTo("application/json");
     }
 }

@@ -99,7 +99,8 @@ class QueryTest {
     @Test
     void rejectsAllUnknownParametersOnIrreversibleRequests() {
         assertThatThrownBy(() -> Query.parse("/?idd=1", Route.RENAME_STREAM)).hasMessageContaining("'idd'");
-        assertThatThrownBy(() -> Query.parse("/?_=1", Route.DELETE_STREAM)).hasMessageContaining("accepts id");
+        assertThatThrownBy(() -> Query.parse("/?unrelated=1", Route.DELETE_STREAM))
+                .hasMessageContaining("accepts id");
     }
 
     @Test
